@@ -13,7 +13,7 @@
 # Where operations remember: samples, forecasts, the history of this file.
 state: /var/lib/lumeo
 
-# In PostgreSQL instead of a file in that folder, if you have one. The first start takes the file along.
+# In PostgreSQL instead of a file in that directory, if you have one. The first start takes the file along.
 #database: postgresql://lumeo@db.example.com/lumeo
 #databasePasswordFile: /etc/lumeo/database.password
 
@@ -38,7 +38,7 @@ hosts:
     ssh: root@backup.example.com
   - name: images                     # a pool of Lumeo's own
     kind: pool
-    folder: /srv/lumeo/images
+    directory: /srv/lumeo/images
   - name: fs                         # a cluster
     kind: lumeofs
     credentials: /etc/lumeofs/admin  # an administrator's certificate, and the masters' addresses
@@ -247,5 +247,5 @@ server:
       operator: [storage]
       viewer: [staff]
   pool:
-    folder: /srv/lumeo/images
+    directory: /srv/lumeo/images
     nbd: unix

@@ -10,7 +10,7 @@
     <relativePath>../..</relativePath>
   </parent>
   <artifactId>fuse</artifactId>
-  <description>The files of a cluster as a folder, by FUSE.</description>
+  <description>The files of a cluster as a directory, by FUSE.</description>
   <properties>
     <jacoco.skip>true</jacoco.skip>
   </properties>

@@ -631,7 +631,7 @@ groups:
           threshold: "1"
         annotations:
           summary: "The backup of a group's metadata is older than the group: {{ $labels.object }} on {{ $labels.host }}"
-          description: "What was made since cannot be found again if the labels of its devices are overwritten. LVM renews it by itself, unless that folder is full or cannot be written."
+          description: "What was made since cannot be found again if the labels of its devices are overwritten. LVM renews it by itself, unless that directory is full or cannot be written."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: ArchiveCrowded
         expr: "lumeo_trouble{code=\"archive-crowded\"} >= 1"

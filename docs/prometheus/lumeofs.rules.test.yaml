@@ -1,4 +1,4 @@
-# For "promtool test rules": each alert fires when its time has passed and not before, and not for a neighbour that is just within the limit.
+# For "promtool test rules": each alert fires when its time has passed and not before, and not for a neighbor that is just within the limit.
 rule_files: [lumeofs.rules.yaml]
 evaluation_interval: 30s
 tests:

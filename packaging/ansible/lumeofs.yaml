@@ -9,7 +9,7 @@
   gather_facts: false
   any_errors_fatal: true
   vars:
-    lumeofs_admin_folder: /var/lib/lumeofs-admin
+    lumeofs_admin_directory: /var/lib/lumeofs-admin
     lumeofs_ports: {master: 9000, datanode: 10001, gateway: 10101}
     lumeofs_first_master: "{{ groups.lumeofs_masters | first }}"
     lumeofs_own_address: "{{ lumeofs_address | default(ansible_host) | default(inventory_hostname) }}"
@@ -24,7 +24,7 @@
       ansible.builtin.apt:
         deb: /var/cache/lumeo.deb
 
-    - name: Make the folders of the nodes
+    - name: Make the directories of the nodes
       ansible.builtin.file:
         path: "{{ item }}"
         state: directory
@@ -41,9 +41,9 @@
         depth: 3
       register: lumeofs_certificates
 
-    - name: Look for the administrator's folder
+    - name: Look for the administrator's directory
       ansible.builtin.stat:
-        path: "{{ lumeofs_admin_folder }}/admin/masters"
+        path: "{{ lumeofs_admin_directory }}/admin/masters"
       register: lumeofs_admin
 
     # Otherwise a first master whose machine was replaced would found a second cluster.
@@ -56,8 +56,8 @@
             or (ansible_play_hosts | length == (groups.lumeofs_masters + groups.lumeofs_datanodes + groups.lumeofs_gateways) | unique | length
                 and ansible_play_hosts | map('extract', hostvars, ['lumeofs_certificates', 'matched']) | sum == 0)
         fail_msg: >-
-          {{ lumeofs_first_master }} is left out or has no {{ lumeofs_admin_folder }}, and other machines are left out or belong to a cluster;
-          run it on all machines, and list first among the masters one that has this folder ('lumeo cluster join' makes it)
+          {{ lumeofs_first_master }} is left out or has no {{ lumeofs_admin_directory }}, and other machines are left out or belong to a cluster;
+          run it on all machines, and list first among the masters one that has this directory ('lumeo cluster join' makes it)
         quiet: true
       run_once: true
 

@@ -1,17 +1,17 @@
 #!/usr/bin/env bash
-# Saves all volumes and files of a LumeoFS cluster, of one instant, as the folder
+# Saves all volumes and files of a LumeoFS cluster, of one instant, as the directory
 # data_backup_DATE_TIME, and prints its path. What has not changed is a hard link to the backup
 # before. Older backups are deleted only after a new one is there.
 #
-#   LUMEO_DIR       the folder with an administrator's credentials (default: /var/lib/lumeofs-admin)
-#   BACKUP_DIR      the backups go into its folder data (default: /backup/lumeofs)
+#   LUMEO_DIR       the directory with an administrator's credentials (default: /var/lib/lumeofs-admin)
+#   BACKUP_DIR      the backups go into its directory data (default: /backup/lumeofs)
 #   RETENTION_DAYS  how long they are kept (default: 30)
-#   S3_URL          if set, s3://BUCKET/PREFIX; a second one is taken into its folder data
+#   S3_URL          if set, s3://BUCKET/PREFIX; a second one is taken into its directory data
 #
 # The file s3.env in LUMEO_DIR, if the caller owns one, is read for S3_URL and the AWS_* variables.
 set -euo pipefail
 export LUMEO_DIR=${LUMEO_DIR:-/var/lib/lumeofs-admin}
-folder=${BACKUP_DIR:-/backup/lumeofs}/data
+directory=${BACKUP_DIR:-/backup/lumeofs}/data
 days=${RETENTION_DAYS:-30}
 
 if [[ $# -gt 0 || ! $days =~ ^[1-9][0-9]*$ ]]; then
@@ -25,6 +25,6 @@ if [ -O "$LUMEO_DIR/s3.env" ]; then
   set +a
 fi
 status=0
-lumeo cluster backup --data --keep "${days}d" "$folder" || status=$?
+lumeo cluster backup --data --keep "${days}d" "$directory" || status=$?
 [ -z "${S3_URL:-}" ] || lumeo cluster backup --data --keep "${days}d" "${S3_URL%/}/data" || status=$?
 exit "$status"

@@ -2,15 +2,15 @@
 # Saves the state of a LumeoFS cluster's masters as metadata_backup_DATE_TIME.tar.gz, and prints its
 # path. Older archives are deleted only after a new one is there.
 #
-#   LUMEO_DIR       the folder with an administrator's credentials (default: /var/lib/lumeofs-admin)
-#   BACKUP_DIR      the archives go into its folder metadata (default: /backup/lumeofs)
+#   LUMEO_DIR       the directory with an administrator's credentials (default: /var/lib/lumeofs-admin)
+#   BACKUP_DIR      the archives go into its directory metadata (default: /backup/lumeofs)
 #   RETENTION_DAYS  how long they are kept (default: 30)
-#   S3_URL          if set, s3://BUCKET/PREFIX; a second one is taken into its folder metadata
+#   S3_URL          if set, s3://BUCKET/PREFIX; a second one is taken into its directory metadata
 #
 # The file s3.env in LUMEO_DIR, if the caller owns one, is read for S3_URL and the AWS_* variables.
 set -euo pipefail
 export LUMEO_DIR=${LUMEO_DIR:-/var/lib/lumeofs-admin}
-folder=${BACKUP_DIR:-/backup/lumeofs}/metadata
+directory=${BACKUP_DIR:-/backup/lumeofs}/metadata
 days=${RETENTION_DAYS:-30}
 
 if [[ $# -gt 0 || ! $days =~ ^[1-9][0-9]*$ ]]; then
@@ -24,6 +24,6 @@ if [ -O "$LUMEO_DIR/s3.env" ]; then
   set +a
 fi
 status=0
-lumeo cluster backup --keep "${days}d" "$folder" || status=$?
+lumeo cluster backup --keep "${days}d" "$directory" || status=$?
 [ -z "${S3_URL:-}" ] || lumeo cluster backup --keep "${days}d" "${S3_URL%/}/metadata" || status=$?
 exit "$status"

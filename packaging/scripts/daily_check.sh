@@ -7,7 +7,7 @@
 #   --mail     send the report there with mail(1), and print nothing
 #   --masters  default: those that the configurations in /etc/lumeofs name, and localhost:9000
 #   --logs     default: /var/log/lumeofs
-#   --disk     a folder whose file system is looked at; default: those in /data/lumeofs,
+#   --disk     a directory whose file system is looked at; default: those in /data/lumeofs,
 #              /var/lib/lumeofs and the logs
 #
 # The exit code is 0 if all is well, 1 if something needs you, and 2 for a wrong command line.
@@ -74,10 +74,10 @@ processes() {
 }
 
 disk_space() {
-  local folder table
+  local directory table
   if [ ${#disks[@]} -eq 0 ]; then
-    for folder in /data/lumeofs /data/lumeofs/*/ /var/lib/lumeofs "$logs"; do
-      [ ! -d "$folder" ] || disks+=("$folder")
+    for directory in /data/lumeofs /data/lumeofs/*/ /var/lib/lumeofs "$logs"; do
+      [ ! -d "$directory" ] || disks+=("$directory")
     done
   fi
   table=$(df -Ph -- "${disks[@]}") || return 1

@@ -9,7 +9,7 @@
 
 - name: Get a token (if this fails, try 'lumeo cluster status' on the first master)
   ansible.builtin.command:
-    argv: [lumeo, cluster, token, "{{ lumeofs_role }}", --dir, "{{ lumeofs_admin_folder }}"]
+    argv: [lumeo, cluster, token, "{{ lumeofs_role }}", --dir, "{{ lumeofs_admin_directory }}"]
   delegate_to: "{{ lumeofs_first_master }}"
   throttle: 1
   register: lumeofs_token
@@ -31,10 +31,10 @@
 
 - name: Make the cluster's authority, and the certificates of the first master and the administrator
   ansible.builtin.command:
-    argv: [lumeo, cluster, init, "{{ lumeofs_admin_folder }}", --config, /etc/lumeofs/master.yaml]
+    argv: [lumeo, cluster, init, "{{ lumeofs_admin_directory }}", --config, /etc/lumeofs/master.yaml]
   when: lumeofs_founds
 
-- name: Give the first master its folder
+- name: Give the first master its directory
   ansible.builtin.command:
     argv: [chown, --changes, --recursive, --from=root, "lumeo:", /var/lib/lumeofs/master]
   register: lumeofs_given

@@ -26,7 +26,7 @@ import org.apache.log4j.Level;
 import org.apache.log4j.Logger;
 
 /// The HDFS of `./dev bench cluster`: a namenode, four datanodes and a client, in the current
-/// folder. Reads the name of a `Row` from each line, and prints its value; with files it does what
+/// directory. Reads the name of a `Row` from each line, and prints its value; with files it does what
 /// `FileJobs` does. It is run from its source, so that the build needs no Hadoop.
 final class MiniHdfs {
   private static final int MIB = 1 << 20;
@@ -34,8 +34,8 @@ final class MiniHdfs {
   private static final int FULL_MIB = 1024;
   private static final long ROUND_NANOS = 2_000_000_000L;
   private static final long SMALL_ROUND_NANOS = 3_000_000_000L;
-  private static final Path FOLDER = new Path("/data");
-  private static final Path FULL = new Path(FOLDER, "full");
+  private static final Path DIRECTORY = new Path("/data");
+  private static final Path FULL = new Path(DIRECTORY, "full");
   private static final Path STREAMS = new Path("/streams");
   private static final Path MILLION = new Path("/million");
   private static final int SMALL_BYTES = 4096;
@@ -74,7 +74,7 @@ final class MiniHdfs {
       case "STREAM_READ" -> readStream();
       case "READ_1" -> readAtRandom(1);
       case "READ_16" -> readAtRandom(16);
-      case "SNAPSHOT" -> 1000 * seconds(() -> files.createSnapshot(FOLDER, "snapshot-" + made++));
+      case "SNAPSHOT" -> 1000 * seconds(() -> files.createSnapshot(DIRECTORY, "snapshot-" + made++));
       case "REPAIR" -> repair();
       case "DATANODE_KILLED" -> longestPauseMillis();
       case "UPLOAD" -> STREAM_MIB / seconds(() -> write(new Path("/large/" + large++), STREAM_MIB));
@@ -107,8 +107,8 @@ final class MiniHdfs {
     cluster = new MiniDFSCluster.Builder(configuration, new File("data")).numDataNodes(4).build();
     cluster.waitActive();
     files = cluster.getFileSystem();
-    files.mkdirs(FOLDER);
-    files.allowSnapshot(FOLDER);
+    files.mkdirs(DIRECTORY);
+    files.allowSnapshot(DIRECTORY);
   }
 
   private void write(Path file, int mebibytes) throws IOException {
@@ -189,8 +189,8 @@ final class MiniHdfs {
     }
     return seconds(() -> {
       int count = 0;
-      for (var folder : files.listStatus(MILLION)) {
-        count += files.listStatus(folder.getPath()).length;
+      for (var directory : files.listStatus(MILLION)) {
+        count += files.listStatus(directory.getPath()).length;
       }
       if (count != THOUSAND * THOUSAND) {
         throw new IllegalStateException("it lists " + count + " files");

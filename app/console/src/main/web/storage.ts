@@ -57,16 +57,16 @@ export function find<T extends { uuid: string; name: string }>(all: T[] | undefi
   return all?.find(({ uuid }) => uuid === id) ?? all?.find(({ name }) => name === id);
 }
 
-/** The address for a command, as one word for a shell. A folder is found from anywhere, a name only by its configuration. */
+/** The address for a command, as one word for a shell. A directory is found from anywhere, a name only by its configuration. */
 export function addressOf(system: Pick<System, 'name' | 'where'>, volume: Pick<Volume, 'path' | 'name' | 'origin' | 'isSnapshot'>): string {
   const pool = volume.path.slice(0, volume.path.lastIndexOf('/') + 1);
   const name = volume.isSnapshot && volume.origin !== null ? `${volume.origin}@${volume.name}` : volume.name;
-  return quoted(`${isFolder(system) ? system.where : system.name}:${pool}${name}`);
+  return quoted(`${isDirectory(system) ? system.where : system.name}:${pool}${name}`);
 }
 
 /** A command line with such an address, which runs in any shell on the server. */
 export function commandOn(system: Pick<System, 'where' | 'commandOptions'>, line: string): string {
-  return isFolder(system) ? line : [line, ...system.commandOptions.map(quoted)].join(' ');
+  return isDirectory(system) ? line : [line, ...system.commandOptions.map(quoted)].join(' ');
 }
 
 /** QEMU's option for a volume, as `lumeo volume export` prints it. A guest of a cluster waits for another gateway. */
@@ -76,7 +76,7 @@ export function driveOf(endpoint: string, { isReadOnly }: Pick<Volume, 'isReadOn
   return `-drive ${quoted(`${file},format=raw,if=virtio,${isReadOnly ? 'readonly=on' : 'discard=unmap'}`)}`;
 }
 
-export function isFolder({ where }: Pick<System, 'where'>): boolean {
+export function isDirectory({ where }: Pick<System, 'where'>): boolean {
   return where.startsWith('/');
 }
 

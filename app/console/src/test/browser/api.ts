@@ -6,9 +6,9 @@ import type { Configuration, Pool, System, Volume } from '../../main/web/api/mod
 
 /** The server that is visited, asked as a program asks it: with the token of its owner. */
 
-export const folder = process.env['LUMEO_DIR'] ?? 'lumeo-data';
-const token = readFileSync(join(folder, 'token'), 'utf8').trim();
-const { restHost, restPort } = JSON.parse(readFileSync(join(folder, 'server.json'), 'utf8')) as {
+export const directory = process.env['LUMEO_DIR'] ?? 'lumeo-data';
+const token = readFileSync(join(directory, 'token'), 'utf8').trim();
+const { restHost, restPort } = JSON.parse(readFileSync(join(directory, 'server.json'), 'utf8')) as {
   restHost: string;
   restPort: number;
 };

@@ -137,9 +137,9 @@ test('a snapshot is held in a name, and what was done is found in a record that 
 
 test('a snapshot with a file system is proven to be readable, which can be stopped, gives a file back, and the map shows where it lies', async ({ browser }) => {
   await createVolume('papers', 64 * 2 ** 20);
-  const folder = mkdtempSync(join(tmpdir(), 'papers-'));
-  const image = join(folder, 'ext4');
-  const files = join(folder, 'files');
+  const directory = mkdtempSync(join(tmpdir(), 'papers-'));
+  const image = join(directory, 'ext4');
+  const files = join(directory, 'files');
   const letter = Buffer.concat([Buffer.from('<script>hacked=1</script>'), Buffer.from([0, 255, 254])]);
   mkdirSync(files);
   writeFileSync(join(files, 'a letter.html'), letter);
@@ -147,7 +147,7 @@ test('a snapshot with a file system is proven to be readable, which can be stopp
   execFileSync('mkfs.ext4', ['-q', '-d', files, image, '64M']);
   const { address } = await api<Volume>('GET', `${LOCAL}/volumes/papers`);
   execFileSync('qemu-img', ['convert', '-n', '-f', 'raw', '-O', 'raw', image, address ?? '']);
-  rmSync(folder, { recursive: true });
+  rmSync(directory, { recursive: true });
   await api('POST', `${LOCAL}/snapshots`, { name: 'papers-monday', origin: 'papers' });
 
   const visit = await Visit.signedIn(browser, 'administrator');

@@ -13,7 +13,7 @@ import { DESK, NIGHT, PAGES, PHONE, Visit, test } from './visit.ts';
 const pictures = process.env['LUMEO_PICTURES'];
 const PICTURED = new Set(['overview', 'volume', 'snapshots', 'pool', 'policy']);
 
-/** Says another name in place of one: a folder of a test is none that people would have. */
+/** Says another name in place of one: a directory of a test is none that people would have. */
 function call([one = '', another = '']: string[]): void {
   const texts = document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT);
   for (let text = texts.nextNode(); text; text = texts.nextNode()) {
@@ -21,7 +21,7 @@ function call([one = '', another = '']: string[]): void {
   }
 }
 
-/** At night a page has other colours, and nothing else; on a phone it has the same. Contrast is the slowest rule. */
+/** At night a page has other colors, and nothing else; on a phone it has the same. Contrast is the slowest rule. */
 const LOOKS: { where: string; look: Look; rules: axe.RunOptions }[] = [
   { where: 'at a desk', look: DESK, rules: {} },
   { where: 'at night', look: NIGHT, rules: { runOnly: ['color-contrast'] } },

@@ -2,7 +2,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, expect } from 'vitest';
 import type { Alert, Remedy } from '../../main/web/api/model.ts';
-import { addHost, api, folder } from './api.ts';
+import { addHost, api, directory } from './api.ts';
 import { DESK, PHONE, Visit, test } from './visit.ts';
 
 /** The alerts of the served pool, of the tests' `TroubledDriver` and of a policy whose hook has failed once. */
@@ -13,7 +13,7 @@ const offers = async (): Promise<string[]> =>
   (await unresolved()).map(({ rule, system, remedies }) => `${rule} on ${system}: ${remedies[0]?.action}`).toSorted();
 
 beforeAll(async () => {
-  const ready = join(folder, 'database-is-ready');
+  const ready = join(directory, 'database-is-ready');
   const policy = `
   - id: letters
     volumes: [{host: nas, name: letters}]
@@ -34,7 +34,7 @@ test('as long as alerts last, no page calls their subjects healthy', async ({ br
     'PoolDataFull on nas: trim',
     'SnapshotRunFailed on nas: run',
   ]);
-  expect((await unresolved()).flatMap(({ remedies }) => remedies.map(({ command }) => command))).toContain(`lumeo policy run letters --config ${folder}/lumeo.yaml`);
+  expect((await unresolved()).flatMap(({ remedies }) => remedies.map(({ command }) => command))).toContain(`lumeo policy run letters --config ${directory}/lumeo.yaml`);
   const visit = await Visit.signedIn(browser, 'operator');
   const { page } = visit;
   for (const [address, name, state] of [

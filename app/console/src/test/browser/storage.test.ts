@@ -6,10 +6,10 @@ import { Visit, test } from './visit.ts';
 
 /** The same pages and buttons for every system: the pool that the server serves, and one that it only manages. */
 
-/** A folder with an empty pool. */
+/** A directory with an empty pool. */
 const archive = process.env['LUMEO_ARCHIVE'] ?? '';
 
-beforeAll(() => addHost('archive', `kind: pool, folder: '${archive}'`));
+beforeAll(() => addHost('archive', `kind: pool, directory: '${archive}'`));
 
 /** A rate is shown for two seconds only, and a stall thins it out. So the client goes on writing the same 8 MiB while one looks. */
 async function expectChartToMove({ page }: Visit): Promise<void> {

@@ -24,9 +24,9 @@ export const test = base.extend<{ browser: Browser }>({
 
 async function startBrowser(): Promise<Browser> {
   // The headless shell has the same engine, and does not draw a browser's window around each page.
-  const folders = (process.env['PATH'] ?? '').split(':');
+  const directories = (process.env['PATH'] ?? '').split(':');
   const path = ['chromium-headless-shell', 'chromium', 'chromium-browser', 'google-chrome']
-    .flatMap((name) => folders.map((folder) => join(folder, name)))
+    .flatMap((name) => directories.map((directory) => join(directory, name)))
     .find(existsSync);
   if (!path) {
     throw new Error('needs Chromium on the path; install the package chromium-headless-shell');
@@ -118,7 +118,7 @@ export class Visit {
     const context = await browser.newContext({
       viewport: { width: look.width, height: look.height },
       colorScheme: look.light,
-      reducedMotion: 'reduce', // colours are read at once
+      reducedMotion: 'reduce', // colors are read at once
       locale,
       baseURL: server,
     });

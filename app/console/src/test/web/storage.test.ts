@@ -26,7 +26,7 @@ test("QEMU's option is that of 'lumeo volume export'", () => {
   );
 });
 
-test('a bar changes its colour at the thresholds of the alerts', () => {
+test('a bar changes its color at the thresholds of the alerts', () => {
   const levels = [0.79, 0.8, 0.9].map((share) => levelOf(share, { warning: 0.8, critical: 0.9 }));
   expect(levels).toEqual([null, 'warning', 'critical']);
   expect(levelOf(1, null)).toBeNull();

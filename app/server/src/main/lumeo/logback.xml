@@ -1,6 +1,6 @@
 <!--
   What is said on standard error: a line of JSON for each record, warnings and worse from libraries,
-  everything that Lumeo says from info up. 'lumeo up' writes them to lumeo.log in its folder, and only
+  everything that Lumeo says from info up. 'lumeo up' writes them to lumeo.log in its directory, and only
   warnings and errors here.
 
   This file is looked at every ten seconds, so a level is changed while the server or the agent runs.

@@ -113,7 +113,7 @@ export interface Thresholds {
 /** A storage system that the server manages. */
 export interface System {
   name: string;
-  /** Its folder, its ssh host, or `this machine`. */
+  /** Its directory, its ssh host, or `this machine`. */
   where: string;
   /** What a command on the server needs to know it by its name. */
   commandOptions: string[];

@@ -301,7 +301,7 @@ function Calendar({ preview, zone }: { preview: PolicyPreview; zone: string }) {
 const A_WEEK = 7;
 const A_MONTH = 31;
 
-/** The longer it is kept, the stronger its colour. */
+/** The longer it is kept, the stronger its color. */
 function howLong({ kept, longestDays }: CalendarDay): string {
   if (kept.length === 0) {
     return '';

@@ -22,7 +22,7 @@ const restoreCommand = (system: System, snapshot: Volume, path: string): string 
 
 const copyCommand = (system: System, snapshot: Volume): string => commandOn(system, `lumeo snapshot copy ${addressOf(system, snapshot)} ./backup`);
 
-/** Gets a file back or copies a snapshot. The commands reach what the server must not: any folder, disk or ssh host. */
+/** Gets a file back or copies a snapshot. The commands reach what the server must not: any directory, disk or ssh host. */
 export function Recovery(props: RecoveryProps) {
   const { t } = useWords();
   const [newest] = props.snapshots;

@@ -13,7 +13,7 @@ import { Empty, Loaded, Page, Section } from '../parts/page.tsx';
 import { Bar, Command, Fact, Facts, Filled, Status, Tags, Time } from '../parts/small.tsx';
 import { Link, to } from '../router.tsx';
 import type { Located } from '../storage.ts';
-import { addressOf, at, commandOn, driveOf, find, isFolder, pageOf, useStorage, useSystem } from '../storage.ts';
+import { addressOf, at, commandOn, driveOf, find, isDirectory, pageOf, useStorage, useSystem } from '../storage.ts';
 import { useWords } from '../words/index.ts';
 import { AlertsOf } from './alerts.tsx';
 import { Clone, Delete, GrowVolume, Rename, RollBack, SetTags, Simple, TakeSnapshot, canGrow, canSnapshot } from './changes.tsx';
@@ -186,7 +186,7 @@ function Access({ volume, system }: Of & { system: System }) {
             <Command text={driveOf(endpoint, volume, system)} />
           </Fact>
         )}
-        {isFolder(system) && (
+        {isDirectory(system) && (
           <Fact name={t.volumes.mount}>
             <Command text={`lumeo volume mount ${address} /mnt`} />
           </Fact>

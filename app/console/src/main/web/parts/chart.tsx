@@ -111,15 +111,15 @@ function options(
   forecastWord: string,
 ): UPlot.Options {
   const style = getComputedStyle(element);
-  const colour = (name: string): string => style.getPropertyValue(`--${name}`).trim();
+  const color = (name: string): string => style.getPropertyValue(`--${name}`).trim();
   const axis: UPlot.Axis = {
-    stroke: colour('ink-quiet'),
+    stroke: color('ink-quiet'),
     font: `11px ${style.fontFamily}`,
-    grid: { stroke: colour('line'), width: 1 },
+    grid: { stroke: color('line'), width: 1 },
     ticks: { show: false },
   };
   const value = (_: UPlot, raw: number | null): string => (raw === null ? '–' : written(raw, shown.unit));
-  const strokes = [colour('accent'), colour('shared-ink')];
+  const strokes = [color('accent'), color('shared-ink')];
   const first = shown.lines.length + 1;
   const hasForecast = shown.forecast.length > 0;
   return {
@@ -159,7 +159,7 @@ function options(
       {},
       ...shown.lines.map((line, index) => ({
         label: line.label,
-        stroke: strokes[index] ?? colour('ink'),
+        stroke: strokes[index] ?? color('ink'),
         width: 1.75,
         points: { show: line.points.length < 2 },
         spanGaps: true,
@@ -168,7 +168,7 @@ function options(
       { label: `${forecastWord} ↓`, stroke: 'transparent', points: { show: false }, value },
       {
         label: forecastWord,
-        stroke: colour('accent'),
+        stroke: color('accent'),
         dash: [4, 4],
         width: 1.25,
         points: { show: false },
@@ -178,14 +178,14 @@ function options(
       {
         label: shown.limit?.label ?? '',
         show: shown.limit !== undefined,
-        stroke: colour('critical'),
+        stroke: color('critical'),
         width: 1,
         points: { show: false },
         value,
       },
     ],
     ...(hasForecast
-      ? { bands: [{ series: [first + 2, first] as [number, number], fill: colour('band') }] }
+      ? { bands: [{ series: [first + 2, first] as [number, number], fill: color('band') }] }
       : {}),
   };
 }

@@ -19,7 +19,7 @@ export function Time({ at, none = '–' }: { at: string | null | undefined; none
 
 export type Tone = 'good' | 'warning' | 'critical' | 'quiet' | 'busy';
 
-/** A state in a word; its colour only repeats what the word says. */
+/** A state in a word; its color only repeats what the word says. */
 export function State({ tone, children }: { tone: Tone; children: ReactNode }) {
   return <span className={`state ${tone}`}>{children}</span>;
 }
@@ -76,7 +76,7 @@ export function Bar({
   shares: Share[];
   whole: number;
   label: string;
-  /** By which the first share changes its colour. */
+  /** By which the first share changes its color. */
   thresholds?: Thresholds | null | undefined;
   isSmall?: boolean;
 }) {

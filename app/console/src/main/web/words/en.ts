@@ -225,7 +225,7 @@ export const en = {
     password: 'Password',
     action: 'Sign in',
     with: (provider: string): string => `Sign in with ${provider}`,
-    first: 'No password, or lost the link? This command prints a new link. Run it on the server, in the folder of the pool if it has one.',
+    first: 'No password, or lost the link? This command prints a new link. Run it on the server, in the directory of the pool if it has one.',
   },
 
   password: {
@@ -330,12 +330,12 @@ export const en = {
     path: 'Path of the file',
     pathHint: 'From the root of its file system: /etc/fstab, or 2:/etc/fstab for a partition',
     download: 'Download',
-    downloadLimits: 'The snapshot is mounted for this, so the server has to be root. If it is not, or for a folder or more than 256 MiB, run this as root:',
-    restoreCommand: 'Get a file or folder back; PATH is its path in the volume',
+    downloadLimits: 'The snapshot is mounted for this, so the server has to be root. If it is not, or for a directory or more than 256 MiB, run this as root:',
+    restoreCommand: 'Get a file or directory back; PATH is its path in the volume',
     copy: 'Copy elsewhere',
     target: 'To the pool',
-    otherTargets: 'The server copies only to the hosts of its configuration. For another folder, disk or machine (HOST:), run this:',
-    copyCommand: 'Copy it to a folder, a disk or another machine (HOST:)',
+    otherTargets: 'The server copies only to the hosts of its configuration. For another directory, disk or machine (HOST:), run this:',
+    copyCommand: 'Copy it to a directory, a disk or another machine (HOST:)',
   },
 
   migration: {
@@ -379,7 +379,7 @@ export const en = {
   pools: {
     about: 'Where volumes take their space from.',
     none: 'No pools yet',
-    noneNext: 'Serve a folder as a pool, or tell the configuration which hosts have some.',
+    noneNext: 'Serve a directory as a pool, or tell the configuration which hosts have some.',
     data: 'Data',
     metadata: 'Metadata',
     block: 'Data block',
@@ -410,7 +410,7 @@ export const en = {
   hosts: {
     about: 'Everything that this server looks after.',
     none: 'No hosts yet',
-    noneNext: 'Name the machines whose LVM is to be looked after, and the folders of pools, under ‘hosts’.',
+    noneNext: 'Name the machines whose LVM is to be looked after, and the directories of pools, under ‘hosts’.',
     toConfiguration: 'Open the configuration',
     one: 'Host',
     where: 'Location',

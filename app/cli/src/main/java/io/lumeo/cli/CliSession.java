@@ -100,7 +100,7 @@ public record CliSession(ProcessEnvironment environment, Console console, StopSi
   public void sayHowToBegin(SystemOptions options) {
     if (options.output().isForPeople() && !options.selector().choosesSystem()) {
       console.warn(
-          "there is no pool here; make one with 'lumeo up', or name its folder with --dir");
+          "there is no pool here; make one with 'lumeo up', or name its directory with --dir");
     }
   }
 

@@ -89,7 +89,7 @@ public enum ExitCode {
       case AccessDeniedException _ -> DENIED;
       case IOException e when e.getCause() instanceof AccessDeniedException -> DENIED;
       case FileSystemException e when isOutOfSpace(e) -> OUT_OF_SPACE;
-      case FileSystemException e when isNotAFolder(e) -> USAGE;
+      case FileSystemException e when isNotADirectory(e) -> USAGE;
       case IOException e when isOutOfSpace(e) -> OUT_OF_SPACE;
       default -> UNEXPECTED;
     };
@@ -129,9 +129,9 @@ public enum ExitCode {
     };
   }
 
-  /// Whether a folder of the path is a file. The JDK has no type for ENOTDIR, only the C library's
-  /// words.
-  static boolean isNotAFolder(FileSystemException failure) {
+  /// Whether a directory of the path is a file. The JDK has no type for ENOTDIR, only the C
+  /// library's words.
+  static boolean isNotADirectory(FileSystemException failure) {
     return "Not a directory".equals(failure.getReason());
   }
 

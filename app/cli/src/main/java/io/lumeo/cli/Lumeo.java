@@ -348,8 +348,8 @@ public final class Lumeo {
       case IOException e when e.getCause() instanceof AccessDeniedException denied ->
           explain(denied);
       case FileAlreadyExistsException e -> e.getFile() + " exists already; name another";
-      case FileSystemException e when ExitCode.isNotAFolder(e) ->
-          Path.of(e.getFile()).getParent() + " is not a folder; name that of a pool";
+      case FileSystemException e when ExitCode.isNotADirectory(e) ->
+          Path.of(e.getFile()).getParent() + " is not a directory; name that of a pool";
       case FileSystemException e when e.getReason() != null -> oneLine(e);
       case InterruptedIOException _ -> "interrupted; nothing is lost, start it again to go on";
       case IOException e -> oneLine(e);

@@ -17,7 +17,7 @@ import picocli.CommandLine.Option;
 public class PoolLocation {
   /// The help of `--dir`.
   public static final String DIRECTORY =
-      "The pool's directory (default: $LUMEO_DIR, else this folder if it holds a pool, else"
+      "The pool's directory (default: $LUMEO_DIR, else this directory if it holds a pool, else"
           + " ./lumeo-data).";
 
   private final Variables variables;
@@ -42,13 +42,13 @@ public class PoolLocation {
     return directory;
   }
 
-  /// Takes a folder as if it stood behind `--dir`.
-  public void takeDirectory(Path folder) {
-    directory = folder;
+  /// Takes a directory as if it stood behind `--dir`.
+  public void takeDirectory(Path dir) {
+    directory = dir;
     isDefault = false;
   }
 
-  /// What a command for people to paste needs after it to find the same folder.
+  /// What a command for people to paste needs after it to find the same directory.
   public String directoryOption() {
     return directory == null || isDefault ? "" : " --dir " + Words.quoted(directory.toString());
   }

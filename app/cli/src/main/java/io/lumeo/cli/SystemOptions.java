@@ -11,7 +11,7 @@ public class SystemOptions extends HostOptions {
   /// The help of `--state`.
   public static final String STATE =
       "Where plans and locks are kept (default: $LUMEO_STATE, else as the configuration says, else"
-          + " in the pool's folder or /var/lib/lumeo).";
+          + " in the pool's directory or /var/lib/lumeo).";
 
   @Mixin private TwoFiles twoFiles = new TwoFiles();
 

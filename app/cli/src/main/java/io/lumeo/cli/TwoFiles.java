@@ -21,18 +21,18 @@ public final class TwoFiles {
   @Nullable Path data;
 
   @Option(
-      names = "--catalogue",
+      names = "--catalog",
       paramLabel = "FILE",
       description = {
         "Where names, sizes and options are kept of a pool outside a directory",
         "(default: beside the metadata; to be given when that is a block device)."
       })
-  @Nullable Path catalogue;
+  @Nullable Path catalog;
 
   /// Made by picocli, which then fills it.
   public TwoFiles() {}
 
   public PoolPaths paths() {
-    return new PoolPaths(metadata, data, catalogue);
+    return new PoolPaths(metadata, data, catalog);
   }
 }

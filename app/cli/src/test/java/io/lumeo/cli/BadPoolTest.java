@@ -41,11 +41,11 @@ class BadPoolTest {
   }
 
   @Test
-  void aFileIsNoPoolsFolder() {
+  void aFileIsNoPoolsDirectory() {
     for (var command : new String[] {"volume list", "volume create w 1G", "pool show"}) {
       assertRefused(
           2,
-          metadata + " is not a folder; name that of a pool",
+          metadata + " is not a directory; name that of a pool",
           new CommandLineFixture(metadata).run(command.split(" ")));
     }
   }
@@ -64,7 +64,7 @@ class BadPoolTest {
     assertThat(outcome.exitCode()).isEqualTo(exitCode);
   }
 
-  /// Every file, the catalogue among them, with what is in it.
+  /// Every file, the catalog among them, with what is in it.
   private static Map<String, String> onDisk(Path directory) throws IOException {
     var content = new TreeMap<String, String>();
     try (var all = Files.list(directory)) {

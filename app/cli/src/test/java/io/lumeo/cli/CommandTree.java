@@ -23,7 +23,7 @@ final class CommandTree {
   final List<Entry> entries;
   private final CommandLine root;
 
-  CommandTree(Path folder) {
+  CommandTree(Path directory) {
     console =
         new Console(
             new BufferedReader(new StringReader("")),
@@ -31,7 +31,7 @@ final class CommandTree {
             new PrintWriter(new StringWriter()),
             () -> false,
             "lumeo");
-    var surroundings = new HostFixture(folder, HostFixture.example()).surroundings();
+    var surroundings = new HostFixture(directory, HostFixture.example()).surroundings();
     entries =
         AllCommands.entries(
             surroundings,
@@ -62,7 +62,7 @@ final class CommandTree {
   /// rest.
   Set<String> ofPools(String... options) {
     var commands = having(options);
-    commands.retainAll(having("--catalogue"));
+    commands.retainAll(having("--catalog"));
     commands.removeIf(command ->
         command.matches(
             "(lvm|plan|host) .*|forecast|\\w+ copy|snapshot (compare|hold|release|restore|verify)"));

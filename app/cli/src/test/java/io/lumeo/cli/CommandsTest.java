@@ -498,7 +498,7 @@ class CommandsTest {
     Files.writeString(scratch.resolve("file"), "");
     fails(
         2,
-        "is not a folder",
+        "is not a directory",
         new CommandLineFixture(scratch.resolve("file/pool")).run("pool", "create", "-n"));
 
     String[] where = {
@@ -611,7 +611,7 @@ class CommandsTest {
           snapshot rollback none --to s | 3 | there is no volume none
           pool create --block-size 65K  | 2 | 64 KiB to 1 GiB in steps of 64 KiB
           pool set --read-only perhaps  | 3 | perhaps
-          volume list --catalogue names | 2 | give both --meta and --data
+          volume list --catalog names | 2 | give both --meta and --data
           volum list                    | 2 | there is no command 'volum' (did you mean 'volume'?)
           vol list                      | 2 | there is no command 'vol' (did you mean 'volume'?)
           backup                    | 2 | 'lumeo snapshot copy' copies a snapshot elsewhere
@@ -690,7 +690,7 @@ class CommandsTest {
   }
 
   @Test
-  void aNewPoolNamesItsFolderInTheCommandThatServesIt(@TempDir Path other) {
+  void aNewPoolNamesItsDirectoryInTheCommandThatServesIt(@TempDir Path other) {
     assertThat(new CommandLineFixture(other).run("pool", "create", "--data-size", "64M").out())
         .contains("serve it with 'lumeo up %s' or".formatted(other));
   }
@@ -714,11 +714,11 @@ class CommandsTest {
   @Test
   void namesAreNotKeptWhereTheyAreForgotten(@TempDir Path other) {
     String[] devices = {"--meta", "/dev/no-such-meta", "--data", "/dev/no-such-data"};
-    fails(2, "say where with --catalogue FILE", at(devices, "volume", "list"));
+    fails(2, "say where with --catalog FILE", at(devices, "volume", "list"));
     fails(
         3,
         "no such file",
-        at(devices, "volume", "list", "--catalogue", other.resolve("names").toString()));
+        at(devices, "volume", "list", "--catalog", other.resolve("names").toString()));
   }
 
   @Test

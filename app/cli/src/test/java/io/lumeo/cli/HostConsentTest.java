@@ -34,20 +34,20 @@ class HostConsentTest {
           "tune layout",
           "tune snapshot-cost");
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private final SimulatedHost host = HostFixture.example();
   private HostFixture lumeo;
 
   @BeforeEach
   void configure() throws IOException {
-    lumeo = new HostFixture(folder, host);
+    lumeo = new HostFixture(directory, host);
     write("first");
   }
 
   private void write(String name) throws IOException {
     Files.writeString(
-        folder.resolve("lumeo.yaml"),
+        directory.resolve("lumeo.yaml"),
         """
         state: %1$s/state
         audit:
@@ -61,12 +61,12 @@ class HostConsentTest {
               - name: mail
             schedule: "@daily"
         """
-            .formatted(folder, name));
+            .formatted(directory, name));
   }
 
   private void asks(SimulatedHost asked, HostFixture commands, String line) throws IOException {
     var before = asked.shape();
-    var configuration = Files.readString(folder.resolve("lumeo.yaml"));
+    var configuration = Files.readString(directory.resolve("lumeo.yaml"));
 
     commands.fails(2, "nobody is there to be asked: say --yes to do it", line);
     var declined = commands.answering("n", line.split(" ", -1));
@@ -74,7 +74,7 @@ class HostConsentTest {
     assertThat(declined.err()).as(line).contains("Go on? [y/N]", "nothing was changed");
     assertThat(declined.exitCode()).as(line).isEqualTo(1);
     assertThat(asked.shape()).as(line).isEqualTo(before);
-    assertThat(Files.readString(folder.resolve("lumeo.yaml"))).as(line).isEqualTo(configuration);
+    assertThat(Files.readString(directory.resolve("lumeo.yaml"))).as(line).isEqualTo(configuration);
   }
 
   private void asks(String line) throws IOException {
@@ -83,7 +83,7 @@ class HostConsentTest {
 
   @Test
   void noCommandIsForgotten() {
-    var commands = new CommandTree(folder);
+    var commands = new CommandTree(directory);
     var known = new TreeSet<>(ASKING);
     known.addAll(commands.ofPools("--yes", "--dir"));
     // They need a cluster: ClientCommandsTest sees them ask.
@@ -116,7 +116,7 @@ class HostConsentTest {
 
   @Test
   void whatIsKnownNowIsNotReplacedUnasked() throws IOException {
-    var archive = folder.resolve("state.zip");
+    var archive = directory.resolve("state.zip");
     lumeo.ok("state backup " + archive);
     write("second");
     asks("state restore " + archive);
@@ -126,8 +126,8 @@ class HostConsentTest {
   void groupMetadataAreNotPutBackUnasked() throws IOException {
     var plain = new SimulatedHost();
     plain.thick("data", 50);
-    plain.withBackup(folder.resolve("state/vgcfg/b.vg").toString());
-    var commands = new HostFixture(folder, plain);
+    plain.withBackup(directory.resolve("state/vgcfg/b.vg").toString());
+    var commands = new HostFixture(directory, plain);
     commands.ok("lvm volume deactivate vg/data");
 
     asks(plain, commands, "lvm group restore vg --backup b.vg");
@@ -181,7 +181,7 @@ class HostConsentTest {
     var programs = new TreeSet<String>();
     var roomy =
         new HostFixture(
-            folder,
+            directory,
             ScriptedCommands.answering(command -> {
               programs.add(String.join(" ", command.arguments().subList(0, 2)));
               return ScriptedCommands.success(

@@ -179,7 +179,7 @@ class PoolCheckTest {
 
   @Test
   void aRootThatNothingProvesIsNotCalledLossless() throws IOException {
-    var catalogue = PoolFiles.in(directory).catalogue();
+    var catalog = PoolFiles.in(directory).catalog();
     byte[] crashed;
     try (var volumes = Volumes.open(PoolFiles.in(directory), null);
         var device = volumes.open("v");
@@ -188,13 +188,13 @@ class PoolCheckTest {
         device.write(block * 65536, arena.allocate(1).fill((byte) 7));
         device.flush();
       }
-      crashed = Files.readAllBytes(catalogue);
+      crashed = Files.readAllBytes(catalog);
     }
     zeroTheSuperblock();
     assertThat(lumeo.run("pool", "repair", "--dry-run").out())
         .contains("the root is known", "no known loss")
         .doesNotContain("after a discard");
-    Files.write(catalogue, crashed);
+    Files.write(catalog, crashed);
 
     assertThat(ok("pool", "repair", "--yes"))
         .contains("only 10 of ", "after a discard", "flushed writes may be lost")
@@ -205,7 +205,7 @@ class PoolCheckTest {
   void optionsOfARepairAreNotIgnoredOnSoundMetadata() {
     for (var option : List.of("--root=5", "--meta-size=32M")) {
       var refused = lumeo.run("pool", "repair", option, "--yes");
-      assertThat(refused.err()).contains("pool.meta.damaged.catalogue to ");
+      assertThat(refused.err()).contains("pool.meta.damaged.catalog to ");
       assertThat(refused.exitCode()).isEqualTo(2);
     }
   }
@@ -229,7 +229,7 @@ class PoolCheckTest {
         .contains("its --meta and --data");
     Files.delete(metadata.path());
     assertThat(lumeo.run("volume", "list").err()).contains("'lumeo pool restore'");
-    assertThat(lumeo.run("pool", "restore", directory.toString()).err()).contains("is a folder");
+    assertThat(lumeo.run("pool", "restore", directory.toString()).err()).contains("is a directory");
   }
 
   @Test

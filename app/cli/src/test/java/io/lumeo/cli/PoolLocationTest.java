@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 
 class PoolLocationTest {
   @Test
-  void aCommandToPasteRepeatsOnlyAFolderThatWasNamed() throws IOException {
+  void aCommandToPasteRepeatsOnlyADirectoryThatWasNamed() throws IOException {
     var location = new PoolLocation(_ -> Optional.of("/srv/usual"));
     assertThat(location.directory()).hasToString("/srv/usual");
     assertThat(location.directoryOption()).isEmpty();

@@ -32,20 +32,20 @@ import org.junit.jupiter.api.io.TempDir;
 class PoolPlanCommandsTest {
   private static final long MIB = 1 << 20;
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private StorageSystem system;
 
   @BeforeEach
   void make() throws IOException {
     var format = new Volumes.Format(64 << 10, 64 * MIB, 4 * MIB, PoolOptions.DEFAULT);
-    try (var volumes = Volumes.create(PoolFiles.in(folder), format)) {
+    try (var volumes = Volumes.create(PoolFiles.in(directory), format)) {
       volumes.createVolume("v", MIB, Set.of(), null, null);
       volumes.createSnapshot("s", "v", Set.of(OwnTags.MANAGED));
     }
     system =
         new DirectoryPool(
-            "pool", folder, folder.resolve("state"), InstantSource.system(), new Random(1));
+            "pool", directory, directory.resolve("state"), InstantSource.system(), new Random(1));
   }
 
   private static SortedSet<String> tags(String... tags) {
@@ -193,7 +193,7 @@ class PoolPlanCommandsTest {
   }
 
   private String commandLine(String words) {
-    return words.isEmpty() ? "" : "lumeo %s --dir %s".formatted(words, folder);
+    return words.isEmpty() ? "" : "lumeo %s --dir %s".formatted(words, directory);
   }
 
   @Test

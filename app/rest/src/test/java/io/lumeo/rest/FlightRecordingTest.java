@@ -20,21 +20,21 @@ import org.junit.jupiter.api.io.TempDir;
 
 class FlightRecordingTest {
   @Test
-  void aRecordingHoldsNoEnvironmentAndNoCommandLine(@TempDir Path folder) throws Exception {
+  void aRecordingHoldsNoEnvironmentAndNoCommandLine(@TempDir Path directory) throws Exception {
     var secret = UUID.randomUUID().toString();
-    var neighbour = new ProcessBuilder("grep", secret).start();
+    var neighbor = new ProcessBuilder("grep", secret).start();
     try (var other = new Recording(Configuration.getConfiguration("default"))) {
       other.start();
       var bytes = record();
 
       var text = new String(bytes, StandardCharsets.ISO_8859_1);
       assertThat(List.of(secret, System.getenv("PATH"))).noneMatch(text::contains);
-      assertThat(RecordingFile.readAllEvents(Files.write(folder.resolve("lumeo.jfr"), bytes)))
+      assertThat(RecordingFile.readAllEvents(Files.write(directory.resolve("lumeo.jfr"), bytes)))
           .extracting(event -> event.getEventType().getName())
           .contains("jdk.GCConfiguration")
           .doesNotContain("jdk.InitialSystemProperty", "jdk.JVMInformation");
     } finally {
-      neighbour.destroy();
+      neighbor.destroy();
     }
   }
 

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// A server's directory that was copied to another file system. Needs root.
 class RestServerIT extends RestServerTestBase {
 
-  /// The roots of two file systems have the same inode, and so have a folder and its snapshot.
+  /// The roots of two file systems have the same inode, and so have a directory and its snapshot.
   @Test
   void norHasACopyOnAnotherFileSystem(@TempDir Path one, @TempDir Path other) throws Exception {
     try (var _ = SmallDisk.mount(one, 1);

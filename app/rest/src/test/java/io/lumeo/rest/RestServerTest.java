@@ -298,18 +298,18 @@ class RestServerTest extends RestServerTestBase {
   /// Or nobody would record it.
   @Test
   void whatAServerWasToMakeIsNotMadeWithoutIt() throws Exception {
-    var folder =
+    var dir =
         new DirectoryPool(
             "far", directory, directory.resolve("here"), InstantSource.system(), new Random(1));
     running("test").write(directory);
-    var plan = folder.plan(volume("v"));
-    assertThat(folder.recordsChanges()).isTrue();
+    var plan = dir.plan(volume("v"));
+    assertThat(dir.recordsChanges()).isTrue();
 
     running("test").remove(directory);
 
-    assertThatThrownBy(() -> folder.apply(plan, io.lumeo.common.Progress.none()))
+    assertThatThrownBy(() -> dir.apply(plan, io.lumeo.common.Progress.none()))
         .isInstanceOf(StorageFailure.Moved.class);
-    assertThat(folder.recordsChanges()).isFalse();
+    assertThat(dir.recordsChanges()).isFalse();
   }
 
   @ParameterizedTest
@@ -663,7 +663,7 @@ class RestServerTest extends RestServerTestBase {
 
   /// Or commands for the copy would change the original.
   @Test
-  void aCopyOfAServedFolderHasNoServer(@TempDir Path copy) throws Exception {
+  void aCopyOfAServedDirectoryHasNoServer(@TempDir Path copy) throws Exception {
     running("test").write(directory);
     Files.copy(directory.resolve("server.json"), copy.resolve("server.json"));
 

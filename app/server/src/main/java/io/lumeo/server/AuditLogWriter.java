@@ -156,7 +156,7 @@ final class AuditLogWriter implements Auditor {
         .toList();
   }
 
-  /// At a blank: half a secret would not be recognised and masked.
+  /// At a blank: half a secret would not be recognized and masked.
   private static String cut(String text, int longest) {
     if (text.length() <= longest) {
       return text;

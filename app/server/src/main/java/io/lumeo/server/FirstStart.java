@@ -1,7 +1,7 @@
 package io.lumeo.server;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.block.TrustedFolder;
+import io.lumeo.block.TrustedDirectory;
 import io.lumeo.thin.volume.PoolFiles;
 import io.lumeo.thin.volume.Volumes;
 import java.io.IOException;
@@ -30,8 +30,8 @@ final class FirstStart {
   }
 
   private boolean isBegun() throws IOException {
-    try (var folder = TrustedFolder.open(options.directory())) {
-      return folder.has(MARK);
+    try (var directory = TrustedDirectory.open(options.directory())) {
+      return directory.has(MARK);
     } catch (NoSuchFileException _) {
       return false;
     }
@@ -48,23 +48,23 @@ final class FirstStart {
           "there is no pool in %s to be read; leave out --read-only to make one"
               .formatted(files.metadata().toAbsolutePath().getParent()));
     }
-    try (var folder = TrustedFolder.make(options.directory())) {
-      folder.requireOwn();
-      return make(folder);
+    try (var directory = TrustedDirectory.make(options.directory())) {
+      directory.requireOwn();
+      return make(directory);
     }
   }
 
-  private Volumes make(TrustedFolder folder) throws IOException {
-    if (!folder.has(MARK)) {
-      folder.create(MARK, TrustedFolder.READABLE).close();
+  private Volumes make(TrustedDirectory directory) throws IOException {
+    if (!directory.has(MARK)) {
+      directory.create(MARK, TrustedDirectory.READABLE).close();
     }
-    var volumes = makeOrOpen(folder);
+    var volumes = makeOrOpen(directory);
     try {
       if (volumes.list().isEmpty()) {
         volumes.createVolume(
             options.firstVolume(), options.firstVolumeBytes(), Set.of(), null, null);
       }
-      folder.delete(MARK);
+      directory.delete(MARK);
       return volumes;
     } catch (IOException | RuntimeException e) {
       volumes.close();
@@ -72,14 +72,14 @@ final class FirstStart {
     }
   }
 
-  private Volumes makeOrOpen(TrustedFolder folder) throws IOException {
+  private Volumes makeOrOpen(TrustedDirectory directory) throws IOException {
     try {
       return Volumes.create(files, options.format().spec().format(files));
     } catch (StorageException.AlreadyExists _) {
       return Volumes.open(files, null); // all of it but the volume was made
     } catch (IOException | RuntimeException e) {
       if (isNothingThere()) {
-        folder.delete(MARK);
+        directory.delete(MARK);
       }
       throw e;
     }

@@ -1,6 +1,6 @@
 package io.lumeo.server;
 
-import io.lumeo.block.TrustedFolder;
+import io.lumeo.block.TrustedDirectory;
 import java.io.ByteArrayOutputStream;
 import java.io.Closeable;
 import java.io.FileOutputStream;
@@ -10,10 +10,10 @@ import java.nio.file.Path;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
 
-/// The log file of `lumeo up`, in the pool's folder. When it is full it replaces the one before.
+/// The log file of `lumeo up`, in the pool's directory. When it is full it replaces the one before.
 ///
-/// Lines wait in memory until [#open], because a server that fails to start must leave its folder
-/// as it was. Thread-safe.
+/// Lines wait in memory until [#open], because a server that fails to start must leave its
+/// directory as it was. Thread-safe.
 public final class LogFile implements Closeable {
   static final String NAME = "lumeo.log";
   static final int MAX_BYTES = 4 << 20;
@@ -21,17 +21,17 @@ public final class LogFile implements Closeable {
   private static final AtomicReference<Optional<LogFile>> CURRENT =
       new AtomicReference<>(Optional.empty());
 
-  private final Path folder;
+  private final Path directory;
   private OutputStream out = new ByteArrayOutputStream();
   private long sizeBytes;
 
-  private LogFile(Path folder) {
-    this.folder = folder;
+  private LogFile(Path directory) {
+    this.directory = directory;
   }
 
   /// Takes the log of this process until it is closed.
-  public static LogFile begin(Path folder) {
-    var log = new LogFile(folder);
+  public static LogFile begin(Path directory) {
+    var log = new LogFile(directory);
     CURRENT.set(Optional.of(log));
     return log;
   }
@@ -59,19 +59,19 @@ public final class LogFile implements Closeable {
 
   /// A stream and not a channel, which one interrupted thread would close for all.
   private void open(boolean anew) throws IOException {
-    try (var trusted = TrustedFolder.open(folder)) {
+    try (var trusted = TrustedDirectory.open(directory)) {
       trusted.requireOwn();
       if (anew && trusted.has(NAME)) {
         trusted.rename(NAME, NAME + ".1");
       }
       if (!trusted.has(NAME)) {
-        trusted.create(NAME, TrustedFolder.PRIVATE).close();
+        trusted.create(NAME, TrustedDirectory.PRIVATE).close();
       }
       trusted.requireOwn(NAME);
       sizeBytes = trusted.check(NAME).size();
     }
     var before = out;
-    out = new FileOutputStream(folder.resolve(NAME).toFile(), true);
+    out = new FileOutputStream(directory.resolve(NAME).toFile(), true);
     before.close();
   }
 

@@ -34,7 +34,7 @@ final class LoginCommand implements Callable<Integer> {
       paramLabel = "DIR",
       arity = "0..1",
       description =
-          "The server's folder (default: $LUMEO_DIR, else the pool of this folder, else the one"
+          "The server's directory (default: $LUMEO_DIR, else the pool of this directory, else the one"
               + " that the configuration names).")
   private @Nullable Path directory;
 
@@ -45,33 +45,33 @@ final class LoginCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws StorageFailure, IOException {
-    var folder = directory == null ? usualFolder() : directory;
+    var dir = directory == null ? usualDirectory() : directory;
     var server =
-        ServerClient.find(folder)
+        ServerClient.find(dir)
             .orElseThrow(() ->
                 new StorageException.NotFound(
-                    "no server runs in %s; name its folder, or %s"
-                        .formatted(folder, howToStart(folder))));
+                    "no server runs in %s; name its directory, or %s"
+                        .formatted(dir, howToStart(dir))));
     console.out().println(server.signInLink());
     return ExitCode.OK.code();
   }
 
   /// `lumeo up` makes a pool where it finds none.
-  private static String howToStart(Path folder) {
-    if (PoolDirectories.holdsPool(folder)) {
-      return "start one with 'lumeo up %s'".formatted(Words.quoted(folder.toString()));
+  private static String howToStart(Path dir) {
+    if (PoolDirectories.holdsPool(dir)) {
+      return "start one with 'lumeo up %s'".formatted(Words.quoted(dir.toString()));
     }
-    return Files.exists(folder) ? "start its server" : "make a pool with 'lumeo up'";
+    return Files.exists(dir) ? "start its server" : "make a pool with 'lumeo up'";
   }
 
   /// `lumeo serve` keeps its token with its pool, or with its state if it serves no pool.
-  private Path usualFolder() throws IOException {
+  private Path usualDirectory() throws IOException {
     var pool = PoolDirectories.defaultDirectory(environment.variables());
     var file = ConfigurationFile.of(null, environment);
     if (Files.isDirectory(pool) || !Files.exists(file.path())) {
       return pool;
     }
     var read = file.read();
-    return read.server().pool().map(ServerSettings.ServedPool::folder).orElse(read.state());
+    return read.server().pool().map(ServerSettings.ServedPool::directory).orElse(read.state());
   }
 }

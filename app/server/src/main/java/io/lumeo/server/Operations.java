@@ -13,7 +13,7 @@ import io.lumeo.agent.watch.Watch;
 import io.lumeo.block.StorageException;
 import io.lumeo.cli.Version;
 import io.lumeo.configuration.Configuration;
-import io.lumeo.configuration.ConfigurationFolder;
+import io.lumeo.configuration.ConfigurationDirectory;
 import io.lumeo.configuration.Secrets;
 import io.lumeo.configuration.settings.ProviderSettings;
 import io.lumeo.http.Role;
@@ -124,7 +124,7 @@ public final class Operations implements Closeable {
             new Agent.Parts(
                 around.time(),
                 around.random(),
-                new ConfiguredHosts(around, folder -> access(folder, pool)).ofAgent(),
+                new ConfiguredHosts(around, dir -> access(dir, pool)).ofAgent(),
                 state -> watching(state, watching, events, pool),
                 secrets),
             new Hangup());
@@ -153,25 +153,27 @@ public final class Operations implements Closeable {
         pool.map(ServedPool::volumes),
         host ->
             pool.isPresent()
-                && host.location().directory().filter(pool.get()::isServedFrom).isPresent());
+                && host.location()
+                    .selectingDirectory()
+                    .filter(pool.get()::isServedFrom)
+                    .isPresent());
   }
 
-  private static Optional<PoolAccess> access(Path folder, Optional<ServedPool> pool) {
-    return pool.filter(served -> served.isServedFrom(folder))
-        .map(served -> new Lent(served, folder));
+  private static Optional<PoolAccess> access(Path dir, Optional<ServedPool> pool) {
+    return pool.filter(served -> served.isServedFrom(dir)).map(served -> new Lent(served, dir));
   }
 
-  /// The served pool as a system that no configuration names. Its plans are kept in its folder.
+  /// The served pool as a system that no configuration names. Its plans are kept in its directory.
   static HostSetup unconfigured(String name, Path directory, ServedPool pool) {
-    var folder = directory.toAbsolutePath().normalize();
-    return new ConfiguredHosts(ProcessEnvironment.real(), _ -> Optional.of(new Lent(pool, folder)))
+    var dir = directory.toAbsolutePath().normalize();
+    return new ConfiguredHosts(ProcessEnvironment.real(), _ -> Optional.of(new Lent(pool, dir)))
         .ofAgent()
-        .open(ConfiguredHosts.inFolder(name, folder), folder.resolve(PoolConfiguration.STATE));
+        .open(ConfiguredHosts.inDirectory(name, dir), dir.resolve(PoolConfiguration.STATE));
   }
 
   /// The pool of this process, without the way through its own doors: these open later and close
   /// earlier.
-  private record Lent(ServedPool pool, Path folder) implements PoolAccess {
+  private record Lent(ServedPool pool, Path dir) implements PoolAccess {
     @Override
     public OpenPool connect() {
       return pool.volumes().lend();
@@ -184,7 +186,7 @@ public final class Operations implements Closeable {
 
     @Override
     public List<String> options() {
-      return List.of("--dir", folder.toString());
+      return List.of("--dir", dir.toString());
     }
   }
 
@@ -202,7 +204,7 @@ public final class Operations implements Closeable {
       throws IOException {
     var state = agent.state();
     var clock = state.time();
-    var managed = new ManagedSystems(agent, watch, new ConfigurationFolder(file));
+    var managed = new ManagedSystems(agent, watch, new ConfigurationDirectory(file));
     var systems = new ServedSystems(Optional.of(managed), pool, poolState);
     var told = state.configuration().get().server();
     http.events(events)

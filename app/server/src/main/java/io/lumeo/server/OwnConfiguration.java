@@ -1,48 +1,48 @@
 package io.lumeo.server;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.block.TrustedFolder;
+import io.lumeo.block.TrustedDirectory;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.service.config.ConfigurationFile;
 import io.lumeo.service.config.PoolConfiguration;
 import java.io.IOException;
 import java.nio.file.Path;
 
-/// The configuration file in a pool's folder. The first `lumeo up` writes it; after that it is the
-/// owner's to edit.
+/// The configuration file in a pool's directory. The first `lumeo up` writes it; after that it is
+/// the owner's to edit.
 final class OwnConfiguration {
   static final String NAME = PoolConfiguration.FILE;
 
-  private final Path folder;
+  private final Path directory;
 
-  /// @param folder that is served
-  OwnConfiguration(Path folder) {
-    this.folder = folder.toAbsolutePath().normalize();
+  /// @param directory that is served
+  OwnConfiguration(Path directory) {
+    this.directory = directory.toAbsolutePath().normalize();
   }
 
   Path file() {
-    return folder.resolve(NAME);
+    return directory.resolve(NAME);
   }
 
-  /// Its contents. It is written if missing, and updated if its folder was moved or copied.
+  /// Its contents. It is written if missing, and updated if its directory was moved or copied.
   ///
-  /// @throws StorageException.InvalidArgument if it has mistakes, or is not about this folder
+  /// @throws StorageException.InvalidArgument if it has mistakes, or is not about this directory
   /// @throws StorageException.Denied if another user could have written it, or the state
   Configuration read() throws IOException {
-    PoolConfiguration.prepare(folder);
-    try (var trusted = TrustedFolder.open(folder)) {
+    PoolConfiguration.prepare(directory);
+    try (var trusted = TrustedDirectory.open(directory)) {
       return read(trusted);
     }
   }
 
-  private Configuration read(TrustedFolder trusted) throws IOException {
+  private Configuration read(TrustedDirectory trusted) throws IOException {
     var configuration = new ConfigurationFile(file()).read();
-    if (PoolConfiguration.follow(trusted, folder, configuration)) {
+    if (PoolConfiguration.follow(trusted, directory, configuration)) {
       configuration = new ConfigurationFile(file()).read();
     }
-    if (!PoolConfiguration.pools(configuration).contains(folder)) {
+    if (!PoolConfiguration.pools(configuration).contains(directory)) {
       throw new StorageException.InvalidArgument(
-          "%s does not name this folder among its hosts, as if it had come from elsewhere; mend it, or move it away and a new one is written"
+          "%s does not name this directory among its hosts, as if it had come from elsewhere; mend it, or move it away and a new one is written"
               .formatted(file()));
     }
     return configuration;

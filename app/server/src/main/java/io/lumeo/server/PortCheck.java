@@ -1,7 +1,7 @@
 package io.lumeo.server;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.block.TrustedFolder;
+import io.lumeo.block.TrustedDirectory;
 import io.lumeo.nbd.SocketAddresses;
 import java.io.Closeable;
 import java.io.IOException;
@@ -76,10 +76,10 @@ final class PortCheck {
   }
 
   private static boolean isThere(Path socket) throws IOException {
-    try (var folder = TrustedFolder.around(socket)) {
-      return folder.has(String.valueOf(socket.getFileName()));
+    try (var directory = TrustedDirectory.around(socket)) {
+      return directory.has(String.valueOf(socket.getFileName()));
     } catch (NoSuchFileException _) {
-      return false; // nor is its folder yet
+      return false; // nor is its directory yet
     }
   }
 

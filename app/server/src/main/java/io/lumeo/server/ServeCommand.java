@@ -88,10 +88,10 @@ final class ServeCommand implements Callable<Integer> {
   }
 
   private static ServerOptions options(ServedPool pool, InetSocketAddress rest) throws IOException {
-    var socket = pool.socket().orElse(pool.folder().resolve(RunningServer.SOCKET));
+    var socket = pool.socket().orElse(pool.directory().resolve(RunningServer.SOCKET));
     return new ServerOptions(
-        pool.folder(),
-        PoolFiles.in(pool.folder()),
+        pool.directory(),
+        PoolFiles.in(pool.directory()),
         new PoolFormat(),
         ServerOptions.FIRST_VOLUME,
         ServerOptions.FIRST_VOLUME_BYTES,

@@ -1,7 +1,7 @@
 package io.lumeo.server;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.block.TrustedFolder;
+import io.lumeo.block.TrustedDirectory;
 import io.lumeo.common.json.Records;
 import io.lumeo.nbd.CommandStatistics;
 import io.lumeo.nbd.SocketAddresses;
@@ -87,8 +87,9 @@ public final class ServedPool implements Closeable {
       if (!isNew) {
         PortCheck.require(options); // who has the pool was more to the point
       }
-      try (var folder = TrustedFolder.make(options.directory())) {
-        folder.requireOwn(); // who can choose its token or its configuration commands this process
+      try (var directory = TrustedDirectory.make(options.directory())) {
+        directory
+            .requireOwn(); // who can choose its token or its configuration commands this process
       }
       return new ServedPool(options, volumes, isNew);
     } catch (IOException | RuntimeException e) {
@@ -261,10 +262,10 @@ public final class ServedPool implements Closeable {
     return isNew;
   }
 
-  /// Whether it is the pool that belongs to a folder: its files are there, or it is served from
+  /// Whether it is the pool that belongs to a directory: its files are there, or it is served from
   /// there.
-  boolean isServedFrom(Path folder) {
-    return options.directory().toAbsolutePath().normalize().equals(folder.normalize());
+  boolean isServedFrom(Path directory) {
+    return options.directory().toAbsolutePath().normalize().equals(directory.normalize());
   }
 
   /// Where its files lie.

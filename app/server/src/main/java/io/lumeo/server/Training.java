@@ -30,7 +30,7 @@ final class Training {
     var pool = Path.of(arguments[0], "pool");
     run(new StopAfterCommands(pool), "up", pool.toString(), "--rest", "0");
     try (var cluster = InProcessCluster.start(Path.of(arguments[0], "cluster"), 1, 3, 1)) {
-      runCommands(cluster.folder());
+      runCommands(cluster.directory());
     }
     System.exit(0); // idle threads of Ratis would delay the exit
   }

@@ -33,14 +33,14 @@ class AddingDisksTest {
   private static final Map<String, String> FIRST = Map.of("name", "disk-1", "capacity", "32G");
 
   @TempDir(factory = InMemory.class)
-  Path folder;
+  Path directory;
 
   private ClusterFixture cluster;
   private NodeConfiguration datanode;
 
   @BeforeEach
   void start() throws IOException, StorageFailure {
-    cluster = ClusterFixture.start(folder, 1, 1);
+    cluster = ClusterFixture.start(directory, 1, 1);
     datanode = cluster.nodes().layout().node(NODE);
   }
 
@@ -50,11 +50,11 @@ class AddingDisksTest {
   }
 
   @Test
-  void onlyAnEmptyFolderIsTakenAndItIsUsedAtOnceAndAfterARestart() throws Exception {
-    var empty = Files.createDirectories(folder.resolve("new/lost+found")).getParent();
+  void onlyAnEmptyDirectoryIsTakenAndItIsUsedAtOnceAndAfterARestart() throws Exception {
+    var empty = Files.createDirectories(directory.resolve("new/lost+found")).getParent();
     refuseWhatIsWrong(Objects.requireNonNull(empty));
 
-    var broken = Files.createDirectory(folder.resolve("broken"));
+    var broken = Files.createDirectory(directory.resolve("broken"));
     var obstacle = Files.createDirectory(broken.resolve("store.lock"));
     configure(List.of(FIRST, disk("disk-2", empty), disk("broken", broken)));
     var own = Credentials.load(datanode.certificates());
@@ -83,7 +83,7 @@ class AddingDisksTest {
     await().atMost(Timeouts.HANG).until(() -> disks().getFirst().capacityBytes() == 600L << 30);
 
     cluster.nodes().stop(NODE);
-    var foreign = folder.resolve("foreign");
+    var foreign = directory.resolve("foreign");
     Files.createFile(foreign.resolve("owner.datanode-9@elsewhere"));
     configure(List.of(FIRST, disk("disk-2", empty), disk("disk-3", foreign)));
     cluster.nodes().start(NodeConfiguration.read(datanode.file(), Peer.Role.DATANODE));
@@ -94,21 +94,21 @@ class AddingDisksTest {
   }
 
   private void refuseWhatIsWrong(Path empty) throws IOException {
-    var used = datanode.dataFolder().resolve("disk-1");
-    var foreign = Files.createDirectory(folder.resolve("foreign"));
+    var used = datanode.dataDirectory().resolve("disk-1");
+    var foreign = Files.createDirectory(directory.resolve("foreign"));
     Files.createFile(foreign.resolve("store.data"));
     var wrong =
         Map.of(
-            folder.resolve("missing"),
-            "no such folder",
+            directory.resolve("missing"),
+            "no such directory",
             used.resolve("inner"),
-            "overlaps the folder of disk disk-1",
-            datanode.dataFolder(),
-            "overlaps the folder of disk disk-1",
-            Files.createSymbolicLink(folder.resolve("link"), used),
+            "overlaps the directory of disk disk-1",
+            datanode.dataDirectory(),
+            "overlaps the directory of disk disk-1",
+            Files.createSymbolicLink(directory.resolve("link"), used),
             "overlaps",
             empty.resolve("lost+found"),
-            "overlaps the folder of disk good",
+            "overlaps the directory of disk good",
             used,
             "is that of another disk",
             foreign,
@@ -116,7 +116,7 @@ class AddingDisksTest {
             datanode.certificates(),
             "holds other files",
             datanode.file(),
-            "no folder");
+            "no directory");
     for (var each : wrong.entrySet()) {
       configure(List.of(FIRST, disk("good", empty), disk("bad", each.getKey())));
       assertThat(cluster.refused(ExitCode.USAGE, ADD)).contains(each.getValue());

@@ -19,10 +19,10 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 class AgentIT {
   private static final int SECONDS = (int) Timeouts.HANG.toSeconds();
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private Path write(String pollInterval) throws Exception {
-    var file = folder.resolve("lumeo.yaml");
+    var file = directory.resolve("lumeo.yaml");
     Files.writeString(
         file,
         """
@@ -34,14 +34,14 @@ class AgentIT {
         monitors:
           pollInterval: %2$s
         """
-            .formatted(folder, pollInterval));
+            .formatted(directory, pollInterval));
     return file;
   }
 
   @Test
   void itReloadsOnHangupAndStopsOnTermination() throws Exception {
     var file = write("15s");
-    try (var agent = LumeoProcess.agent(file, folder.resolve("agent.log"), Map.of())) {
+    try (var agent = LumeoProcess.agent(file, directory.resolve("agent.log"), Map.of())) {
       awaitRecord("agent.start", agent);
 
       var second = LumeoProcess.run("agent", "--config", file.toString());
@@ -58,7 +58,7 @@ class AgentIT {
 
       assertThat(agent.signal("TERM")).as(agent.log()).isZero();
     }
-    assertThat(Files.readString(folder.resolve("audit.jsonl"))).contains("agent.stop");
+    assertThat(Files.readString(directory.resolve("audit.jsonl"))).contains("agent.stop");
     write("20s");
     var verified = LumeoProcess.run("audit", "verify", "--config", file.toString());
     assertThat(verified.output()).contains("are as they were written");
@@ -85,7 +85,7 @@ class AgentIT {
 
   @Test
   void itTellsSystemdWhenItIsReadyAndThatItIsWell() throws Exception {
-    var socket = folder.resolve("notify");
+    var socket = directory.resolve("notify");
     var listener =
         new ProcessBuilder("python3", "-c", LISTENER, socket.toString())
             .redirectErrorStream(true)
@@ -93,7 +93,8 @@ class AgentIT {
     try (var heard = listener.inputReader()) {
       assertThat(heard.readLine()).isEqualTo("listening");
       var variables = Map.of("NOTIFY_SOCKET", socket.toString(), "WATCHDOG_USEC", "2000000");
-      try (var agent = LumeoProcess.agent(write("15s"), folder.resolve("agent.log"), variables)) {
+      try (var agent =
+          LumeoProcess.agent(write("15s"), directory.resolve("agent.log"), variables)) {
         var from = agent.pid() + " ";
         assertThat(next(heard)).isEqualTo(from + "READY=1 STATUS=looking after 0 hosts");
         assertThat(next(heard)).isEqualTo(from + "WATCHDOG=1");
@@ -121,7 +122,7 @@ class AgentIT {
 
   private void awaitRecord(String text, LumeoProcess agent) throws Exception {
     var deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(SECONDS);
-    var record = folder.resolve("audit.jsonl");
+    var record = directory.resolve("audit.jsonl");
     while (!Files.exists(record) || !Files.readString(record).contains(text)) {
       agent.expectRunning();
       assertThat(System.nanoTime()).as(agent.log()).isLessThan(deadline);

@@ -18,24 +18,25 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 
-/// Asks a server as its owner does, who can read the token in its folder.
+/// Asks a server as its owner does, who can read the token in its directory.
 final class ApiClient implements AutoCloseable {
   private final HttpClient http = HttpClient.newHttpClient();
   private final String address;
-  private final Path folder;
+  private final Path directory;
 
   /// @param address as `http://127.0.0.1:9000`
-  /// @param folder that has the token
-  ApiClient(String address, Path folder) {
+  /// @param directory that has the token
+  ApiClient(String address, Path directory) {
     this.address = address;
-    this.folder = folder;
+    this.directory = directory;
   }
 
   HttpResponse<String> send(String method, String path, String body, String... headers)
       throws IOException, InterruptedException {
     var request =
         HttpRequest.newBuilder(URI.create(address + "/api/v1" + path))
-            .header("Authorization", "Bearer " + Files.readString(folder.resolve("token")).strip())
+            .header(
+                "Authorization", "Bearer " + Files.readString(directory.resolve("token")).strip())
             .method(
                 method, body.isEmpty() ? BodyPublishers.noBody() : BodyPublishers.ofString(body));
     if (!body.isEmpty()) {

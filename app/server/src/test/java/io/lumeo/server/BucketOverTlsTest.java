@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.cluster.network.Credentials;
-import io.lumeo.cluster.node.ClusterFolder;
+import io.lumeo.cluster.node.ClusterDirectory;
 import io.lumeo.cluster.node.LocalCluster;
 import io.lumeo.copies.buckets.BucketUrl;
 import io.lumeo.copies.buckets.ObjectStore;
@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// The S3 client verifies the server's certificate chain and host name.
 class BucketOverTlsTest {
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @Test
   void itsAuthorityAndItsNameMustBeRight()
@@ -46,8 +46,8 @@ class BucketOverTlsTest {
 
   private Path certificates(String cluster) throws IOException {
     var shape = new LocalCluster.Shape(1, 1, 1, LocalCluster.randomLoopback());
-    return LocalCluster.create(new ClusterFolder(folder.resolve(cluster)), shape)
-        .folder()
+    return LocalCluster.create(new ClusterDirectory(directory.resolve(cluster)), shape)
+        .directory()
         .credentials();
   }
 

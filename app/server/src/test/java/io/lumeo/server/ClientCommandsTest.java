@@ -7,7 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cluster.files.ClusterFiles;
 import io.lumeo.cluster.network.AdminClient;
-import io.lumeo.cluster.node.ClusterFolder;
+import io.lumeo.cluster.node.ClusterDirectory;
 import io.lumeo.cluster.node.InProcessCluster;
 import io.lumeo.cluster.node.LocalCluster;
 import io.lumeo.cluster.protocol.ClusterException;
@@ -31,7 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// The commands of `lumeo client` on a real cluster.
 class ClientCommandsTest {
   @TempDir(factory = InMemory.class)
-  static Path folder;
+  static Path directory;
 
   private static ClusterFixture cluster;
 
@@ -41,13 +41,13 @@ class ClientCommandsTest {
   @BeforeAll
   static void start() throws Exception {
     var shape = new LocalCluster.Shape(1, 2, 1, LocalCluster.randomLoopback());
-    var layout = LocalCluster.create(new ClusterFolder(folder.resolve("c")), shape);
+    var layout = LocalCluster.create(new ClusterDirectory(directory.resolve("c")), shape);
     cluster =
         ClusterFixture.of(
-            InProcessCluster.start(layout, (node, _, service) -> faulty(node, service)), folder);
+            InProcessCluster.start(layout, (node, _, service) -> faulty(node, service)), directory);
     cluster.lumeo("client rule / --replicas 2");
-    Files.writeString(folder.resolve("one"), "one");
-    Files.writeString(folder.resolve("two"), "two");
+    Files.writeString(directory.resolve("one"), "one");
+    Files.writeString(directory.resolve("two"), "two");
   }
 
   private static Service faulty(String node, Service service) {
@@ -71,7 +71,7 @@ class ClientCommandsTest {
   void aFileComesBackAsItWentAndFromTheTrash() throws Exception {
     var id = cluster.lumeo("client upload DIR/one docs/ --meta owner=ann").strip();
 
-    assertThat(cluster.lumeo("client list")).containsPattern("folder .* docs/\n");
+    assertThat(cluster.lumeo("client list")).containsPattern("directory .* docs/\n");
     assertThat(cluster.lumeo("client list docs/ -o wide"))
         .containsPattern(id + " +file +3 B .* docs/one .*owner=ann");
     assertThat(cluster.lumeo("client delete " + id)).contains("the trash keeps it 1d");
@@ -80,7 +80,7 @@ class ClientCommandsTest {
     cluster.lumeo("client restore docs/one");
     cluster.lumeo("client download " + id + " DIR/back");
 
-    assertThat(folder.resolve("back")).hasContent("one");
+    assertThat(directory.resolve("back")).hasContent("one");
     assertThat(cluster.lumeo("client status")).containsPattern("files: +[1-9]");
     assertThat(cluster.lumeo("audit list")).contains("file.delete", "file.restore");
   }
@@ -106,7 +106,7 @@ class ClientCommandsTest {
   }
 
   @Test
-  void aFolderIsTakenForOneWithOrWithoutItsSlash() {
+  void aDirectoryIsTakenForOneWithOrWithoutItsSlash() {
     cluster.lumeo("client upload DIR/one reports/");
     cluster.lumeo("client upload DIR/two reports");
     assertThat(cluster.lumeo("client download reports/two -")).isEqualTo("two");
@@ -114,11 +114,11 @@ class ClientCommandsTest {
     for (var verb : List.of("download", "verify", "delete")) {
       for (var name : List.of(" reports", " reports/")) {
         assertThat(cluster.refused(ExitCode.USAGE, "client " + verb + name))
-            .containsPattern("it is a folder; .* reports/ --dir /");
+            .containsPattern("it is a directory; .* reports/ --dir /");
       }
     }
     assertThat(cluster.refused(ExitCode.USAGE, "client download reports/two DIR/missing/"))
-        .contains("there is no folder");
+        .contains("there is no directory");
     assertThat(cluster.refused(ExitCode.USAGE, "client rule reports --keep-trash 2d"))
         .contains("write reports/, or say --prefix");
     cluster.lumeo("client rule reports/2026- --prefix --keep-trash 1d");
@@ -126,7 +126,7 @@ class ClientCommandsTest {
   }
 
   @Test
-  void aFolderIsDeletedAndRestoredWholeAndNothingBesideIt() {
+  void aDirectoryIsDeletedAndRestoredWholeAndNothingBesideIt() {
     for (var path : List.of("tree/a", "tree/deep/b", "tree/scratch/c", "tree-2/d")) {
       cluster.lumeo("client upload DIR/one " + path);
     }
@@ -211,8 +211,8 @@ class ClientCommandsTest {
   }
 
   @Test
-  void aPathCannotLeadADownloadOutOfItsFolder() throws Exception {
-    var inner = Files.createDirectory(folder.resolve("inner"));
+  void aPathCannotLeadADownloadOutOfItsDirectory() throws Exception {
+    var inner = Files.createDirectory(directory.resolve("inner"));
     cluster.lumeo("client upload DIR/two ../escaped");
     cluster.lumeo("client upload DIR/two up/..");
 
@@ -220,12 +220,12 @@ class ClientCommandsTest {
     assertThat(cluster.refused(ExitCode.USAGE, "client download up/.. DIR/inner")).contains("name");
 
     assertThat(inner.resolve("escaped")).exists();
-    assertThat(folder.resolve("escaped")).doesNotExist();
+    assertThat(directory.resolve("escaped")).doesNotExist();
   }
 
   @Test
   void aDownloadFollowsNoPlantedLinkAndKeepsAPrivateFilePrivate() throws Exception {
-    var shared = Files.createDirectory(folder.resolve("shared"));
+    var shared = Files.createDirectory(directory.resolve("shared"));
     Files.createSymbolicLink(shared.resolve("planted"), Path.of("/dev/null"));
     var secret = Files.createFile(shared.resolve("secret"));
     var onlyOwner = PosixFilePermissions.fromString("rw-------");

@@ -47,9 +47,9 @@ class ClusterApiTest {
   private ApiDocument document;
 
   @BeforeAll
-  void start(@TempDir(factory = InMemory.class) Path folder) throws Exception {
-    cluster = ClusterFixture.start(folder, 1, 3);
-    var file = cluster.nodes().folder().resolve("lumeo.yaml");
+  void start(@TempDir(factory = InMemory.class) Path directory) throws Exception {
+    cluster = ClusterFixture.start(directory, 1, 3);
+    var file = cluster.nodes().directory().resolve("lumeo.yaml");
     var configuration = new ConfigurationFile(file).read();
     var real = ProcessEnvironment.real();
     var environment =
@@ -60,7 +60,7 @@ class ClusterApiTest {
             real.connections(),
             time,
             new Random(42));
-    var pool = Files.createDirectory(folder.resolve("pool"));
+    var pool = Files.createDirectory(directory.resolve("pool"));
     server =
         Server.start(
             ServerOptions.onFreePorts(pool),
@@ -250,7 +250,7 @@ class ClusterApiTest {
     cluster.write("single", 0, 0x5a);
     restart("datanode-3"); // moves the data from the log to its place
     var data =
-        cluster.nodes().layout().node("datanode-3").dataFolder().resolve("disk-1/store.data");
+        cluster.nodes().layout().node("datanode-3").dataDirectory().resolve("disk-1/store.data");
 
     try (var file = new RandomAccessFile(data.toFile(), "rw")) {
       var page = new byte[4096];
@@ -274,12 +274,12 @@ class ClusterApiTest {
   }
 
   @Test
-  void aDiskThatCannotBeOpenedAtTheStartIsTold(@TempDir Path folder) throws Exception {
+  void aDiskThatCannotBeOpenedAtTheStartIsTold(@TempDir Path directory) throws Exception {
     var node = cluster.nodes().layout().node("datanode-1");
     var role = (NodeConfiguration.DatanodeRole) node.role();
     var sound = role.disks().getFirst();
-    var noFolder = Files.createFile(folder.resolve("file")).resolve("disk");
-    var broken = Records.with(sound, Map.of("name", "disk-2", "folder", noFolder));
+    var noDirectory = Files.createFile(directory.resolve("file")).resolve("disk");
+    var broken = Records.with(sound, Map.of("name", "disk-2", "directory", noDirectory));
 
     cluster.nodes().stop(node.id());
     cluster

@@ -7,11 +7,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.lumeo.cli.ExitCode;
-import io.lumeo.cluster.backup.Folders;
+import io.lumeo.cluster.backup.Directories;
 import io.lumeo.cluster.files.ClusterFiles;
 import io.lumeo.cluster.network.AdminClient;
 import io.lumeo.cluster.network.JoinToken;
-import io.lumeo.cluster.node.ClusterFolder;
+import io.lumeo.cluster.node.ClusterDirectory;
 import io.lumeo.cluster.node.InProcessCluster;
 import io.lumeo.cluster.node.LocalCluster;
 import io.lumeo.cluster.node.RestartingNode;
@@ -48,11 +48,11 @@ class ClusterBackupTest {
   private static final byte[] TEXT = "kept in a segment".getBytes(StandardCharsets.UTF_8);
 
   @TempDir(factory = InMemory.class)
-  Path folder;
+  Path directory;
 
   @Test
   void mastersFromYesterdayKeepWhatWasWrittenSince() throws Exception {
-    try (var cluster = ClusterFixture.start(folder, 1, 2)) {
+    try (var cluster = ClusterFixture.start(directory, 1, 2)) {
       cluster.lumeo("volume create db 1G -O replicas=2");
       cluster.write("db", 0, 1);
       cluster.lumeo("snapshot create db@monday");
@@ -75,14 +75,14 @@ class ClusterBackupTest {
           .isEqualTo(PosixFilePermissions.fromString("rw-------"));
       cluster.nodes().stop("master-1");
       cluster.nodes().stop("datanode-2");
-      var master = cluster.nodes().layout().node("master-1").dataFolder();
+      var master = cluster.nodes().layout().node("master-1").dataDirectory();
       run(master, "tar", "-xzf", archive.toString());
       assertThatThrownBy(() -> cluster.nodes().start("master-1"))
           .hasMessageContaining("a state of its own");
-      Folders.delete(master.resolve("raft"));
-      Folders.delete(master.resolve("restore"));
+      Directories.delete(master.resolve("raft"));
+      Directories.delete(master.resolve("restore"));
       var unpack = "cluster restore-master DIR/metadata -config DIR/c/configs/master-1.json";
-      assertThat(LumeoInProcess.run(unpack, folder).output()).contains("will begin with");
+      assertThat(LumeoInProcess.run(unpack, directory).output()).contains("will begin with");
       Files.deleteIfExists(revocations(cluster, "master-1"));
       cluster.nodes().start("master-1");
 
@@ -122,26 +122,26 @@ class ClusterBackupTest {
   void datanodesKeepTheirDisksUnderMastersThatHaveLostTheirCertificates() throws Exception {
     LocalCluster old;
     String archive;
-    try (var cluster = ClusterFixture.start(folder.resolve("old"), 1, 1)) {
+    try (var cluster = ClusterFixture.start(directory.resolve("old"), 1, 1)) {
       old = cluster.nodes().layout();
       cluster.lumeo("volume create db 1G -O replicas=1");
       cluster.write("db", 0, 7);
       archive = cluster.lumeo("cluster backup DIR/metadata").strip();
     }
     var shape = new LocalCluster.Shape(1, 1, 1, LocalCluster.randomLoopback());
-    var founded = LocalCluster.create(new ClusterFolder(folder.resolve("c")), shape);
-    run(founded.node("master-1").dataFolder(), "tar", "-xzf", archive);
+    var founded = LocalCluster.create(new ClusterDirectory(directory.resolve("c")), shape);
+    run(founded.node("master-1").dataDirectory(), "tar", "-xzf", archive);
     // All that the datanode had, but for its certificates.
-    Folders.delete(old.node("datanode-1").certificates());
-    var datanode = Files.createDirectories(founded.node("datanode-1").dataFolder());
-    try (var kept = Files.list(old.node("datanode-1").dataFolder())) {
+    Directories.delete(old.node("datanode-1").certificates());
+    var datanode = Files.createDirectories(founded.node("datanode-1").dataDirectory());
+    try (var kept = Files.list(old.node("datanode-1").dataDirectory())) {
       for (var entry : kept.toList()) {
         Files.move(
             entry, datanode.resolve(entry.getFileName()), StandardCopyOption.REPLACE_EXISTING);
       }
     }
 
-    try (var cluster = ClusterFixture.of(InProcessCluster.start(founded), folder)) {
+    try (var cluster = ClusterFixture.of(InProcessCluster.start(founded), directory)) {
       cluster.lumeo("cluster restore");
       assertThat(cluster.read("db", 0)).isEqualTo(7);
     }
@@ -149,7 +149,7 @@ class ClusterBackupTest {
 
   @Test
   void dataIsBackedUpByLinksRestoredToADatanodeAndDrilled() throws Exception {
-    try (var cluster = ClusterFixture.start(folder, 1, 2)) {
+    try (var cluster = ClusterFixture.start(directory, 1, 2)) {
       cluster.lumeo("volume create db 1G -O replicas=2");
       cluster.lumeo("volume create single 1G -O replicas=1,prefer-local=datanode-1");
       cluster.write("single", 0, 7);
@@ -180,16 +180,16 @@ class ClusterBackupTest {
           .startsWith(0, 0, 0, 0, 0, 4, 0, 0, 2);
 
       var restore = "cluster restore-data DIR/data -config DIR/c/configs/datanode-1.json";
-      assertThat(LumeoInProcess.run(restore, folder).output()).contains("is in use");
+      assertThat(LumeoInProcess.run(restore, directory).output()).contains("is in use");
       cluster.nodes().stop("datanode-1");
-      var disk = cluster.nodes().layout().node("datanode-1").dataFolder().resolve("disk-1");
+      var disk = cluster.nodes().layout().node("datanode-1").dataDirectory().resolve("disk-1");
       Files.createFile(disk.resolve("owner.datanode-2@elsewhere"));
-      assertThat(LumeoInProcess.run(restore, folder).output())
+      assertThat(LumeoInProcess.run(restore, directory).output())
           .contains("is a disk of the datanode datanode-2");
-      Folders.delete(disk);
-      assertThat(LumeoInProcess.run(restore, folder).output())
+      Directories.delete(disk);
+      assertThat(LumeoInProcess.run(restore, directory).output())
           .startsWith("4 replicas are restored");
-      assertThat(LumeoInProcess.run(restore, folder).output()).contains("and 4 were there");
+      assertThat(LumeoInProcess.run(restore, directory).output()).contains("and 4 were there");
       cluster.nodes().start("datanode-1");
       assertThat(cluster.read("single", 0)).isEqualTo(7);
       var db = cluster.volume("db").uuid();
@@ -199,25 +199,26 @@ class ClusterBackupTest {
       assertThat(cluster.read("db", 0)).isEqualTo(3);
 
       var drill = "cluster drill DIR/data --report DIR/dr_report.txt";
-      assertThat(LumeoInProcess.run(drill, folder).output()).contains("passed");
-      assertThat(folder.resolve("dr_report.txt"))
+      assertThat(LumeoInProcess.run(drill, directory).output()).contains("passed");
+      assertThat(directory.resolve("dr_report.txt"))
           .content()
           .contains(second.toString(), "restored 4 extents", "read 1 files", "of 3 volumes")
           .containsPattern("result: +passed in \\d+\\.\\d s");
 
       Files.write(child, new byte[] {1}, StandardOpenOption.WRITE);
-      assertThat(LumeoInProcess.run(drill, folder).exitCode()).isEqualTo(ExitCode.DAMAGED.code());
-      assertThat(folder.resolve("dr_report.txt")).content().contains("FAILED: " + child);
-      assertThat(folder).isDirectoryNotContaining("glob:**/drill*");
+      assertThat(LumeoInProcess.run(drill, directory).exitCode())
+          .isEqualTo(ExitCode.DAMAGED.code());
+      assertThat(directory.resolve("dr_report.txt")).content().contains("FAILED: " + child);
+      assertThat(directory).isDirectoryNotContaining("glob:**/drill*");
     }
   }
 
   @Test
   @Nightly
   void aBackupDoesWithoutAsManyFragmentsAsAStripeCanLose() throws Exception {
-    try (var cluster = ClusterFixture.start(folder, 1, 3);
+    try (var cluster = ClusterFixture.start(directory, 1, 3);
         var admin = AdminClient.open(cluster.nodes().credentials())) {
-      Files.writeString(folder.resolve("notes"), "coded ".repeat(BLOCK / 3));
+      Files.writeString(directory.resolve("notes"), "coded ".repeat(BLOCK / 3));
       cluster.lumeo("client rule archive/ --coding 2+1");
       cluster.lumeo("client upload DIR/notes archive/");
       var master = admin.masters().getFirst();
@@ -238,7 +239,8 @@ class ClusterBackupTest {
       var backup = cluster.lumeo("cluster backup --data DIR/data").strip().lines().toList();
 
       assertThat(extents(Path.of(backup.getLast()))).hasSize(2);
-      assertThat(LumeoInProcess.run("cluster drill DIR/data --report DIR/report", folder).output())
+      assertThat(
+              LumeoInProcess.run("cluster drill DIR/data --report DIR/report", directory).output())
           .contains("read 1 files", "passed");
 
       cluster.nodes().stop(fragments.getLast().current().getFirst().node());
@@ -261,20 +263,20 @@ class ClusterBackupTest {
 
   @Test
   void aDiskPutBackFromTheMiddleOfAGenerationIsFilledAgainAndNotServed() throws Exception {
-    try (var cluster = ClusterFixture.start(folder, 1, 2)) {
+    try (var cluster = ClusterFixture.start(directory, 1, 2)) {
       cluster.lumeo("volume create db 1M -O replicas=2");
-      var disk = cluster.nodes().layout().node("datanode-1").dataFolder().resolve("disk-1");
-      var copy = folder.resolve("copy");
+      var disk = cluster.nodes().layout().node("datanode-1").dataDirectory().resolve("disk-1");
+      var copy = directory.resolve("copy");
       try (var device = cluster.connect("db")) {
         device.writeThrough(0, MemorySegment.ofArray(new byte[] {1}));
-        run(folder, "cp", "-a", disk.toString(), copy.toString());
+        run(directory, "cp", "-a", disk.toString(), copy.toString());
         device.writeThrough(0, MemorySegment.ofArray(new byte[] {2}));
       }
       cluster.awaitUnused("db");
       long pid = cluster.administration().extents(cluster.volume("db").uuid()).getFirst().pid();
 
       cluster.nodes().stop("datanode-1");
-      Folders.delete(disk);
+      Directories.delete(disk);
       Files.move(copy, disk);
       assertThatThrownBy(() -> cluster.nodes().start("datanode-1"))
           .hasMessageContaining("lumeo cluster resolve-disks");
@@ -294,13 +296,13 @@ class ClusterBackupTest {
   @Test
   @Nightly
   void aWholeMachineThatIsPutBackIsFilledAgainAndNotServed() throws Exception {
-    try (var cluster = ClusterFixture.start(folder, 1, 2)) {
+    try (var cluster = ClusterFixture.start(directory, 1, 2)) {
       cluster.lumeo("volume create db 1M -O replicas=2");
       var node = cluster.nodes().layout().node("datanode-1");
-      var image = folder.resolve("image");
+      var image = directory.resolve("image");
       try (var device = cluster.connect("db")) {
         device.writeThrough(0, MemorySegment.ofArray(new byte[] {1}));
-        run(folder, "cp", "-a", node.dataFolder().toString(), image.toString());
+        run(directory, "cp", "-a", node.dataDirectory().toString(), image.toString());
         device.writeThrough(0, MemorySegment.ofArray(new byte[] {2}));
       }
       cluster.awaitUnused("db");
@@ -311,11 +313,11 @@ class ClusterBackupTest {
       cluster.nodes().start("datanode-1");
       await().until(() -> !counters(cluster, "datanode-1").equals(before));
       await().ignoreExceptions().until(() -> holds(cluster, "datanode-1", pid));
-      assertThat(node.dataFolder().resolve("disk-1/damaged-1")).doesNotExist();
+      assertThat(node.dataDirectory().resolve("disk-1/damaged-1")).doesNotExist();
 
       cluster.nodes().stop("datanode-1");
-      Folders.delete(node.dataFolder());
-      Files.move(image, node.dataFolder());
+      Directories.delete(node.dataDirectory());
+      Files.move(image, node.dataDirectory());
       cluster.nodes().stop("master-1");
       var fatal = new ConcurrentLinkedQueue<Throwable>();
       try (var _ = RestartingNode.start(node, fatal::add)) {
@@ -340,22 +342,22 @@ class ClusterBackupTest {
   @Test
   @Nightly
   void anImageThatIsOlderThanTheMastersServesOnceItIsAcceptedOrTheyAreRestored() throws Exception {
-    try (var cluster = ClusterFixture.start(folder, 1, 1)) {
+    try (var cluster = ClusterFixture.start(directory, 1, 1)) {
       cluster.lumeo("volume create db 1M -O replicas=1");
       cluster.write("db", 0, 1);
       cluster.awaitUnused("db");
       var node = cluster.nodes().layout().node("datanode-1");
       await().until(() -> counters(cluster, "datanode-1").value() != null);
       cluster.nodes().stop("datanode-1");
-      run(folder, "cp", "-a", node.dataFolder().toString(), "image");
+      run(directory, "cp", "-a", node.dataDirectory().toString(), "image");
       var before = counters(cluster, "datanode-1");
       cluster.nodes().start("datanode-1");
       await().until(() -> !counters(cluster, "datanode-1").equals(before));
       cluster.lumeo("cluster backup DIR/metadata");
 
       cluster.nodes().stop("datanode-1");
-      Folders.delete(node.dataFolder());
-      run(folder, "cp", "-a", "image", node.dataFolder().toString());
+      Directories.delete(node.dataDirectory());
+      run(directory, "cp", "-a", "image", node.dataDirectory().toString());
       var fatal = new ConcurrentLinkedQueue<Throwable>();
       try (var _ = RestartingNode.start(node, fatal::add)) {
         await().until(() -> !fatal.isEmpty());
@@ -366,11 +368,11 @@ class ClusterBackupTest {
 
       cluster.nodes().stop("datanode-1");
       cluster.nodes().stop("master-1");
-      Folders.delete(node.dataFolder());
-      Files.move(folder.resolve("image"), node.dataFolder());
-      Folders.delete(cluster.nodes().layout().node("master-1").dataFolder().resolve("raft"));
+      Directories.delete(node.dataDirectory());
+      Files.move(directory.resolve("image"), node.dataDirectory());
+      Directories.delete(cluster.nodes().layout().node("master-1").dataDirectory().resolve("raft"));
       var unpack = "cluster restore-master DIR/metadata -config DIR/c/configs/master-1.json";
-      assertThat(LumeoInProcess.run(unpack, folder).output()).contains("will begin with");
+      assertThat(LumeoInProcess.run(unpack, directory).output()).contains("will begin with");
       cluster.nodes().start("master-1");
       cluster.nodes().start("datanode-1");
       cluster.lumeo("cluster restore");
@@ -380,7 +382,7 @@ class ClusterBackupTest {
 
   private String resolve(String node, String how) {
     var command = "cluster resolve-disks -config DIR/c/configs/%s.json %s".formatted(node, how);
-    return LumeoInProcess.run(command.strip(), folder).output();
+    return LumeoInProcess.run(command.strip(), directory).output();
   }
 
   private static FileRequest.Property counters(ClusterFixture cluster, String node)

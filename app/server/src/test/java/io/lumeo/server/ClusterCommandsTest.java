@@ -8,7 +8,7 @@ import io.lumeo.cli.ExitCode;
 import io.lumeo.cluster.network.AdminClient;
 import io.lumeo.cluster.network.Credentials;
 import io.lumeo.cluster.network.JoinToken;
-import io.lumeo.cluster.node.ClusterFolder;
+import io.lumeo.cluster.node.ClusterDirectory;
 import io.lumeo.cluster.node.NodeConfiguration;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.DatanodeRequest;
@@ -136,7 +136,7 @@ class ClusterCommandsTest {
     assertThat(cluster.lumeo("cluster decommission datanode-4"))
         .contains(
             "holds nothing any more",
-            "cluster remove datanode-4 --dir " + cluster.nodes().folder());
+            "cluster remove datanode-4 --dir " + cluster.nodes().directory());
 
     assertThat(cluster.refused(ExitCode.USAGE, "cluster remove datanode-4")).contains("--yes");
     cluster.nodes().stop("datanode-4");
@@ -146,7 +146,7 @@ class ClusterCommandsTest {
 
     var removed = cluster.nodes().layout().node("datanode-4");
     awaitRefusedByAll(removed.certificates(), "datanode-4");
-    Files.move(removed.certificates(), removed.dataFolder().resolve("old"));
+    Files.move(removed.certificates(), removed.dataDirectory().resolve("old"));
     var token = cluster.lumeo("cluster token datanode").strip();
     cluster.nodes().start(Records.with(removed, "joinToken", token));
     await().until(() -> cluster.lumeo("cluster nodes").contains("datanode-4"));
@@ -155,10 +155,10 @@ class ClusterCommandsTest {
   @Test
   void aRevokedAdministratorIsRefusedByEveryNode(@TempDir Path laptop) throws Exception {
     var master = cluster.nodes().layout().node("master-1").endpoint();
-    var folder = new ClusterFolder(laptop);
-    folder.join(JoinToken.parse(cluster.lumeo("cluster token admin")), "alice", List.of(master));
+    var directory = new ClusterDirectory(laptop);
+    directory.join(JoinToken.parse(cluster.lumeo("cluster token admin")), "alice", List.of(master));
     assertThat(LumeoInProcess.run("cluster nodes --dir DIR", laptop).exitCode()).isZero();
-    assertThat(statusOverHttps(folder.credentials(), master)).isEqualTo(200);
+    assertThat(statusOverHttps(directory.credentials(), master)).isEqualTo(200);
 
     assertThat(cluster.refused(ExitCode.USAGE, "cluster revoke admin alice")).contains("--yes");
     assertThat(cluster.refused(ExitCode.NOT_FOUND, "cluster revoke admin alcie --yes"))
@@ -168,15 +168,15 @@ class ClusterCommandsTest {
         .contains("is a member");
     cluster.lumeo("cluster revoke admin alice --yes");
 
-    awaitRefusedByAll(folder.credentials(), "");
+    awaitRefusedByAll(directory.credentials(), "");
     assertThat(LumeoInProcess.run("cluster nodes --dir DIR", laptop).output())
         .contains("is revoked");
-    assertThat(statusOverHttps(folder.credentials(), master)).isEqualTo(403);
+    assertThat(statusOverHttps(directory.credentials(), master)).isEqualTo(403);
     assertThat(cluster.lumeo("audit list")).contains("cluster.revoke");
   }
 
-  private static int statusOverHttps(Path folder, String node) throws Exception {
-    var credentials = Credentials.load(folder);
+  private static int statusOverHttps(Path directory, String node) throws Exception {
+    var credentials = Credentials.load(directory);
     var tls = SSLContext.getInstance("TLSv1.3");
     tls.init(
         new KeyManager[] {credentials.keyManager()},
@@ -236,7 +236,7 @@ class ClusterCommandsTest {
   @Test
   void theAddressOfAVolumeToSalvageMayNameItsCluster() {
     cluster.lumeo("volume create whole 256M");
-    var around = cluster.nodes().folder().getParent();
+    var around = cluster.nodes().directory().getParent();
 
     var named = LumeoInProcess.run("cluster salvage DIR/c:whole", around);
     var twice =

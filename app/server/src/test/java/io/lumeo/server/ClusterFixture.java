@@ -8,7 +8,7 @@ import io.lumeo.cli.ExitCode;
 import io.lumeo.cluster.driver.ClusterAdministration;
 import io.lumeo.cluster.driver.ClusterDriver;
 import io.lumeo.cluster.network.AdminClient;
-import io.lumeo.cluster.node.ClusterFolder;
+import io.lumeo.cluster.node.ClusterDirectory;
 import io.lumeo.cluster.node.InProcessCluster;
 import io.lumeo.cluster.node.Interceptor;
 import io.lumeo.cluster.node.LocalCluster;
@@ -36,34 +36,36 @@ import java.util.stream.Gatherers;
 
 /// A real cluster in the test's process, with the commands and the driver that manage it.
 ///
-/// Give it a folder [io.lumeo.testing.InMemory]: a disk that other tests use can take seconds for a
-/// flush, and a replica is struck for that.
+/// Give it a directory [io.lumeo.testing.InMemory]: a disk that other tests use can take seconds
+/// for a flush, and a replica is struck for that.
 record ClusterFixture(InProcessCluster nodes, StorageSystem system) implements AutoCloseable {
   static final int BLOCK = 256 << 10;
   static final long EXTENT = 256L << 20;
 
-  static ClusterFixture start(Path folder, int masters, int datanodes)
+  static ClusterFixture start(Path directory, int masters, int datanodes)
       throws IOException, StorageFailure {
-    return start(folder, masters, datanodes, Interceptor.NONE);
+    return start(directory, masters, datanodes, Interceptor.NONE);
   }
 
-  static ClusterFixture start(Path folder, int masters, int datanodes, Interceptor interceptor)
+  static ClusterFixture start(Path directory, int masters, int datanodes, Interceptor interceptor)
       throws IOException, StorageFailure {
     var shape = new LocalCluster.Shape(masters, datanodes, 1, LocalCluster.randomLoopback());
-    var layout = LocalCluster.create(new ClusterFolder(folder.resolve("c")), shape);
-    return of(InProcessCluster.start(layout, interceptor), folder);
+    var layout = LocalCluster.create(new ClusterDirectory(directory.resolve("c")), shape);
+    return of(InProcessCluster.start(layout, interceptor), directory);
   }
 
-  static ClusterFixture of(InProcessCluster nodes, Path folder) throws StorageFailure {
+  static ClusterFixture of(InProcessCluster nodes, Path directory) throws StorageFailure {
     var options = Map.of("credentials", nodes.credentials().toString());
     return new ClusterFixture(
-        nodes, new ClusterDriver().open("cluster", options, folder, InstantSource.system()));
+        nodes, new ClusterDriver().open("cluster", options, directory, InstantSource.system()));
   }
 
-  /// Runs a command with the cluster's folder as `--dir`; `DIR` stands for the folder around it.
+  /// Runs a command with the cluster's directory as `--dir`; `DIR` stands for the directory around
+  /// it.
   LumeoProcess.Outcome run(String command) {
     return LumeoInProcess.run(
-        command + " --dir " + nodes.folder(), Objects.requireNonNull(nodes.folder().getParent()));
+        command + " --dir " + nodes.directory(),
+        Objects.requireNonNull(nodes.directory().getParent()));
   }
 
   /// The output of a command that must succeed.

@@ -45,12 +45,12 @@ import org.junit.jupiter.api.io.TempDir;
 /// The shared commands and the driver behind them, on a real cluster.
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class ClusterVolumesTest {
-  private Path folder;
+  private Path directory;
   private ClusterFixture cluster;
 
   @BeforeAll
   void start(@TempDir(factory = InMemory.class) Path own) throws Exception {
-    folder = own;
+    directory = own;
     cluster = ClusterFixture.start(own, 1, 3);
   }
 
@@ -79,7 +79,7 @@ class ClusterVolumesTest {
         .allSatisfy(line -> assertThat(line).contains("thick", "512 MiB", "datanode-3"));
     assertThat(cluster.lumeo("cluster extents db")).containsPattern("^ *SLOT +EXTENT ");
     assertThat(cluster.lumeo("volume export db"))
-        .startsWith("nbd+unix:///db?socket=" + cluster.nodes().layout().folder().nbdSocket())
+        .startsWith("nbd+unix:///db?socket=" + cluster.nodes().layout().directory().nbdSocket())
         .contains("file.reconnect-delay=600", "<reconnect delay='600'/>");
     assertThat(cluster.lumeo("pool show")).contains("replicas=1|2|3", "prefer-local=NAME");
   }
@@ -98,25 +98,27 @@ class ClusterVolumesTest {
       assertThat(cluster.refused(ExitCode.NOT_FOUND, "volume umount " + wrong)).contains(wrong);
     }
     var named = "volume mount cluster:db@latest DIR -n --config DIR/c/lumeo.yaml";
-    assertThat(LumeoInProcess.run(named, folder).output()).contains("mount 'monday'");
-    assertThat(LumeoInProcess.run("cluster adopt 1 new --over DIR/c:web@monday", folder).output())
+    assertThat(LumeoInProcess.run(named, directory).output()).contains("mount 'monday'");
+    assertThat(
+            LumeoInProcess.run("cluster adopt 1 new --over DIR/c:web@monday", directory).output())
         .contains("web@monday")
         .doesNotContain("no cluster here");
     assertThat(cluster.refused(ExitCode.USAGE, "cluster adopt 1 east:new --over west:db@monday"))
         .contains("name different systems");
     var gateway = cluster.nodes().nbdSocket(1).getParent();
     assertThat(
-            LumeoInProcess.run("volume mount db@monday DIR -n --dir " + gateway, folder).output())
+            LumeoInProcess.run("volume mount db@monday DIR -n --dir " + gateway, directory)
+                .output())
         .contains("mount 'db@monday'");
-    var blind = LumeoInProcess.run("volume mount elsewhere/db DIR -n --dir " + gateway, folder);
+    var blind = LumeoInProcess.run("volume mount elsewhere/db DIR -n --dir " + gateway, directory);
     assertThat(blind.exitCode()).isEqualTo(ExitCode.USAGE.code());
     assertThat(blind.output()).contains("cannot be looked up");
-    var extents = LumeoInProcess.run("cluster extents DIR/c:db@latest", folder);
+    var extents = LumeoInProcess.run("cluster extents DIR/c:db@latest", directory);
     assertThat(extents.exitCode()).as(extents.output()).isZero();
   }
 
   @Test
-  void theDoctorsCommandsRunOutsideTheClustersFolder() throws Exception {
+  void theDoctorsCommandsRunOutsideTheClustersDirectory() throws Exception {
     cluster.lumeo("volume create old 8M");
     cluster.apply(new Change.Trash(cluster.volume("old").uuid(), Duration.ZERO));
 
@@ -134,7 +136,7 @@ class ClusterVolumesTest {
                 Optional::isPresent)
             .orElseThrow();
 
-    var pasted = LumeoInProcess.run(purge.substring("$ lumeo ".length()) + " --yes", folder);
+    var pasted = LumeoInProcess.run(purge.substring("$ lumeo ".length()) + " --yes", directory);
     assertThat(pasted.exitCode()).as("%s: %s", purge, pasted.output()).isZero();
     assertThat(cluster.system().inventory().volumes()).isEmpty();
   }
@@ -348,7 +350,7 @@ class ClusterVolumesTest {
             .open(
                 "cluster",
                 options,
-                folder,
+                directory,
                 InstantSource.system(),
                 (_, address, _, _) -> readThenOverwrite(address));
     var request =

@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.lumeo.cli.ExitCode;
-import io.lumeo.cluster.backup.Folders;
+import io.lumeo.cluster.backup.Directories;
 import io.lumeo.cluster.network.Credentials;
-import io.lumeo.cluster.node.ClusterFolder;
+import io.lumeo.cluster.node.ClusterDirectory;
 import io.lumeo.cluster.node.LocalCluster;
 import io.lumeo.cluster.node.NodeConfiguration;
 import io.lumeo.cluster.node.RestartingNode;
@@ -25,24 +25,24 @@ class CopiedNodesTest {
   private static final String CONFIG = " DIR/export -config DIR/c/configs/master-1.json";
 
   @TempDir(factory = InMemory.class)
-  Path folder;
+  Path directory;
 
   @Test
   void aMasterThatWasRolledBackServesNothingUntilItIsRestored() throws Exception {
-    try (var cluster = ClusterFixture.start(folder, 1, 1)) {
+    try (var cluster = ClusterFixture.start(directory, 1, 1)) {
       var nodes = cluster.nodes();
-      var master = nodes.layout().node("master-1").dataFolder();
+      var master = nodes.layout().node("master-1").dataDirectory();
       cluster.lumeo("volume create db 1G -O replicas=1");
-      assertThat(LumeoInProcess.run("cluster export-master" + CONFIG, folder).exitCode())
+      assertThat(LumeoInProcess.run("cluster export-master" + CONFIG, directory).exitCode())
           .isEqualTo(ExitCode.BUSY.code());
       nodes.stop("master-1");
-      copy(master, folder.resolve("image"));
+      copy(master, directory.resolve("image"));
       nodes.start("master-1");
       cluster.write("db", 0, 7);
       nodes.stop("datanode-1");
       nodes.stop("master-1");
-      Folders.delete(master);
-      copy(folder.resolve("image"), master);
+      Directories.delete(master);
+      copy(directory.resolve("image"), master);
 
       nodes.start("master-1");
       assertThat(cluster.run("cluster status").output()).contains("start datanode-1");
@@ -52,12 +52,13 @@ class CopiedNodesTest {
       assertThatThrownBy(() -> cluster.read("db", 0)).isInstanceOf(IOException.class);
 
       nodes.stop("master-1");
-      assertThat(LumeoInProcess.run("cluster export-master" + CONFIG, folder).output())
+      assertThat(LumeoInProcess.run("cluster export-master" + CONFIG, directory).output())
           .contains("metadata_backup_");
-      Folders.delete(master.resolve("raft"));
-      assertThat(LumeoInProcess.run("cluster export-master" + CONFIG, folder).output())
+      Directories.delete(master.resolve("raft"));
+      assertThat(LumeoInProcess.run("cluster export-master" + CONFIG, directory).output())
           .contains("has no Raft log");
-      assertThat(LumeoInProcess.run("cluster restore-master" + CONFIG, folder).exitCode()).isZero();
+      assertThat(LumeoInProcess.run("cluster restore-master" + CONFIG, directory).exitCode())
+          .isZero();
       nodes.start("master-1");
       cluster.lumeo("cluster restore");
       assertThat(cluster.read("db", 0)).isEqualTo(7);
@@ -67,28 +68,28 @@ class CopiedNodesTest {
   @Test
   void aMasterWithALogButNoStateIsNotExported() throws Exception {
     var shape = new LocalCluster.Shape(1, 1, 1, LocalCluster.randomLoopback());
-    var layout = LocalCluster.create(new ClusterFolder(folder.resolve("c")), shape);
+    var layout = LocalCluster.create(new ClusterDirectory(directory.resolve("c")), shape);
     var master = layout.node("master-1");
     var failures = new CopyOnWriteArrayList<Throwable>();
     try (var _ = RestartingNode.start(master, failures::add)) {
       var cluster = Credentials.load(master.certificates()).clusterUuid();
-      var members = master.dataFolder().resolve("raft/" + cluster + "/current/raft-meta.conf");
+      var members = master.dataDirectory().resolve("raft/" + cluster + "/current/raft-meta.conf");
       await().until(() -> Files.exists(members));
     }
 
     assertThat(failures).isEmpty();
-    assertThat(LumeoInProcess.run("cluster export-master" + CONFIG, folder).output())
+    assertThat(LumeoInProcess.run("cluster export-master" + CONFIG, directory).output())
         .contains("has not received the cluster's state");
   }
 
   @Test
   void aCloneOfADatanodeIsRefusedAsADuplicate() throws Exception {
-    try (var cluster = ClusterFixture.start(folder, 1, 1)) {
+    try (var cluster = ClusterFixture.start(directory, 1, 1)) {
       var nodes = cluster.nodes();
       var original = nodes.layout().node("datanode-1");
       cluster.lumeo("volume create db 1G -O replicas=1");
       nodes.stop("datanode-1");
-      copy(original.dataFolder(), folder.resolve("c/clone"));
+      copy(original.dataDirectory(), directory.resolve("c/clone"));
       nodes.start("datanode-1");
       cluster.write("db", 0, 7);
       var text =

@@ -42,7 +42,7 @@ class CronJobsTest {
   }
 
   @Test
-  void backupsAndTheDrillBeginWhenTheirFolderIsThere() throws IOException {
+  void backupsAndTheDrillBeginWhenTheirDirectoryIsThere() throws IOException {
     var schedules = List.of("0 2 * * *", "0 3 * * 0", "0 12 1 1,4,7,10 *");
     for (var program : List.of("backup_metadata.sh", "backup_data.sh", "lumeo")) {
       standIn(program, 0);
@@ -72,7 +72,8 @@ class CronJobsTest {
     Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rwx------"));
   }
 
-  /// Runs the job of that schedule with all our folders below the test's; returns what it prints.
+  /// Runs the job of that schedule with all our directories below the test's; returns what it
+  /// prints.
   private String run(String table, String schedule) throws IOException {
     var lines =
         Files.readString(Repository.path(Path.of("packaging/cron", table)))

@@ -14,15 +14,15 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class EarlyEventsTest {
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @Test
   void whatChangesBeforeTheAgentLooksIsToldAsWell() throws Exception {
-    var own = new OwnConfiguration(folder);
+    var own = new OwnConfiguration(directory);
     own.read();
     try (var server =
         Server.start(
-            ServerOptions.onFreePorts(folder),
+            ServerOptions.onFreePorts(directory),
             pool ->
                 Optional.of(
                     Operations.open(own.file(), own.read(), ProcessEnvironment.real(), pool)))) {
@@ -31,13 +31,13 @@ class EarlyEventsTest {
               .toURL()
               .openConnection();
       events.setRequestProperty(
-          "Authorization", "Bearer " + Files.readString(folder.resolve("token")).strip());
+          "Authorization", "Bearer " + Files.readString(directory.resolve("token")).strip());
       try (var lines =
           new BufferedReader(
               new InputStreamReader(events.getInputStream(), StandardCharsets.UTF_8))) {
         assertThat(lines.readLine()).as("somebody watches").startsWith("retry:");
         try (var api =
-            new ApiClient("http://127.0.0.1:" + server.restAddress().getPort(), folder)) {
+            new ApiClient("http://127.0.0.1:" + server.restAddress().getPort(), directory)) {
           api.ask(
               "POST", "/systems/local/volumes", "{\"name\": \"early\", \"sizeBytes\": 1048576}");
         }

@@ -41,14 +41,14 @@ class EveryOperationTest {
   /// Things are looked at first, then made and changed, and removed in the end.
   private static final List<String> METHODS = List.of("GET", "POST", "PUT", "PATCH", "DELETE");
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private SmallServer server;
   private ApiDocument document;
 
   @BeforeEach
   void serve() throws Exception {
-    server = new SmallServer(folder);
+    server = new SmallServer(directory);
     document = server.document();
   }
 

@@ -22,12 +22,12 @@ class FileBeyondFourGibTest {
   private static final int RANGE_BYTES = (2 << 20) + 3;
 
   @TempDir(factory = TempDirFactory.Standard.class)
-  Path folder;
+  Path directory;
 
   @Test
   @Timeout(value = 1, unit = TimeUnit.DAYS) // each wait has its own limit
   void rangesAcrossTwoAndFourGibAndAtTheEndAreWhatWasUploaded() throws Exception {
-    try (var cluster = ClusterFixture.start(folder, 1, 1);
+    try (var cluster = ClusterFixture.start(directory, 1, 1);
         var admin = AdminClient.open(cluster.nodes().credentials());
         var files = ClusterFiles.open(admin)) {
       cluster.lumeo("client rule large/ --replicas 1");

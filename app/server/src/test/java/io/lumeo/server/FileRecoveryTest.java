@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.lumeo.cli.ExitCode;
-import io.lumeo.cluster.backup.Folders;
+import io.lumeo.cluster.backup.Directories;
 import io.lumeo.cluster.files.ClusterFiles;
 import io.lumeo.cluster.network.AdminClient;
 import io.lumeo.cluster.protocol.AdminRequest;
@@ -39,11 +39,11 @@ class FileRecoveryTest {
   private final Random random = new Random(1);
   private final Map<String, byte[]> uploaded = new HashMap<>();
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @Test
   void whatWasUploadedOrMovedSinceComesBackAndNothingThatAFileClaims() throws Exception {
-    try (var cluster = ClusterFixture.start(folder, 1, 3);
+    try (var cluster = ClusterFixture.start(directory, 1, 3);
         var admin = AdminClient.open(cluster.nodes().credentials())) {
       cluster.lumeo("client rule single/ --replicas 1");
       cluster.lumeo("client rule coded/ --coding 2+1");
@@ -158,9 +158,9 @@ class FileRecoveryTest {
 
   private void restoreMaster(ClusterFixture cluster) throws IOException {
     cluster.nodes().stop("master-1");
-    Folders.delete(cluster.nodes().layout().node("master-1").dataFolder().resolve("raft"));
+    Directories.delete(cluster.nodes().layout().node("master-1").dataDirectory().resolve("raft"));
     var command = "cluster restore-master DIR/metadata -config DIR/c/configs/master-1.json";
-    assertThat(LumeoInProcess.run(command, folder).output()).contains("will begin");
+    assertThat(LumeoInProcess.run(command, directory).output()).contains("will begin");
     cluster.nodes().start("master-1");
   }
 

@@ -41,13 +41,13 @@ class FullStateDiskIT {
 
   private static final String LOCAL = "/systems/local";
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private Server start() throws IOException {
-    var own = new OwnConfiguration(folder);
+    var own = new OwnConfiguration(directory);
     var server =
         Server.start(
-            ServerOptions.onFreePorts(folder),
+            ServerOptions.onFreePorts(directory),
             pool ->
                 Optional.of(
                     Operations.open(own.file(), own.read(), ProcessEnvironment.real(), pool)));
@@ -56,12 +56,12 @@ class FullStateDiskIT {
   }
 
   private ApiClient client(Server server) throws IOException {
-    return new ApiClient("http://127.0.0.1:" + server.restAddress().getPort(), folder);
+    return new ApiClient("http://127.0.0.1:" + server.restAddress().getPort(), directory);
   }
 
   @Test
   void itStartsOnItsReserveWhichIsForDeletingAndExtending() throws Exception {
-    try (var disk = SmallDisk.mount(folder.resolve("state"), 16)) {
+    try (var disk = SmallDisk.mount(directory.resolve("state"), 16)) {
       Object token;
       Object other;
       try (var server = start();
@@ -93,8 +93,8 @@ class FullStateDiskIT {
         assertThat(server.warnings())
             .singleElement()
             .asString()
-            .contains(disk.folder() + " is full", "only deleting and extending");
-        var reserve = disk.folder().resolve("audit.reserve");
+            .contains(disk.directory() + " is full", "only deleting and extending");
+        var reserve = disk.directory().resolve("audit.reserve");
         for (var i = 0; i < 100; i++) {
           assertThat(api.send("POST", LOCAL + "/volumes", VOLUME).statusCode()).isEqualTo(507);
           assertThat(api.send("DELETE", LOCAL + "/volumes/none", "").statusCode()).isEqualTo(404);
@@ -177,7 +177,7 @@ class FullStateDiskIT {
 
   @Test
   void withoutAReserveItServesItsVolumesAndRefusesChanges() throws Exception {
-    try (var disk = SmallDisk.mount(folder.resolve("state"), 1)) {
+    try (var disk = SmallDisk.mount(directory.resolve("state"), 1)) {
       disk.fill();
       try (var server = start();
           var api = client(server);
@@ -187,13 +187,14 @@ class FullStateDiskIT {
         assertThat(server.warnings())
             .singleElement()
             .asString()
-            .contains(disk.folder() + " is full", "without changes, policies, alerts and accounts");
+            .contains(
+                disk.directory() + " is full", "without changes, policies, alerts and accounts");
         volume.write(0, Arena.ofAuto().allocate(4096).fill((byte) 7));
         volume.flush();
 
         var refused = api.send("POST", LOCAL + "/volumes", VOLUME);
         assertThat(refused.statusCode()).isEqualTo(507);
-        assertThat(refused.body()).contains(disk.folder() + " is full");
+        assertThat(refused.body()).contains(disk.directory() + " is full");
         assertThat(api.list(LOCAL + "/volumes")).hasSize(1);
       }
     }
@@ -201,25 +202,25 @@ class FullStateDiskIT {
 
   @Test
   void upAndServeSayWhatIsMissingAndWhere() throws IOException {
-    try (var disk = SmallDisk.mount(folder.resolve("disk"), 1)) {
+    try (var disk = SmallDisk.mount(directory.resolve("disk"), 1)) {
       lumeo("pool create --dir DIR/pool --data-size 8M --meta-size 1M");
       disk.fill();
       assertThat(
               lumeo(
-                  "up DIR/disk --rest 0 --meta DIR/pool/pool.meta --data DIR/pool/pool.data --catalogue DIR/pool/pool.catalogue"))
+                  "up DIR/disk --rest 0 --meta DIR/pool/pool.meta --data DIR/pool/pool.data --catalog DIR/pool/pool.catalog"))
           .contains(
               "disk/lumeo.yaml: its disk is full",
               "no room for a token",
               "no room for server.json");
 
       Files.writeString(
-          folder.resolve("serve.yaml"),
+          directory.resolve("serve.yaml"),
           """
           state: %1$s/disk/state
           audit: {file: %1$s/audit.jsonl}
-          server: {listen: '127.0.0.1:0', pool: {folder: %1$s/pool}}
+          server: {listen: '127.0.0.1:0', pool: {directory: %1$s/pool}}
           """
-              .formatted(folder));
+              .formatted(directory));
       assertThat(lumeo("serve --config DIR/serve.yaml"))
           .contains("disk/state is full", "volumes over NBD");
     }
@@ -228,7 +229,7 @@ class FullStateDiskIT {
   /// The pool is on the full disk too, as 'lumeo up' has it.
   @Test
   void commandsDeleteAndExtendWithoutAServer() throws IOException {
-    try (var disk = SmallDisk.mount(folder, 20)) {
+    try (var disk = SmallDisk.mount(directory, 20)) {
       lumeo("up DIR --rest 0 --data-size 8M --meta-size 1M");
       lumeo("snapshot create vol0 old --dir DIR");
       for (var command :
@@ -248,8 +249,8 @@ class FullStateDiskIT {
   @Test
   void refusalsBeyondARateAreOnlyCounted() throws IOException {
     var now = new AtomicReference<>(Instant.EPOCH);
-    var place = new AuditLocation(folder.resolve("audit.jsonl"), Optional.empty(), 1 << 20);
-    try (var state = Database.open(folder.resolve("state.db"));
+    var place = new AuditLocation(directory.resolve("audit.jsonl"), Optional.empty(), 1 << 20);
+    try (var state = Database.open(directory.resolve("state.db"));
         var audit = AuditLog.open(place, state, now::get, new Random(1), Redaction.none())) {
       var witness = new AuditLogWriter(audit, now::get);
       var viewer = new Caller("eve", Role.VIEWER, Caller.Via.SESSION, "127.0.0.1");
@@ -297,7 +298,7 @@ class FullStateDiskIT {
   }
 
   private String lumeo(String command, int exitCode) {
-    var outcome = LumeoInProcess.run(command, folder);
+    var outcome = LumeoInProcess.run(command, directory);
     assertThat(outcome.exitCode()).as("%s: %s", command, outcome.output()).isEqualTo(exitCode);
     return outcome.output();
   }

@@ -35,7 +35,7 @@ class HostChangesApiTest {
   private static final long MIB = 1 << 20;
   private static final String HOST = "/systems/db1";
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private final SimulatedHost host = new SimulatedHost().withBlankDevice("/dev/sdc");
   private Server server;
@@ -47,8 +47,8 @@ class HostChangesApiTest {
     host.pool("pool", 200);
     host.thin("home", "pool", 100).with("xfs", "/home");
     host.thin("home-monday", "pool", 100).tagged("lumeo.managed", "lumeo.policy=p").of("home");
-    var pool = Files.createDirectory(folder.resolve("pool"));
-    var file = folder.resolve("lumeo.yaml");
+    var pool = Files.createDirectory(directory.resolve("pool"));
+    var file = directory.resolve("lumeo.yaml");
     Files.writeString(
         file,
         """
@@ -57,9 +57,9 @@ class HostChangesApiTest {
         metrics: {port: 0}
         hosts:
           - {name: db1, kind: lvm}
-          - {name: own, kind: pool, folder: %1$s/pool}
+          - {name: own, kind: pool, directory: %1$s/pool}
         """
-            .formatted(folder));
+            .formatted(directory));
     var configuration = new ConfigurationFile(file).read();
     server =
         Server.start(
@@ -76,8 +76,8 @@ class HostChangesApiTest {
   private ProcessEnvironment surroundings() {
     return new ProcessEnvironment(
         _ -> Optional.empty(),
-        folder.resolve("lumeo.yaml"),
-        folder.resolve("state"),
+        directory.resolve("lumeo.yaml"),
+        directory.resolve("state"),
         new Connections() {
           @Override
           public Commands local(boolean sudo) {
@@ -263,7 +263,7 @@ class HostChangesApiTest {
 
   @Test
   void aChangeReachesTheEventStream() throws Exception {
-    var token = Files.readString(folder.resolve("pool/token")).strip();
+    var token = Files.readString(directory.resolve("pool/token")).strip();
     var events =
         URI.create("http://127.0.0.1:%d/api/v1/events".formatted(server.restAddress().getPort()))
             .toURL()
@@ -373,7 +373,7 @@ class HostChangesApiTest {
     assertThat(api.ask("GET", own + "/snapshots/web-1", "")).containsEntry("origin", "web");
 
     // Renaming is guarded as on the command line: a mount is found again by the volume's name.
-    var mounts = Files.createDirectory(folder.resolve("pool/mounts"));
+    var mounts = Files.createDirectory(directory.resolve("pool/mounts"));
     var record = Files.writeString(mounts.resolve("web.json"), "unreadable");
     api.refused(
         403, "whether 'web' is mounted", "PATCH", own + "/volumes/web", "{\"name\": \"w\"}");
@@ -383,10 +383,11 @@ class HostChangesApiTest {
   @Test
   void aCommandsChangeOfTheServedPoolIsRecordedByTheServerOnly() throws Exception {
     var outcome =
-        LumeoInProcess.run("volume create typed 1M --dir DIR/pool --config DIR/lumeo.yaml", folder);
+        LumeoInProcess.run(
+            "volume create typed 1M --dir DIR/pool --config DIR/lumeo.yaml", directory);
 
     assertThat(outcome.exitCode()).as(outcome.output()).isZero();
-    assertThat(Files.readAllLines(folder.resolve("audit.jsonl")))
+    assertThat(Files.readAllLines(directory.resolve("audit.jsonl")))
         .filteredOn(line -> line.contains("volume.create"))
         .hasSize(2)
         .allMatch(line -> line.contains("\"owner\""));

@@ -78,7 +78,7 @@ class HostileInputTest {
           "-1000000000-01-01T00:00:00Z",
           "x".repeat(4000));
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private final List<String> wrong = new ArrayList<>();
   private int places;
@@ -88,7 +88,7 @@ class HostileInputTest {
 
   @BeforeEach
   void serve() throws Exception {
-    server = new SmallServer(folder);
+    server = new SmallServer(directory);
     document = server.document();
     var migration = server.beginMigration();
     var names = server.furnish();
@@ -173,7 +173,7 @@ class HostileInputTest {
         server.own("DELETE", "/api/v1/systems/local/volumes/" + ValidRequests.encoded(forged), "");
 
     assertThat(refused.status()).isEqualTo(404);
-    var record = Files.readString(folder.resolve("state/audit.jsonl"));
+    var record = Files.readString(directory.resolve("state/audit.jsonl"));
     assertThat(record).contains("volumes/a\\u000a").doesNotContainPattern("[\\p{Cc}&&[^\n]]");
     assertThat(record.lines()).allMatch(line -> SmallServer.tree(line) instanceof Map<?, ?>);
     assertThat(server.own("POST", "/api/v1/audit/verify", "").field("valid")).isEqualTo("true");

@@ -36,7 +36,7 @@ import org.slf4j.LoggerFactory;
 class HostileLogTest {
   private static final String FORGED = "a\n{\"level\":\"info\"}\r\u001b[2J\u0085\u2028b";
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private final List<String> lines = new CopyOnWriteArrayList<>();
   private final List<Logger> loggers =
@@ -73,15 +73,15 @@ class HostileLogTest {
   @Test
   void whateverIsSentEachLineIsOneObject() throws Exception {
     var address = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
-    try (var database = Database.open(folder.resolve("state.db"));
+    try (var database = Database.open(directory.resolve("state.db"));
         var server =
-            RestServer.builder(address, Token.in(folder), "test", "0.0")
+            RestServer.builder(address, Token.in(directory), "test", "0.0")
                 .accounts(Accounts.open(database, Clock.systemUTC()))
                 .auditor(_ -> {
                   throw new IOException("the disk is full");
                 })
                 .start();
-        var api = new ApiClient("http://127.0.0.1:" + server.address().getPort(), folder)) {
+        var api = new ApiClient("http://127.0.0.1:" + server.address().getPort(), directory)) {
       api.send("DELETE", "/users/" + ApiClient.part(FORGED), "", "X-Said", "c\u0085{\"d\":1}");
       var user = Json.text(FORGED);
       api.send("POST", "/session", "{\"user\": %s, \"password\": \"a guess\"}".formatted(user));

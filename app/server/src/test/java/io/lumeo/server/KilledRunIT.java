@@ -75,14 +75,14 @@ class KilledRunIT {
     }
   }
 
-  private static String get(LumeoProcess server, Path folder, String path) throws Exception {
+  private static String get(LumeoProcess server, Path directory, String path) throws Exception {
     var address = ADDRESS.matcher(server.log());
     assertThat(address.find()).as(server.log()).isTrue();
     try (var client = HttpClient.newHttpClient()) {
       var request =
           HttpRequest.newBuilder(URI.create(address.group() + "/api/v1" + path))
               .header(
-                  "Authorization", "Bearer " + Files.readString(folder.resolve("token")).strip())
+                  "Authorization", "Bearer " + Files.readString(directory.resolve("token")).strip())
               .build();
       return client
           .send(request, BodyHandlers.ofString())

@@ -40,10 +40,10 @@ class KilledTasksIT {
   private static final long MIB = 1 << 20;
   private static final Pattern ADDRESS = Pattern.compile("http://127\\.0\\.0\\.1:\\d+");
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   /// Where the server has its token.
-  private Path tokenFolder = Path.of("");
+  private Path tokenDirectory = Path.of("");
 
   private Optional<LumeoProcess> server = Optional.empty();
   private Optional<ApiClient> client = Optional.empty();
@@ -54,7 +54,7 @@ class KilledTasksIT {
     server = Optional.of(next);
     var address = ADDRESS.matcher(next.log());
     assertThat(address.find()).as(next.log()).isTrue();
-    client = Optional.of(new ApiClient(address.group(), tokenFolder));
+    client = Optional.of(new ApiClient(address.group(), tokenDirectory));
     next.awaitTrue(
         () -> api().list("/systems").stream().allMatch(system -> "ok".equals(system.get("state"))));
   }
@@ -186,8 +186,8 @@ class KilledTasksIT {
     host.pool("pool", 200);
     host.thin("home", "pool", 100).with("xfs", "");
     host.thin("home-monday", "pool", 100).tagged("lumeo.managed").of("home");
-    tokenFolder = folder.resolve("state");
-    var file = folder.resolve("lumeo.yaml");
+    tokenDirectory = directory.resolve("state");
+    var file = directory.resolve("lumeo.yaml");
     Files.writeString(
         file,
         """
@@ -197,14 +197,14 @@ class KilledTasksIT {
         hosts: [{name: db1, kind: lvm}]
         server: {listen: '127.0.0.1:0'}
         """
-            .formatted(folder));
-    var socket = folder.resolve("helper");
+            .formatted(directory));
+    var socket = directory.resolve("helper");
     var me = Set.of(System.getProperty("user.name"));
     try (var _ = HelperServer.start(socket, new Mortal(host), me)) {
-      serve(LumeoProcess.helped(file, folder.resolve("log"), socket));
+      serve(LumeoProcess.helped(file, directory.resolve("log"), socket));
       for (var blow : BLOWS) {
         var left = strike(host, blow);
-        serve(LumeoProcess.helped(file, folder.resolve("log"), socket));
+        serve(LumeoProcess.helped(file, directory.resolve("log"), socket));
 
         var task = awaitEnd(left);
         var seen = "%s%n%s%n%s".formatted(blow, task, host.shape());
@@ -305,8 +305,8 @@ class KilledTasksIT {
 
   @Test
   void whatWasBegunInThePoolIsWholeOrNotThere() throws Exception {
-    var pool = Files.createDirectory(folder.resolve("pool"));
-    tokenFolder = pool;
+    var pool = Files.createDirectory(directory.resolve("pool"));
+    tokenDirectory = pool;
     var own = new OwnConfiguration(pool);
     own.read();
     Files.writeString(own.file(), Files.readString(own.file()) + POLICY);

@@ -47,14 +47,14 @@ class LargeFileTest {
   private static final Duration PATIENCE = Duration.ofMinutes(20);
 
   @TempDir(factory = TempDirFactory.Standard.class)
-  Path folder;
+  Path directory;
 
   private ClusterFixture cluster;
   private AdminClient admin;
 
   @BeforeEach
   void start() throws Exception {
-    cluster = ClusterFixture.start(folder, 1, 9);
+    cluster = ClusterFixture.start(directory, 1, 9);
     admin = AdminClient.open(cluster.nodes().credentials());
   }
 
@@ -109,7 +109,7 @@ class LargeFileTest {
     var random = new SplittableRandom(1);
     var part = new byte[PART_BYTES];
     try (var files = ClusterFiles.open(admin);
-        var out = Files.newOutputStream(folder.resolve("large"))) {
+        var out = Files.newOutputStream(directory.resolve("large"))) {
       long upload = files.beginUpload("archive/large", Map.of()).id();
       for (int number = 1; (number - 1L) * PART_BYTES < SIZE_BYTES; number++) {
         random.nextBytes(part);
@@ -130,7 +130,7 @@ class LargeFileTest {
 
   private void requireSame() throws IOException {
     cluster.lumeo("client download archive/large DIR/copy --yes");
-    assertThat(Files.mismatch(folder.resolve("large"), folder.resolve("copy"))).isEqualTo(-1);
+    assertThat(Files.mismatch(directory.resolve("large"), directory.resolve("copy"))).isEqualTo(-1);
   }
 
   private void awaitCoded(FileVersion file) {
@@ -182,7 +182,7 @@ class LargeFileTest {
   }
 
   private Path disk(String node) {
-    return cluster.nodes().layout().node(node).dataFolder().resolve("disk-1");
+    return cluster.nodes().layout().node(node).dataDirectory().resolve("disk-1");
   }
 
   private static void until(Callable<Boolean> condition) {

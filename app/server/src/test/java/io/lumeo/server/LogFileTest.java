@@ -18,7 +18,7 @@ import org.junit.jupiter.api.parallel.Isolated;
 
 @Isolated("a process has one log file")
 class LogFileTest {
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @Test
   void theFileGetsEverythingAndTheConsoleOnlyWarnings() throws IOException {
@@ -34,15 +34,15 @@ class LogFileTest {
     logger.setLevel(Level.INFO);
     logger.addAppender(appender);
 
-    try (var log = LogFile.begin(folder)) {
+    try (var log = LogFile.begin(directory)) {
       logger.info("starting");
-      assertThat(folder).isEmptyDirectory();
+      assertThat(directory).isEmptyDirectory();
       log.open();
       logger.warn("nearly full");
     }
     logger.info("afterwards");
 
-    assertThat(folder.resolve(LogFile.NAME)).content().contains("starting", "nearly full");
+    assertThat(directory.resolve(LogFile.NAME)).content().contains("starting", "nearly full");
     assertThat(console.toString(StandardCharsets.UTF_8))
         .contains("nearly full", "afterwards")
         .doesNotContain("starting");
@@ -50,22 +50,22 @@ class LogFileTest {
 
   @Test
   void itIsBounded() throws IOException {
-    try (var log = LogFile.begin(folder)) {
+    try (var log = LogFile.begin(directory)) {
       log.open();
       for (int i = 0; i < 5; i++) {
         log.write(new byte[LogFile.MAX_BYTES / 2]);
       }
     }
-    assertThat(folder.resolve(LogFile.NAME)).hasSize(LogFile.MAX_BYTES / 2);
-    assertThat(folder.resolve(LogFile.NAME + ".1")).hasSize(LogFile.MAX_BYTES);
+    assertThat(directory.resolve(LogFile.NAME)).hasSize(LogFile.MAX_BYTES / 2);
+    assertThat(directory.resolve(LogFile.NAME + ".1")).hasSize(LogFile.MAX_BYTES);
   }
 
   @Test
   void aLinkIsNotFollowed() throws IOException {
-    Files.createSymbolicLink(folder.resolve(LogFile.NAME), folder.resolve("victim"));
-    try (var log = LogFile.begin(folder)) {
+    Files.createSymbolicLink(directory.resolve(LogFile.NAME), directory.resolve("victim"));
+    try (var log = LogFile.begin(directory)) {
       assertThatThrownBy(log::open).isInstanceOf(StorageException.Denied.class);
     }
-    assertThat(folder.resolve("victim")).doesNotExist();
+    assertThat(directory.resolve("victim")).doesNotExist();
   }
 }

@@ -9,28 +9,28 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// What `lumeo login` advises where no server runs.
 class LoginCommandTest {
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @Test
-  void aPoolIsToBeServedByItsFolder() {
-    var made = LumeoInProcess.run("pool create --dir DIR --data-size 8M --meta-size 1M", folder);
+  void aPoolIsToBeServedByItsDirectory() {
+    var made = LumeoInProcess.run("pool create --dir DIR --data-size 8M --meta-size 1M", directory);
     assertThat(made.exitCode()).as(made.output()).isZero();
 
-    assertThat(refusal("login DIR")).contains("start one with 'lumeo up %s'".formatted(folder));
+    assertThat(refusal("login DIR")).contains("start one with 'lumeo up %s'".formatted(directory));
   }
 
   @Test
-  void noPoolIsToBeMadeInAFolderThatIsForSomethingElse() {
+  void noPoolIsToBeMadeInADirectoryThatIsForSomethingElse() {
     assertThat(refusal("login DIR")).contains("start its server").doesNotContain("lumeo up");
   }
 
   @Test
-  void withoutAFolderAPoolIsToBeMade() {
+  void withoutADirectoryAPoolIsToBeMade() {
     assertThat(refusal("login DIR/missing")).contains("make a pool with 'lumeo up'");
   }
 
   private String refusal(String command) {
-    var outcome = LumeoInProcess.run(command, folder);
+    var outcome = LumeoInProcess.run(command, directory);
     assertThat(outcome.exitCode()).as(outcome.output()).isEqualTo(ExitCode.NOT_FOUND.code());
     return outcome.output();
   }

@@ -14,14 +14,14 @@ import java.nio.file.Path;
 final class LumeoInProcess {
   private LumeoInProcess() {}
 
-  /// Runs a command in which `DIR` stands for `folder`. A server stops as soon as it serves.
-  static LumeoProcess.Outcome run(String command, Path folder) {
-    return run(command, folder, ProcessEnvironment.real());
+  /// Runs a command in which `DIR` stands for `directory`. A server stops as soon as it serves.
+  static LumeoProcess.Outcome run(String command, Path directory) {
+    return run(command, directory, ProcessEnvironment.real());
   }
 
   /// The same in another environment.
-  static LumeoProcess.Outcome run(String command, Path folder, ProcessEnvironment around) {
-    var words = command.replace("DIR", folder.toString()).split(" ", -1);
+  static LumeoProcess.Outcome run(String command, Path directory, ProcessEnvironment around) {
+    var words = command.replace("DIR", directory.toString()).split(" ", -1);
     var text = new StringWriter();
     var out = new PrintWriter(text);
     var console =

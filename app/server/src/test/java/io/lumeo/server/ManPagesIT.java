@@ -10,12 +10,12 @@ import org.junit.jupiter.api.Test;
 
 /// The man pages are valid input for groff.
 class ManPagesIT {
-  private static final Path FOLDER =
+  private static final Path DIRECTORY =
       Path.of(System.getProperty("lumeo.root"), "packaging", "man").toAbsolutePath();
 
   @Test
   void groffHasNothingToSayAboutThem() throws IOException, InterruptedException {
-    try (var all = Files.list(FOLDER)) {
+    try (var all = Files.list(DIRECTORY)) {
       for (var file : all.sorted().toList()) {
         var groff =
             new ProcessBuilder("groff", "-man", "-Tutf8", "-Kutf8", "-ww", "-z", file.toString())

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 /// The pages of the manual under `packaging/man` are those of the commands as they are. With
 /// `-Drewrite` they are written.
 class ManPagesTest {
-  private static final Path FOLDER =
+  private static final Path DIRECTORY =
       Path.of(System.getProperty("lumeo.root"), "packaging", "man").toAbsolutePath();
 
   private static Map<String, String> pages() throws IOException {
@@ -41,7 +41,7 @@ class ManPagesTest {
 
   /// As it is published; a test of the configuration's keeps it fresh.
   private static Map<?, ?> schema() throws IOException {
-    var file = FOLDER.resolveSibling("../docs/lumeo.schema.json").normalize();
+    var file = DIRECTORY.resolveSibling("../docs/lumeo.schema.json").normalize();
     return (Map<?, ?>) Objects.requireNonNull(Json.read(Files.readAllBytes(file)));
   }
 
@@ -50,17 +50,17 @@ class ManPagesTest {
     var pages = pages();
     if (System.getProperty("rewrite", "").equals("true")) {
       for (var page : pages.entrySet()) {
-        Files.createDirectories(FOLDER);
-        Files.writeString(FOLDER.resolve(page.getKey()), page.getValue());
+        Files.createDirectories(DIRECTORY);
+        Files.writeString(DIRECTORY.resolve(page.getKey()), page.getValue());
       }
     }
     var files = new TreeSet<String>();
-    try (var all = Files.list(FOLDER)) {
+    try (var all = Files.list(DIRECTORY)) {
       all.forEach(file -> files.add(String.valueOf(file.getFileName())));
     }
     assertThat(files).as("rewrite them with -Drewrite=true").isEqualTo(pages.keySet());
     for (var page : pages.entrySet()) {
-      assertThat(Files.readString(FOLDER.resolve(page.getKey())))
+      assertThat(Files.readString(DIRECTORY.resolve(page.getKey())))
           .as("%s; rewrite it with -Drewrite=true", page.getKey())
           .isEqualTo(page.getValue());
     }

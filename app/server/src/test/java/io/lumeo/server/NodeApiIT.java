@@ -51,7 +51,7 @@ class NodeApiIT {
   private static final String DATANODE = "datanode-1";
 
   @TempDir(factory = InMemory.class)
-  static Path folder;
+  static Path directory;
 
   /// The datanodes that have been asked what they hold.
   private final Set<String> asked = ConcurrentHashMap.newKeySet();
@@ -65,7 +65,7 @@ class NodeApiIT {
 
   @BeforeAll
   void start() throws IOException, StorageFailure {
-    cluster = ClusterFixture.start(folder, 3, 2, (node, _, service) -> intercept(node, service));
+    cluster = ClusterFixture.start(directory, 3, 2, (node, _, service) -> intercept(node, service));
     cluster.lumeo("volume create v 1M -O replicas=2");
     cluster.write("v", 0, 7);
     leader = Objects.requireNonNull(cluster.administration().status().leader());
@@ -100,7 +100,7 @@ class NodeApiIT {
     for (var action : List.of("gc/run", "raft/compact")) {
       assertThat(admin(follower, "POST", "/api/v1/" + action)).as(action).startsWith("200");
     }
-    assertThat(node(follower).dataFolder().resolve("metadata"))
+    assertThat(node(follower).dataDirectory().resolve("metadata"))
         .isDirectoryContaining("glob:**/snapshot.*");
     assertThat(admin(DATANODE, "POST", "/api/v1/wal/cleanup"))
         .startsWith("200")
@@ -186,7 +186,7 @@ class NodeApiIT {
   @Order(4)
   void theDailyCheckTellsOfTheErrorsOfTheLastHourAndSendsMail(@TempDir Path bin)
       throws IOException {
-    var logs = Files.createDirectory(folder.resolve("logs"));
+    var logs = Files.createDirectory(directory.resolve("logs"));
     var time = DateTimeFormatter.ofPattern("yyyy-MM-dd HH:mm:ss.SSS");
     var now = LocalDateTime.now(ZoneId.systemDefault());
     Files.writeString(
@@ -389,9 +389,9 @@ class NodeApiIT {
   }
 
   private LumeoProcess.Outcome verify(String... options) {
-    var file = cluster.nodes().folder().resolve("configs/datanode-1.json");
+    var file = cluster.nodes().directory().resolve("configs/datanode-1.json");
     return LumeoInProcess.run(
-        ("cluster verify -config " + file + " " + String.join(" ", options)).strip(), folder);
+        ("cluster verify -config " + file + " " + String.join(" ", options)).strip(), directory);
   }
 
   /// In each block that the store may have given the volume so far.
@@ -401,7 +401,7 @@ class NodeApiIT {
     var before = mended();
     assertThat(admin(DATANODE, "POST", "/api/v1/wal/cleanup")).startsWith("200");
     var disk = ((NodeConfiguration.DatanodeRole) node(DATANODE).role()).disks().getFirst();
-    try (var data = new RandomAccessFile(disk.folder().resolve("store.data").toFile(), "rw")) {
+    try (var data = new RandomAccessFile(disk.directory().resolve("store.data").toFile(), "rw")) {
       for (long block = 0; block < 4; block++) {
         data.seek((1 << 20) + block * ClusterFixture.BLOCK);
         data.write(6);

@@ -45,17 +45,17 @@ class OperationsApiTest {
   private Optional<Server> running = Optional.empty();
 
   @BeforeAll
-  void start(@TempDir Path folder) throws Exception {
-    directory = folder;
-    var own = new OwnConfiguration(folder);
+  void start(@TempDir Path dir) throws Exception {
+    directory = dir;
+    var own = new OwnConfiguration(dir);
     own.read();
     Files.writeString(
         own.file(),
         Files.readString(own.file())
                 .replace(
                     "\n# Snapshots",
-                    "  - {name: far, kind: pool, folder: %s}\n\n# Snapshots"
-                        .formatted(folder.resolve("far")))
+                    "  - {name: far, kind: pool, directory: %s}\n\n# Snapshots"
+                        .formatted(dir.resolve("far")))
             + """
             policies:
               - id: nightly
@@ -73,7 +73,7 @@ class OperationsApiTest {
             """);
     var server =
         Server.start(
-            ServerOptions.onFreePorts(folder),
+            ServerOptions.onFreePorts(dir),
             pool ->
                 Optional.of(
                     Operations.open(own.file(), own.read(), ProcessEnvironment.real(), pool)));

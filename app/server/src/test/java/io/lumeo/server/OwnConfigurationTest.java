@@ -13,12 +13,12 @@ import org.junit.jupiter.api.io.TempDir;
 
 class OwnConfigurationTest {
   @Test
-  void itFollowsItsFolderWithAllThatItsOwnerWrote(@TempDir Path parent) throws Exception {
+  void itFollowsItsDirectoryWithAllThatItsOwnerWrote(@TempDir Path parent) throws Exception {
     var before = Files.createDirectory(parent.resolve("it's here"));
     var file = new OwnConfiguration(before).file();
     new OwnConfiguration(before).read();
-    var neighbour = "# as %1$s/it''s here-too and /backup%1$s/it''s here".formatted(parent);
-    Files.writeString(file, Files.readString(file) + neighbour);
+    var neighbor = "# as %1$s/it''s here-too and /backup%1$s/it''s here".formatted(parent);
+    Files.writeString(file, Files.readString(file) + neighbor);
     var ownerOnly = PosixFilePermissions.fromString("rw-------");
     Files.setPosixFilePermissions(file, ownerOnly);
 
@@ -28,7 +28,7 @@ class OwnConfigurationTest {
     assertThat(configuration.hosts().getFirst().location()).isEqualTo(new LumeoPool(after));
     assertThat(Files.readString(after.resolve(OwnConfiguration.NAME)))
         .contains("state: '" + after.resolve("state") + "'")
-        .endsWith(neighbour);
+        .endsWith(neighbor);
     assertThat(Files.getPosixFilePermissions(after.resolve(OwnConfiguration.NAME)))
         .isEqualTo(ownerOnly);
     assertThat(Files.getPosixFilePermissions(after.resolve("state")))
@@ -116,7 +116,7 @@ class OwnConfigurationTest {
     var outcome = LumeoInProcess.run("volume create a 1M --dir DIR/copy", parent);
 
     assertThat(outcome.exitCode()).isNotZero();
-    assertThat(outcome.output()).contains("does not name its folder");
+    assertThat(outcome.output()).contains("does not name its directory");
     assertThat(lumeo("volume list --output json --dir DIR/copy", parent)).doesNotContain("\"a\"");
   }
 
@@ -126,28 +126,28 @@ class OwnConfigurationTest {
     return to;
   }
 
-  private static String lumeo(String command, Path folder) {
-    var outcome = LumeoInProcess.run(command, folder);
+  private static String lumeo(String command, Path directory) {
+    var outcome = LumeoInProcess.run(command, directory);
     assertThat(outcome.exitCode()).as("%s: %s", command, outcome.output()).isZero();
     return outcome.output();
   }
 
   @Test
-  void oneOfSeveralPoolsIsNotGuessed(@TempDir Path folder) throws Exception {
-    var own = new OwnConfiguration(folder);
+  void oneOfSeveralPoolsIsNotGuessed(@TempDir Path directory) throws Exception {
+    var own = new OwnConfiguration(directory);
     var text =
         """
         state: %s/state
         hosts:
-          - {name: a, kind: pool, folder: /srv/a}
-          - {name: b, kind: pool, folder: /srv/b}
+          - {name: a, kind: pool, directory: /srv/a}
+          - {name: b, kind: pool, directory: /srv/b}
         """
-            .formatted(folder);
+            .formatted(directory);
     Files.writeString(own.file(), text);
 
     assertThatThrownBy(own::read)
         .isInstanceOf(StorageException.InvalidArgument.class)
-        .hasMessageContaining("does not name this folder");
+        .hasMessageContaining("does not name this directory");
     assertThat(own.file()).hasContent(text);
   }
 }

@@ -20,12 +20,12 @@ class PackagingIT {
   private static final Path UNIT = UNITS.resolve("lumeo-agent.service");
   private static final Path SERVER = UNITS.resolve("lumeo-server.service");
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @ParameterizedTest
   @ValueSource(strings = {"lumeo-agent.service", "lumeo-server.service", "lumeo-helper.service"})
   void systemdUnderstandsTheUnits(String name) throws IOException, InterruptedException {
-    var unit = folder.resolve(name);
+    var unit = directory.resolve(name);
     // Neither the program nor its user is where it will be; systemd looks for them.
     Files.writeString(
         unit,
@@ -48,11 +48,11 @@ class PackagingIT {
       throws IOException, InterruptedException {
     var name = "lumeofs-%s.service".formatted(role);
     var shared = Path.of("lumeofs-.service.d", "node.conf");
-    Files.createDirectory(folder.resolve(shared).getParent());
-    Files.copy(UNITS.resolve(shared), folder.resolve(shared));
+    Files.createDirectory(directory.resolve(shared).getParent());
+    Files.copy(UNITS.resolve(shared), directory.resolve(shared));
     var bin = UNITS.resolve("../../bin").toRealPath().toString();
     var text = Files.readString(UNITS.resolve(name)).replace("/usr/lib/lumeo/bin", bin);
-    var unit = Files.writeString(folder.resolve(name.replace("@", "@one")), text);
+    var unit = Files.writeString(directory.resolve(name.replace("@", "@one")), text);
 
     var verified = Tool.named("systemd-analyze").run("verify", "--man=no", unit).expectSuccess();
 
@@ -113,12 +113,12 @@ class PackagingIT {
         .contains("ExecReload=/bin/kill -HUP $MAINPID");
   }
 
-  /// The playbook makes that folder as root, and the nodes' user must not read it.
+  /// The playbook makes that directory as root, and the nodes' user must not read it.
   @Test
-  void theBackupsRunAsRootWithTheAdministratorsFolderOfThePlaybook() throws IOException {
+  void theBackupsRunAsRootWithTheAdministratorsDirectoryOfThePlaybook() throws IOException {
     var packaging = UNITS.resolve("..");
     var named =
-        Pattern.compile("lumeofs_admin_folder: (\\S+)")
+        Pattern.compile("lumeofs_admin_directory: (\\S+)")
             .matcher(Files.readString(packaging.resolve("ansible/lumeofs.yaml")));
     assertThat(named.find()).isTrue();
 
@@ -136,9 +136,9 @@ class PackagingIT {
 
   @Test
   void aBuildLeavesNoJarOfAnEarlierOne() throws IOException, InterruptedException {
-    var lib = Files.createDirectory(folder.resolve("lib"));
+    var lib = Files.createDirectory(directory.resolve("lib"));
     var current = Files.createFile(lib.resolve("json-core-2.jar"));
-    var cache = Files.createFile(folder.resolve("server.aot"));
+    var cache = Files.createFile(directory.resolve("server.aot"));
     prune("repository/json-core-2.jar");
     assertThat(cache).exists();
 
@@ -151,7 +151,7 @@ class PackagingIT {
 
   private void prune(String classPath) throws IOException, InterruptedException {
     var script = Path.of(System.getProperty("lumeo.root"), "app/server/prune-lib");
-    var process = new ProcessBuilder(script.toString(), folder.toString(), classPath).start();
+    var process = new ProcessBuilder(script.toString(), directory.toString(), classPath).start();
     assertThat(process.waitFor()).isZero();
   }
 }

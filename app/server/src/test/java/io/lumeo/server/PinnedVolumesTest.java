@@ -25,11 +25,11 @@ class PinnedVolumesTest {
 
   @Test
   void aPinnedVolumeNeedsTheTierReservesItsRoomThereAndGivesItBack(
-      @TempDir(factory = InMemory.class) Path folder) throws Exception {
-    try (var cluster = ClusterFixture.start(folder, 1, 1);
+      @TempDir(factory = InMemory.class) Path directory) throws Exception {
+    try (var cluster = ClusterFixture.start(directory, 1, 1);
         var admin = AdminClient.open(cluster.nodes().credentials())) {
       cluster.refused(ExitCode.OUT_OF_SPACE, CREATE.formatted("hot", "256M"));
-      addFastDisk(cluster, folder.resolve("fast"), 2 * EXTENT);
+      addFastDisk(cluster, directory.resolve("fast"), 2 * EXTENT);
       await().until(() -> tier(admin) != null);
 
       cluster.lumeo(CREATE.formatted("hot", "256M"));
@@ -46,12 +46,13 @@ class PinnedVolumesTest {
     }
   }
 
-  private static void addFastDisk(ClusterFixture cluster, Path folder, long bytes)
+  private static void addFastDisk(ClusterFixture cluster, Path directory, long bytes)
       throws IOException {
     var node = cluster.nodes().layout().node("datanode-1");
     var role = (NodeConfiguration.DatanodeRole) node.role();
     var disks =
-        List.of(role.disks().getFirst(), new NodeConfiguration.Disk("fast", folder, bytes, true));
+        List.of(
+            role.disks().getFirst(), new NodeConfiguration.Disk("fast", directory, bytes, true));
     cluster.nodes().stop(node.id());
     cluster.nodes().start(Records.with(node, "role", Records.with(role, "disks", disks)));
   }

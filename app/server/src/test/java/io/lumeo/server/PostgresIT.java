@@ -25,7 +25,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 class PostgresIT {
   private static final Pattern ADDRESS = Pattern.compile("http://127\\.0\\.0\\.1:\\d+");
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @Test
   void whatItKnewIsThereAfterTheLineAndAfterItWasKilled() throws Exception {
@@ -35,9 +35,9 @@ class PostgresIT {
       assertThat(send(before, "POST", "/tokens", token)).contains("reader-of-metrics");
       assertThat(before.signal("TERM")).as(before.log()).isZero();
     }
-    assertThat(folder.resolve("state/state.db")).exists();
+    assertThat(directory.resolve("state/state.db")).exists();
 
-    var password = folder.resolve("password");
+    var password = directory.resolve("password");
     Files.createFile(
         password,
         PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
@@ -49,12 +49,12 @@ class PostgresIT {
       assertThat(send(killed, "GET", "/tokens", "")).contains("reader-of-metrics");
       killed.kill();
     }
-    assertThat(folder.resolve("state/state.db")).doesNotExist();
+    assertThat(directory.resolve("state/state.db")).doesNotExist();
 
     try (var next = serve()) {
       assertThat(send(next, "GET", "/tokens", "")).contains("reader-of-metrics");
       assertThat(lumeo("audit", "verify")).contains("as they were written");
-      assertThat(lumeo("state", "backup", folder.resolve("state.zip").toString()))
+      assertThat(lumeo("state", "backup", directory.resolve("state.zip").toString()))
           .contains("files are in");
       assertThat(lumeo("serve")).contains("by process " + next.pid());
       assertThat(next.signal("TERM")).as(next.log()).isZero();
@@ -64,7 +64,7 @@ class PostgresIT {
 
   private void write(String database) throws Exception {
     Files.writeString(
-        folder.resolve("lumeo.yaml"),
+        directory.resolve("lumeo.yaml"),
         """
         state: %1$s/state
         audit: {file: %1$s/audit.jsonl}
@@ -72,17 +72,18 @@ class PostgresIT {
         server: {listen: '127.0.0.1:0'}
         %2$s
         """
-            .formatted(folder, database));
+            .formatted(directory, database));
   }
 
   private LumeoProcess serve() throws Exception {
-    return LumeoProcess.serve(folder.resolve("lumeo.yaml"), folder.resolve("serve.log"), Map.of());
+    return LumeoProcess.serve(
+        directory.resolve("lumeo.yaml"), directory.resolve("serve.log"), Map.of());
   }
 
   /// What a command beside the server says.
   private String lumeo(String... words) throws Exception {
     var command = new ArrayList<>(List.of(words));
-    command.addAll(List.of("--config", folder.resolve("lumeo.yaml").toString()));
+    command.addAll(List.of("--config", directory.resolve("lumeo.yaml").toString()));
     return LumeoProcess.run(command.toArray(String[]::new)).output();
   }
 
@@ -90,7 +91,7 @@ class PostgresIT {
       throws Exception {
     var address = ADDRESS.matcher(server.log());
     assertThat(address.find()).as(server.log()).isTrue();
-    var token = Files.readString(folder.resolve("state/token")).strip();
+    var token = Files.readString(directory.resolve("state/token")).strip();
     try (var client = HttpClient.newHttpClient()) {
       var request =
           HttpRequest.newBuilder(URI.create(address.group() + "/api/v1" + path))

@@ -8,8 +8,9 @@ import org.junit.jupiter.api.io.TempDir;
 
 class RemediesApiTest {
   @Test
-  void aRemedyIsShownThenAppliedOnceByWhoMayChangeItsSystem(@TempDir Path folder) throws Exception {
-    try (var server = new SmallServer(folder)) {
+  void aRemedyIsShownThenAppliedOnceByWhoMayChangeItsSystem(@TempDir Path directory)
+      throws Exception {
+    try (var server = new SmallServer(directory)) {
       var alert = server.awaitAlert();
       var pool = server.own("GET", "/api/v1/systems/local/pools/" + alert.get("subject"), "");
       assertThat(pool.field("health")).isEqualTo("ok");

@@ -111,7 +111,8 @@ class RollingUpgradeTest {
   void aRestartThatFailsEndsIt() {
     var failed =
         LumeoInProcess.run(
-            "cluster upgrade --all --dir DIR -- ls /none/{role}/{node}", cluster.nodes().folder());
+            "cluster upgrade --all --dir DIR -- ls /none/{role}/{node}",
+            cluster.nodes().directory());
 
     assertThat(failed.exitCode()).isEqualTo(ExitCode.HALF_DONE.code());
     assertThat(failed.output()).contains("ls /none/datanode/datanode-1 has failed");

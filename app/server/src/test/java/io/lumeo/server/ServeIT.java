@@ -22,13 +22,13 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 class ServeIT {
   private static final Pattern ADDRESS = Pattern.compile("http://127\\.0\\.0\\.1:\\d+");
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private Path file;
 
   @BeforeEach
   void chooseAFile() {
-    file = folder.resolve("lumeo.yaml");
+    file = directory.resolve("lumeo.yaml");
   }
 
   private void write(String more) throws Exception {
@@ -40,14 +40,15 @@ class ServeIT {
         metrics: {port: 0}
         %2$s
         """
-            .formatted(folder, more));
+            .formatted(directory, more));
   }
 
   private LumeoProcess serve() throws Exception {
-    return LumeoProcess.serve(file, folder.resolve("serve.log"), Map.of());
+    return LumeoProcess.serve(file, directory.resolve("serve.log"), Map.of());
   }
 
-  private static String get(LumeoProcess server, Path tokenFolder, String path) throws Exception {
+  private static String get(LumeoProcess server, Path tokenDirectory, String path)
+      throws Exception {
     var address = ADDRESS.matcher(server.log());
     assertThat(address.find()).as(server.log()).isTrue();
     try (var client = HttpClient.newHttpClient()) {
@@ -55,7 +56,7 @@ class ServeIT {
           HttpRequest.newBuilder(URI.create(address.group() + path))
               .header(
                   "Authorization",
-                  "Bearer " + Files.readString(tokenFolder.resolve("token")).strip())
+                  "Bearer " + Files.readString(tokenDirectory.resolve("token")).strip())
               .build();
       return client.send(request, BodyHandlers.ofString()).body();
     }
@@ -65,12 +66,12 @@ class ServeIT {
   void itServesAndLooksAfterThePoolThatIsNamed() throws Exception {
     write(
         """
-        hosts: [{name: scratch, kind: pool, folder: %1$s/pool}]
-        server: {listen: '127.0.0.1:0', pool: {folder: %1$s/pool}}
+        hosts: [{name: scratch, kind: pool, directory: %1$s/pool}]
+        server: {listen: '127.0.0.1:0', pool: {directory: %1$s/pool}}
         """
-            .formatted(folder));
+            .formatted(directory));
     try (var server = serve()) {
-      var pool = folder.resolve("pool");
+      var pool = directory.resolve("pool");
       var socket = java.net.UnixDomainSocketAddress.of(pool.resolve("nbd.sock"));
       assertThat(NbdClient.list(socket)).hasSize(1);
       server.awaitTrue(
@@ -86,14 +87,14 @@ class ServeIT {
       assertThat(server.signal("TERM")).as(server.log()).isZero();
       assertThat(server.log()).endsWith("stopped\n");
     }
-    assertThat(Files.readString(folder.resolve("audit.jsonl"))).contains("agent.stop");
+    assertThat(Files.readString(directory.resolve("audit.jsonl"))).contains("agent.stop");
   }
 
   @Test
   void itNeedsNoPoolAndReadsItsConfigurationAgain() throws Exception {
     write("server: {listen: '127.0.0.1:0'}");
     try (var server = serve()) {
-      assertThat(get(server, folder.resolve("state"), "/health")).contains("\"ok\"");
+      assertThat(get(server, directory.resolve("state"), "/health")).contains("\"ok\"");
       write("server: {listen: '127.0.0.1:0', names: [storage.example.com]}");
       var applied = LumeoProcess.run("config", "apply", "--config", file.toString());
       assertThat(applied.output()).as(server.log()).isEqualTo("version 2 is in force\n");
@@ -126,7 +127,7 @@ class ServeIT {
 
   @Test
   void whatWasBegunInATerminalEndsWithIt() throws Exception {
-    var pool = folder.resolve("pool");
+    var pool = directory.resolve("pool");
     var words = LumeoProcess.words("up", pool.toString(), "--nbd", "none", "--rest", "0");
     var command = new java.util.ArrayList<>(java.util.List.of("python3", "-c", TERMINAL));
     command.addAll(words);

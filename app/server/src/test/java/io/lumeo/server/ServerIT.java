@@ -38,8 +38,8 @@ class ServerIT extends ServerTestBase {
   }
 
   private static String[] named(String command, PoolFiles files) {
-    return "%s --meta %s --data %s --catalogue %s"
-        .formatted(command, files.metadata(), files.data(), files.catalogue())
+    return "%s --meta %s --data %s --catalog %s"
+        .formatted(command, files.metadata(), files.data(), files.catalog())
         .split(" ");
   }
 }

@@ -91,9 +91,8 @@ class ServerTest extends ServerTestBase {
     }
   }
 
-  private static StorageSystem system(String name, Path folder) {
-    return new DirectoryPool(
-        name, folder, folder.resolve("state"), InstantSource.system(), new Random());
+  private static StorageSystem system(String name, Path dir) {
+    return new DirectoryPool(name, dir, dir.resolve("state"), InstantSource.system(), new Random());
   }
 
   private static byte[] content(Server server, String volume) throws IOException {
@@ -162,11 +161,11 @@ class ServerTest extends ServerTestBase {
   }
 
   @Test
-  void nobodyWaitsForWhatADeletedVolumeStillHolds(@TempDir(factory = InMemory.class) Path folder)
+  void nobodyWaitsForWhatADeletedVolumeStillHolds(@TempDir(factory = InMemory.class) Path dir)
       throws IOException {
     var blocks = 17_000; // more than are given back in one step
     var format = new Volumes.Format(64 << 10, 2L << 30, 0, PoolOptions.DEFAULT);
-    try (var volumes = Volumes.create(PoolFiles.in(folder), format)) {
+    try (var volumes = Volumes.create(PoolFiles.in(dir), format)) {
       volumes.createVolume("large", 2L << 30, Set.of(), null, null);
       try (var large = volumes.open("large")) {
         for (long block = 0; block < blocks; block++) {
@@ -177,7 +176,7 @@ class ServerTest extends ServerTestBase {
       volumes.delete("large", (_, _) -> asked.getAndIncrement() == 0);
       assertThat(volumes.status().dataUsedBlocks()).isEqualTo(blocks);
     }
-    try (var server = Server.start(ServerOptions.onFreePorts(folder))) {
+    try (var server = Server.start(ServerOptions.onFreePorts(dir))) {
       assertThat(server.volumes().list()).isEmpty();
       await().until(() -> server.volumes().pool().dataUsedBytes() == 0);
     }
@@ -185,15 +184,15 @@ class ServerTest extends ServerTestBase {
 
   /// What a start leaves that is killed while it makes the pool, after each of its steps.
   @ParameterizedTest
-  @ValueSource(strings = {"nothing", "data", "metadata", "format", "catalogue"})
+  @ValueSource(strings = {"nothing", "data", "metadata", "format", "catalog"})
   void aFirstStartThatWasKilledIsGoneOnWith(String last) throws Exception {
     var files = PoolFiles.in(directory);
     Files.createFile(directory.resolve("first-start"));
     if (!last.equals("nothing")) {
       Volumes.create(files, FORMAT).close();
     }
-    if (!last.equals("catalogue")) {
-      Files.deleteIfExists(files.catalogue());
+    if (!last.equals("catalog")) {
+      Files.deleteIfExists(files.catalog());
     }
     if (last.equals("metadata")) {
       Files.write(files.metadata(), new byte[1 << 20]);
@@ -473,7 +472,7 @@ class ServerTest extends ServerTestBase {
   @Test
   void anOldNoteSendsNobodyToAnotherPool(@TempDir Path elsewhere) throws Exception {
     var files = PoolFiles.of(elsewhere.resolve("m"), elsewhere.resolve("d"));
-    var note = elsewhere.resolve("m.catalogue.served");
+    var note = elsewhere.resolve("m.catalog.served");
     byte[] left;
     try (var _ = Server.start(options(files, new PoolFormat()))) {
       left = Files.readAllBytes(note);
@@ -819,7 +818,7 @@ class ServerTest extends ServerTestBase {
 
     try (var files = Files.list(directory)) {
       assertThat(files.map(file -> file.getFileName().toString()))
-          .containsExactlyInAnyOrder("pool.meta", "pool.data", "pool.catalogue", "token");
+          .containsExactlyInAnyOrder("pool.meta", "pool.data", "pool.catalog", "token");
     }
   }
 

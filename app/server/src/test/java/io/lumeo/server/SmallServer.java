@@ -61,17 +61,17 @@ final class SmallServer implements AutoCloseable {
   private final Server server;
   private final String owner;
 
-  SmallServer(Path folder) throws IOException {
-    var own = new OwnConfiguration(folder);
+  SmallServer(Path directory) throws IOException {
+    var own = new OwnConfiguration(directory);
     own.read();
     Files.writeString(own.file(), Files.readString(own.file()) + MORE + vouching());
     server =
         Server.start(
-            ServerOptions.onFreePorts(folder),
+            ServerOptions.onFreePorts(directory),
             pool ->
                 Optional.of(
                     Operations.open(own.file(), own.read(), ProcessEnvironment.real(), pool)));
-    owner = "Bearer " + Files.readString(folder.resolve("token")).strip();
+    owner = "Bearer " + Files.readString(directory.resolve("token")).strip();
     server.begin();
   }
 

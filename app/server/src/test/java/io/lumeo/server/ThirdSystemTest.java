@@ -52,7 +52,7 @@ class ThirdSystemTest {
   private static final String FOREIGN =
       "(?i:lvm|\\b(lvs|vgs|nbd)\\b|volume group|thin pool)|Lumeo pool";
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private final SkippingTime time = new SkippingTime(Instant.parse("2026-03-02T10:20:00Z"));
   private @Nullable Server server;
@@ -61,7 +61,7 @@ class ThirdSystemTest {
   @BeforeEach
   void configure() throws IOException {
     Files.writeString(
-        folder.resolve("lumeo.yaml"),
+        directory.resolve("lumeo.yaml"),
         """
         state: %1$s/state
         audit: {file: %1$s/audit.jsonl}
@@ -69,7 +69,7 @@ class ThirdSystemTest {
         hosts:
           - {name: rack, kind: fake}
         """
-            .formatted(folder));
+            .formatted(directory));
   }
 
   @AfterEach
@@ -170,7 +170,7 @@ class ThirdSystemTest {
   }
 
   @Test
-  void aCommandFinishesWhatTheAgentOfAServerCarriesToAFolder() throws Exception {
+  void aCommandFinishesWhatTheAgentOfAServerCarriesToADirectory() throws Exception {
     serve("");
     rack().overwrite(books(), new Extent(0, MIB));
     assertThat(lumeo("migration start rack:books DIR/backup")).contains("the agent has");
@@ -178,7 +178,7 @@ class ThirdSystemTest {
     rack().overwrite(books(), new Extent(0, 2 * MIB));
 
     assertThat(run("migration finish rack:books").output())
-        .contains("is now %s/backup:books".formatted(folder));
+        .contains("is now %s/backup:books".formatted(directory));
 
     assertThat(api.list("/policies")).isEmpty();
     assertThat(api.list("/systems")).extracting(one -> one.get("name")).hasSize(2);
@@ -281,7 +281,7 @@ class ThirdSystemTest {
 
   @Test
   void restCopiesASnapshotOnlyForAnAdministrator() throws Exception {
-    serve("  - {name: own, kind: pool, folder: %s/pool}\n".formatted(folder));
+    serve("  - {name: own, kind: pool, directory: %s/pool}\n".formatted(directory));
     rack().overwrite(books(), new Extent(0, MIB));
     api.ask(
         "POST",
@@ -370,7 +370,7 @@ class ThirdSystemTest {
 
   @Test
   void restShowsItsWordsAndAnswersAsForAnOwnPool() throws Exception {
-    serve("  - {name: own, kind: pool, folder: %s/pool}\n".formatted(folder));
+    serve("  - {name: own, kind: pool, directory: %s/pool}\n".formatted(directory));
 
     assertThat(api.ask("GET", RACK, "")).containsEntry("kind", "fake");
     assertThat(api.list(RACK + "/pools"))
@@ -462,15 +462,15 @@ class ThirdSystemTest {
 
     // Pasted where nothing else names the configuration.
     var doctor = match("lumeo (doctor [^#]*) #", awaitAlert().get("next") + "");
-    assertThat(LumeoInProcess.run(doctor, folder).output()).contains("Screw another board");
+    assertThat(LumeoInProcess.run(doctor, directory).output()).contains("Screw another board");
     assertThat(api.ask("GET", RACK, "").get("commandOptions"))
-        .isEqualTo(List.of("--config", folder.resolve("lumeo.yaml").toString()));
+        .isEqualTo(List.of("--config", directory.resolve("lumeo.yaml").toString()));
   }
 
   // --- commands
 
   private LumeoProcess.Outcome run(String command) {
-    return LumeoInProcess.run(command, folder, environment());
+    return LumeoInProcess.run(command, directory, environment());
   }
 
   /// The output of a command that must succeed.
@@ -504,7 +504,7 @@ class ThirdSystemTest {
   // --- the system
 
   private MemorySystem rack() {
-    return FakeDriver.opened("rack", folder.resolve("state"));
+    return FakeDriver.opened("rack", directory.resolve("state"));
   }
 
   private String books() {
@@ -523,10 +523,10 @@ class ThirdSystemTest {
 
   /// @param more is appended to the configuration
   private void serve(String more) throws Exception {
-    var file = folder.resolve("lumeo.yaml");
+    var file = directory.resolve("lumeo.yaml");
     Files.writeString(file, Files.readString(file) + more);
     var configuration = new ConfigurationFile(file).read();
-    var pool = Files.createDirectory(folder.resolve("pool"));
+    var pool = Files.createDirectory(directory.resolve("pool"));
     server =
         Server.start(
             ServerOptions.onFreePorts(pool),
@@ -560,7 +560,7 @@ class ThirdSystemTest {
   /// In the place of the signal that a command sends to the agent.
   private void reload() throws InterruptedException {
     try {
-      var text = Json.text(Files.readString(folder.resolve("lumeo.yaml")));
+      var text = Json.text(Files.readString(directory.resolve("lumeo.yaml")));
       api.ask("PUT", "/configuration", "{\"text\": %s}".formatted(text));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
@@ -570,8 +570,8 @@ class ThirdSystemTest {
   private ProcessEnvironment environment() {
     return new ProcessEnvironment(
         _ -> Optional.empty(),
-        folder.resolve("lumeo.yaml"),
-        folder.resolve("state"),
+        directory.resolve("lumeo.yaml"),
+        directory.resolve("state"),
         new Connections() {
           @Override
           public boolean hasLocalLvm() {

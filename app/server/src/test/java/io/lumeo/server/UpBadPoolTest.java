@@ -94,10 +94,10 @@ class UpBadPoolTest {
   }
 
   @Test
-  void noPoolIsMadeInTheFolderOfACluster() throws IOException {
+  void noPoolIsMadeInTheDirectoryOfACluster() throws IOException {
     directory = directory.resolve("cluster");
     Files.createFile(Files.createDirectories(directory.resolve("admin")).resolve("masters"));
-    refused(2, "is the folder of a cluster");
+    refused(2, "is the directory of a cluster");
   }
 
   @Test

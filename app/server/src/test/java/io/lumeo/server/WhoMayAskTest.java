@@ -26,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// Who may ask for what: everything is asked by everybody, and the answers are compared with a
 /// table that people wrote.
 class WhoMayAskTest {
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private SmallServer server;
   private ApiDocument document;
@@ -34,7 +34,7 @@ class WhoMayAskTest {
 
   @BeforeEach
   void serve() throws Exception {
-    server = new SmallServer(folder);
+    server = new SmallServer(directory);
     document = server.document();
     least = table();
   }
@@ -92,13 +92,13 @@ class WhoMayAskTest {
     assertThat(server.ask("POST", policies, hourly.formatted(""), operator).location())
         .isEqualTo(policies + "/vol0");
 
-    var file = folder.resolve("conf.d/policies.yaml");
+    var file = directory.resolve("conf.d/policies.yaml");
     Files.writeString(file, Files.readString(file) + "    before: [{command: [/bin/true]}]\n");
     var pause = "{\"paused\": true}";
     assertThat(server.ask("PATCH", policies + "/vol0", pause, operator).status())
         .as("what is not in force yet")
         .isEqualTo(409);
-    var main = Json.text(Files.readString(folder.resolve("lumeo.yaml")));
+    var main = Json.text(Files.readString(directory.resolve("lumeo.yaml")));
     server.own("PUT", "/api/v1/configuration", "{\"text\": %s}".formatted(main));
 
     assertThat(server.ask("PATCH", policies + "/vol0", hourly.formatted(""), operator).status())

@@ -72,7 +72,7 @@ public interface BlockDevice extends Closeable {
   }
 
   /// Tells `visitor` the states of the range in ascending order, without gaps, from `offset` until
-  /// the range ends or the visitor asks to stop. Neighbouring extents may have the same state. The
+  /// the range ends or the visitor asks to stop. Neighboring extents may have the same state. The
   /// answer is a snapshot only as far as nobody writes meanwhile.
   void extents(long offset, long lengthBytes, ExtentVisitor visitor) throws IOException;
 

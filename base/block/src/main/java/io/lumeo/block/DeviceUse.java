@@ -94,9 +94,9 @@ final class DeviceUse {
 
   /// The devices that are made of this one, by the names their makers gave them where they did.
   private List<String> holders(DeviceNumber number) throws IOException {
-    var folder = sys.resolve("dev/block").resolve(number.toString()).resolve("holders");
+    var directory = sys.resolve("dev/block").resolve(number.toString()).resolve("holders");
     var found = new ArrayList<String>();
-    for (var holder : list(folder)) {
+    for (var holder : list(directory)) {
       var name = holder.resolve("dm/name");
       found.add(
           Files.exists(name)
@@ -136,9 +136,9 @@ final class DeviceUse {
     }
   }
 
-  /// What is in a folder; nothing if it is not there any more, or another user's.
-  private static List<Path> list(Path folder) throws IOException {
-    try (var entries = Files.newDirectoryStream(folder)) {
+  /// What is in a directory; nothing if it is not there any more, or another user's.
+  private static List<Path> list(Path directory) throws IOException {
+    try (var entries = Files.newDirectoryStream(directory)) {
       var found = new ArrayList<Path>();
       entries.forEach(found::add);
       return found;

@@ -91,7 +91,7 @@ public final class FileDevice implements BlockDevice {
       throws IOException {
     var named = new Descriptor(path, Linux.O_PATH);
     try {
-      TrustedFolder.requireSame(path, checked, named.attributes());
+      TrustedDirectory.requireSame(path, checked, named.attributes());
       return of(named.reopen(flags(access)), access);
     } finally {
       named.close();

@@ -118,7 +118,7 @@ public abstract sealed class StorageException extends IOException implements Pro
       super(Problem.of(ProblemCode.DENIED, "", message, remedies));
     }
 
-    /// That a file may not be used, with whose it is: or whose the folder is that hides it.
+    /// That a file may not be used, with whose it is: or whose the directory is that hides it.
     public static Denied to(Path file) {
       for (var at = file.toAbsolutePath(); at != null; at = at.getParent()) {
         var found = attributes(at);
@@ -141,7 +141,7 @@ public abstract sealed class StorageException extends IOException implements Pro
       try {
         return Files.readAttributes(file, PosixFileAttributes.class);
       } catch (IOException _) {
-        return null; // hidden, or not there: the folder around it says more
+        return null; // hidden, or not there: the directory around it says more
       }
     }
   }

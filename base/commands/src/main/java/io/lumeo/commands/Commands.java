@@ -5,9 +5,9 @@ import java.util.List;
 /// Runs programs on one host. It is the only access to a host, so a remote host, a test kernel and
 /// a scripted fake are interchangeable.
 ///
-/// Every command gets a clean environment and no other: `PATH` with the administrator's folders,
-/// `LC_ALL=C`, `TZ=UTC`, `LVM_SUPPRESS_FD_WARNINGS=1` and its own variables. Its input is closed
-/// unless it brings one, so that nothing can wait for an answer at a prompt.
+/// Every command gets a clean environment and no other: `PATH` with the administrator's
+/// directories, `LC_ALL=C`, `TZ=UTC`, `LVM_SUPPRESS_FD_WARNINGS=1` and its own variables. Its input
+/// is closed unless it brings one, so that nothing can wait for an answer at a prompt.
 ///
 /// Implementations are thread-safe, and calls run concurrently.
 public interface Commands {

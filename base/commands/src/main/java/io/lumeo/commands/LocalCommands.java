@@ -52,7 +52,7 @@ public final class LocalCommands implements Commands {
         .run(builder(command, line));
   }
 
-  /// Java would search its own PATH, which may lack the sbin folders.
+  /// Java would search its own PATH, which may lack the sbin directories.
   private String find(Command command) throws CommandFailure {
     if (command.program().contains("/")) {
       return command.program();
@@ -70,8 +70,8 @@ public final class LocalCommands implements Commands {
   }
 
   private static Optional<String> onPath(Command command) {
-    for (var folder : command.wholeEnvironment().getOrDefault("PATH", "").split(":", -1)) {
-      var program = Path.of(folder, command.program());
+    for (var directory : command.wholeEnvironment().getOrDefault("PATH", "").split(":", -1)) {
+      var program = Path.of(directory, command.program());
       if (Files.isRegularFile(program) && Files.isExecutable(program)) {
         return Optional.of(program.toString());
       }

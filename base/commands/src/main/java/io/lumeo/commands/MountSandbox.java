@@ -47,7 +47,7 @@ public final class MountSandbox {
   /// its working directory. What the host unmounts meanwhile is unmounted there too.
   ///
   /// @param options as `mount -o` takes them
-  /// @param mountPoint an existing folder, which stays empty for everybody else
+  /// @param mountPoint an existing directory, which stays empty for everybody else
   public static List<String> inMount(
       String type, String options, String device, Path mountPoint, List<String> program) {
     var all = new ArrayList<>(List.of("unshare", "--mount", "--propagation", "slave"));

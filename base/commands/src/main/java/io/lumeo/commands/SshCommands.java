@@ -39,13 +39,13 @@ public final class SshCommands implements Commands, AutoCloseable {
   private static final int SOCKET_NAME_LENGTH = 1 + 40 + 17;
 
   private final String destination;
-  private final Path folder;
+  private final Path directory;
   private final List<String> options;
   private final boolean sudo;
 
-  private SshCommands(String destination, Path folder, List<String> options, boolean sudo) {
+  private SshCommands(String destination, Path directory, List<String> options, boolean sudo) {
     this.destination = destination;
-    this.folder = folder;
+    this.directory = directory;
     this.options = options;
     this.sudo = sudo;
   }
@@ -53,46 +53,46 @@ public final class SshCommands implements Commands, AutoCloseable {
   /// For the host that `ssh` knows by this name: `host`, `user@host`, `ssh://user@host:port`, or a
   /// `Host` of its configuration.
   ///
-  /// @param runtimeFolder where the connection's socket is to lie; made, for its owner only, when
-  ///   it is not there
-  /// @throws IllegalArgumentException if the name is not one, or the folder's is too long
-  public static SshCommands to(String destination, Path runtimeFolder) {
+  /// @param runtimeDirectory where the connection's socket is to lie; made, for its owner only,
+  ///   when it is not there
+  /// @throws IllegalArgumentException if the name is not one, or the directory's is too long
+  public static SshCommands to(String destination, Path runtimeDirectory) {
     if (destination.isBlank() || destination.startsWith("-")) {
       throw new IllegalArgumentException("not a destination for ssh: '" + destination + "'");
     }
-    var folder = runtimeFolder.toAbsolutePath();
-    if (folder.toString().length() + SOCKET_NAME_LENGTH > LONGEST_SOCKET_PATH
-        || folder.toString().contains("\"")) {
+    var directory = runtimeDirectory.toAbsolutePath();
+    if (directory.toString().length() + SOCKET_NAME_LENGTH > LONGEST_SOCKET_PATH
+        || directory.toString().contains("\"")) {
       throw new IllegalArgumentException(
-          "ssh can have no socket in %s; choose a folder with a shorter name of plain letters"
-              .formatted(folder));
+          "ssh can have no socket in %s; choose a directory with a shorter name of plain letters"
+              .formatted(directory));
     }
-    return new SshCommands(destination, folder, List.of(), false);
+    return new SshCommands(destination, directory, List.of(), false);
   }
 
-  /// The runtime folder of this user, which only its owner can put anything in.
+  /// The runtime directory of this user, which only its owner can put anything in.
   ///
   /// @param environment the variables of this process
-  public static Path usualFolder(Function<String, Optional<String>> environment) {
+  public static Path usualDirectory(Function<String, Optional<String>> environment) {
     var ofSystem = Path.of("/run");
     if (Files.isWritable(ofSystem)) {
       return ofSystem.resolve("lumeo");
     }
     return environment
         .apply("XDG_RUNTIME_DIR")
-        .map(folder -> Path.of(folder, "lumeo"))
+        .map(directory -> Path.of(directory, "lumeo"))
         .orElseGet(() -> Path.of(System.getProperty("user.home"), ".cache", "lumeo"));
   }
 
   /// The same, with more options for `ssh`, such as `-F` and a file or `-p` and a port.
   public SshCommands withOptions(List<String> newOptions) {
-    return new SshCommands(destination, folder, List.copyOf(newOptions), sudo);
+    return new SshCommands(destination, directory, List.copyOf(newOptions), sudo);
   }
 
   /// The same, with root's rights through `sudo -n`: the rule there must allow `env`, with any
   /// arguments and without a password.
   public SshCommands throughSudo() {
-    return new SshCommands(destination, folder, options, true);
+    return new SshCommands(destination, directory, options, true);
   }
 
   @Override
@@ -131,7 +131,7 @@ public final class SshCommands implements Commands, AutoCloseable {
   /// `ssh` with all but the remote command. What is set here wins over the user's configuration, so
   /// it is only what this class depends on.
   private List<String> sshLine() {
-    makeFolder();
+    makeDirectory();
     var line = new ArrayList<>(List.of("ssh", "-T", "-x"));
     line.addAll(options);
     option(line, "BatchMode=yes");
@@ -142,7 +142,7 @@ public final class SshCommands implements Commands, AutoCloseable {
     option(line, "RemoteCommand=none");
     option(line, "ControlMaster=auto");
     option(line, "ControlPersist=120");
-    option(line, "ControlPath=\"" + folder.toString().replace("%", "%%") + "/%C\"");
+    option(line, "ControlPath=\"" + directory.toString().replace("%", "%%") + "/%C\"");
     line.add("--");
     line.add(destination);
     return line;
@@ -153,13 +153,13 @@ public final class SshCommands implements Commands, AutoCloseable {
     line.add(option);
   }
 
-  private void makeFolder() {
+  private void makeDirectory() {
     try {
       Files.createDirectories(
-          folder,
+          directory,
           PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
     } catch (IOException e) {
-      throw new UncheckedIOException("cannot make " + folder + " for ssh's connections", e);
+      throw new UncheckedIOException("cannot make " + directory + " for ssh's connections", e);
     }
   }
 

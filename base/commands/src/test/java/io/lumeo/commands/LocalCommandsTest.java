@@ -23,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 class LocalCommandsTest {
   private final LocalCommands here = LocalCommands.direct();
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   /// `yes` goes on for ever while somebody reads.
   @Test
@@ -113,7 +113,7 @@ class LocalCommandsTest {
 
   @Test
   void aCommandThatIsLateIsEndedWithAllThatItStarted() throws Exception {
-    var pids = folder.resolve("pids");
+    var pids = directory.resolve("pids");
     var script = "for _ in 1 2; do sleep 1000 & echo $!; done > %s; echo $$ >> %s; echo up; wait";
     var command = Command.of("sh", "-c", script.formatted(pids, pids));
     var process = new ProcessBuilder(command.arguments()).start();
@@ -180,7 +180,7 @@ class LocalCommandsTest {
 
   @Test
   void anInterruptedThreadEndsItsCommandFirst() throws Exception {
-    var pid = folder.resolve("pid");
+    var pid = directory.resolve("pid");
     var outcome = new CompletableFuture<Throwable>();
     var thread =
         Thread.ofPlatform()
@@ -212,7 +212,7 @@ class LocalCommandsTest {
     assertThatThrownBy(() -> here.run(Command.of("no-such-program", "x")))
         .isInstanceOf(CommandFailure.NotStarted.class)
         .hasMessageContaining("there is no program 'no-such-program' on ");
-    assertThatThrownBy(() -> here.run(Command.of(folder.resolve("none").toString())))
+    assertThatThrownBy(() -> here.run(Command.of(directory.resolve("none").toString())))
         .isInstanceOf(CommandFailure.NotStarted.class);
   }
 
@@ -239,7 +239,7 @@ class LocalCommandsTest {
   /// With a `sudo` that does what the real one does with these options, and asks for nothing.
   @Test
   void throughSudoTheDeadlineIsKeptOnItsSide() throws Exception {
-    var sudo = folder.resolve("sudo");
+    var sudo = directory.resolve("sudo");
     Files.writeString(
         sudo,
         """

@@ -9,28 +9,28 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 
-/// A real sshd on this machine, with keys and a configuration of its own. Several in one folder let
-/// the same client in.
+/// A real sshd on this machine, with keys and a configuration of its own. Several in one directory
+/// let the same client in.
 final class PrivateSshd implements AutoCloseable {
-  private final Path folder;
+  private final Path directory;
   private final String name;
   private final int port;
   private final Process process;
 
-  private PrivateSshd(Path folder, String name, int port, Process process) {
-    this.folder = folder;
+  private PrivateSshd(Path directory, String name, int port, Process process) {
+    this.directory = directory;
     this.name = name;
     this.port = port;
     this.process = process;
   }
 
   /// Starts one that `ssh` will know by this name.
-  static PrivateSshd start(Path folder, String name) throws IOException, InterruptedException {
-    Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwx------"));
-    makeKey(folder.resolve("key"));
-    makeKey(folder.resolve(name + ".host_key"));
+  static PrivateSshd start(Path directory, String name) throws IOException, InterruptedException {
+    Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwx------"));
+    makeKey(directory.resolve("key"));
+    makeKey(directory.resolve(name + ".host_key"));
     int port = freePort();
-    var configuration = folder.resolve(name + ".sshd_config");
+    var configuration = directory.resolve(name + ".sshd_config");
     // With SHLVL set bash takes itself for a nested shell, and reads no start-up file of the
     // machine.
     Files.writeString(
@@ -46,9 +46,9 @@ final class PrivateSshd implements AutoCloseable {
         SetEnv SHLVL=1
         PasswordAuthentication no
         """
-            .formatted(folder, port, name));
+            .formatted(directory, port, name));
     Files.createDirectories(Path.of("/run/sshd"));
-    var log = folder.resolve(name + ".log");
+    var log = directory.resolve(name + ".log");
     var process =
         new ProcessBuilder("/usr/sbin/sshd", "-D", "-e", "-f", configuration.toString())
             .redirectErrorStream(true)
@@ -58,7 +58,7 @@ final class PrivateSshd implements AutoCloseable {
         .forever()
         .until(() -> !process.isAlive() || Files.readString(log).contains("listening"));
     assertThat(process.isAlive()).as(Files.readString(log)).isTrue();
-    return new PrivateSshd(folder, name, port, process);
+    return new PrivateSshd(directory, name, port, process);
   }
 
   private static void makeKey(Path file) throws IOException, InterruptedException {
@@ -77,7 +77,7 @@ final class PrivateSshd implements AutoCloseable {
 
   /// A line of `known_hosts`.
   String knownHost() throws IOException {
-    return name + " " + Files.readString(folder.resolve(name + ".host_key.pub"));
+    return name + " " + Files.readString(directory.resolve(name + ".host_key.pub"));
   }
 
   /// What `ssh_config` has to say of it.
@@ -93,7 +93,7 @@ final class PrivateSshd implements AutoCloseable {
       GlobalKnownHostsFile /dev/null
       StrictHostKeyChecking yes
     """
-        .formatted(name, port, folder, knownHosts);
+        .formatted(name, port, directory, knownHosts);
   }
 
   boolean isRunning() {

@@ -23,17 +23,18 @@ import org.junit.jupiter.api.io.TempDir;
 /// Over a real ssh to a real sshd, a private one on this machine with keys and configuration of its
 /// own.
 class SshCommandsIT {
-  @TempDir static Path folder;
+  @TempDir static Path directory;
 
   private static PrivateSshd server;
 
   @BeforeAll
   static void startServer() throws Exception {
-    server = PrivateSshd.start(folder, "box");
-    var knownHosts = Files.writeString(folder.resolve("known_hosts"), server.knownHost());
-    Files.writeString(folder.resolve("ssh_config"), server.entry(knownHosts));
+    server = PrivateSshd.start(directory, "box");
+    var knownHosts = Files.writeString(directory.resolve("known_hosts"), server.knownHost());
+    Files.writeString(directory.resolve("ssh_config"), server.entry(knownHosts));
     Files.writeString(
-        folder.resolve("ssh_config_stranger"), server.entry(folder.resolve("no_known_hosts")));
+        directory.resolve("ssh_config_stranger"),
+        server.entry(directory.resolve("no_known_hosts")));
   }
 
   @AfterAll
@@ -42,8 +43,8 @@ class SshCommandsIT {
   }
 
   private static SshCommands box() {
-    return SshCommands.to("box", folder.resolve("r"))
-        .withOptions(List.of("-F", folder.resolve("ssh_config").toString()));
+    return SshCommands.to("box", directory.resolve("r"))
+        .withOptions(List.of("-F", directory.resolve("ssh_config").toString()));
   }
 
   @Test
@@ -110,7 +111,7 @@ class SshCommandsIT {
 
   @Test
   void severalAreAskedInOneGo() throws Exception {
-    var counted = folder.resolve("sessions");
+    var counted = directory.resolve("sessions");
     var who = Command.of("sh", "-c", "echo more >> %s".formatted(counted));
     var refused = Command.of("sh", "-c", "printf 'no\n\nend'; echo why >&2; exit 255");
     var missing = Command.of("no-such-program");
@@ -132,7 +133,7 @@ class SshCommandsIT {
 
   @Test
   void oneThatHangsKeepsNoOtherFromBeingAnswered() throws Exception {
-    var counted = folder.resolve("goes");
+    var counted = directory.resolve("goes");
     var hangs = Command.of("sleep", "1000").within(Duration.ofSeconds(1));
     var after = Command.of("sh", "-c", "echo once >> %s".formatted(counted));
     try (var box = box()) {
@@ -147,7 +148,7 @@ class SshCommandsIT {
   /// `exit` ends the batch with the status of `timeout`, at a known place.
   @Test
   void whatWasAnsweredBeforeABatchWasEndedIsKept() throws Exception {
-    var counted = folder.resolve("answers");
+    var counted = directory.resolve("answers");
     var before = Command.of("sh", "-c", "echo before | tee -a %s".formatted(counted));
     var after = Command.of("sh", "-c", "echo after | tee -a %s".formatted(counted));
     try (var box = box()) {
@@ -204,7 +205,7 @@ class SshCommandsIT {
   /// It is found by its argument: it may be ended before it could write down its pid.
   @Test
   void oneThatIsLateIsEndedThere() throws Exception {
-    var file = Files.createFile(folder.resolve("late")).toString();
+    var file = Files.createFile(directory.resolve("late")).toString();
     var endless = Command.of("tail", "-f", file).within(Duration.ofSeconds(1));
     var witness = new ProcessBuilder(endless.arguments()).start();
     try (var box = box()) {
@@ -249,7 +250,7 @@ class SshCommandsIT {
       for (int i = 0; i < answers.size(); i++) {
         assertThat(answers.get(i).get()).isEqualTo("no " + i);
       }
-      try (var sockets = Files.list(folder.resolve("r"))) {
+      try (var sockets = Files.list(directory.resolve("r"))) {
         assertThat(sockets).hasSize(1);
       }
     }
@@ -258,14 +259,14 @@ class SshCommandsIT {
   @Test
   void aHostThatIsAwayOrUnknownIsUnreachable() throws Exception {
     var away =
-        SshCommands.to("ssh://127.0.0.1:" + PrivateSshd.freePort(), folder.resolve("r"))
+        SshCommands.to("ssh://127.0.0.1:" + PrivateSshd.freePort(), directory.resolve("r"))
             .withOptions(List.of("-F", "/dev/null"));
     assertThatThrownBy(() -> away.run(Command.of("true")))
         .isInstanceOf(CommandFailure.Unreachable.class)
         .hasMessageContaining("127.0.0.1");
     var stranger =
-        SshCommands.to("box", folder.resolve("s"))
-            .withOptions(List.of("-F", folder.resolve("ssh_config_stranger").toString()));
+        SshCommands.to("box", directory.resolve("s"))
+            .withOptions(List.of("-F", directory.resolve("ssh_config_stranger").toString()));
     assertThatThrownBy(() -> stranger.run(Command.of("true")))
         .isInstanceOf(CommandFailure.Unreachable.class)
         .hasMessageContaining("verification failed");
@@ -275,23 +276,23 @@ class SshCommandsIT {
   /// Behind one sshd stands another, which only the first is asked to reach.
   @Test
   void aHostBehindAnotherIsReachedThroughIt() throws Exception {
-    try (var inner = PrivateSshd.start(folder, "inner");
-        var gate = PrivateSshd.start(folder, "gate")) {
+    try (var inner = PrivateSshd.start(directory, "inner");
+        var gate = PrivateSshd.start(directory, "gate")) {
       var knownHosts =
-          Files.writeString(folder.resolve("known_both"), inner.knownHost() + gate.knownHost());
+          Files.writeString(directory.resolve("known_both"), inner.knownHost() + gate.knownHost());
       var configuration =
           Files.writeString(
-              folder.resolve("ssh_config_jump"),
+              directory.resolve("ssh_config_jump"),
               inner.entry(knownHosts) + "  ProxyJump gate\n" + gate.entry(knownHosts));
       var options = List.of("-F", configuration.toString());
-      try (var commands = SshCommands.to("inner", folder.resolve("j")).withOptions(options)) {
+      try (var commands = SshCommands.to("inner", directory.resolve("j")).withOptions(options)) {
         var said = commands.run(Command.of("echo", "it's", "$HOME"));
         assertThat(said.stdout()).isEqualTo("it's $HOME\n");
         assertThat(commands.run(Command.of("true")).succeeded()).isTrue();
       }
       gate.stop();
       await().forever().until(() -> !gate.isRunning());
-      try (var commands = SshCommands.to("inner", folder.resolve("j")).withOptions(options)) {
+      try (var commands = SshCommands.to("inner", directory.resolve("j")).withOptions(options)) {
         assertThatThrownBy(() -> commands.run(Command.of("true")))
             .isInstanceOf(CommandFailure.Unreachable.class)
             .hasMessageContaining("inner");
@@ -314,7 +315,7 @@ class SshCommandsIT {
 
   @Test
   void whatSshWouldTakeForAnOptionIsRefused() {
-    assertThatThrownBy(() -> SshCommands.to("-oProxyCommand=reboot", folder))
+    assertThatThrownBy(() -> SshCommands.to("-oProxyCommand=reboot", directory))
         .isInstanceOf(IllegalArgumentException.class);
     assertThatThrownBy(() -> SshCommands.to("box", Path.of("/tmp/" + "long".repeat(20))))
         .isInstanceOf(IllegalArgumentException.class)

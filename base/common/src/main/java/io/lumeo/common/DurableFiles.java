@@ -34,11 +34,11 @@ public final class DurableFiles {
     forceName(from);
   }
 
-  /// Flushes the folder of a file. Without this, a file that was created or renamed may be gone or
-  /// have its old name after a power cut.
+  /// Flushes the directory of a file. Without this, a file that was created or renamed may be gone
+  /// or have its old name after a power cut.
   public static void forceName(Path file) throws IOException {
-    try (var folder = FileChannel.open(file.toAbsolutePath().resolveSibling(""), READ)) {
-      folder.force(true);
+    try (var directory = FileChannel.open(file.toAbsolutePath().resolveSibling(""), READ)) {
+      directory.force(true);
     }
   }
 }

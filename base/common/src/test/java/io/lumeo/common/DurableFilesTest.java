@@ -11,12 +11,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class DurableFilesTest {
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @Test
   void nothingIsLeftOfWhatIsOverwrittenOrReplaced() throws IOException {
-    var file = Files.writeString(folder.resolve("file"), "the old content");
-    var next = Files.writeString(folder.resolve("file.new"), "left by a crash");
+    var file = Files.writeString(directory.resolve("file"), "the old content");
+    var next = Files.writeString(directory.resolve("file.new"), "left by a crash");
     DurableFiles.write(next, "new".getBytes(UTF_8));
     DurableFiles.rename(next, file);
     assertThat(file).hasContent("new");
@@ -25,8 +25,8 @@ class DurableFilesTest {
 
   @Test
   void aLinkIsNotWrittenThrough() throws IOException {
-    var target = Files.writeString(folder.resolve("target"), "precious");
-    var link = Files.createSymbolicLink(folder.resolve("link"), target);
+    var target = Files.writeString(directory.resolve("target"), "precious");
+    var link = Files.createSymbolicLink(directory.resolve("link"), target);
     assertThatThrownBy(() -> DurableFiles.write(link, new byte[1])).isInstanceOf(IOException.class);
     assertThat(target).hasContent("precious");
   }

@@ -7,11 +7,11 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
 
-/// The permissions and the time of a file or folder. They are kept in its metadata as rclone keeps
-/// them: `mode` in octal, `mtime` in seconds since 1970.
+/// The permissions and the time of a file or directory. They are kept in its metadata as rclone
+/// keeps them: `mode` in octal, `mtime` in seconds since 1970.
 record Attributes(int permissions, Instant modifiedAt) {
   static final int OF_FILES = 0644;
-  static final int OF_FOLDERS = 0755;
+  static final int OF_DIRECTORIES = 0755;
 
   private static final int PERMISSION_BITS = 0777;
   private static final Pattern MODE = Pattern.compile("[0-7]{1,7}");
@@ -26,7 +26,7 @@ record Attributes(int permissions, Instant modifiedAt) {
   static Attributes of(FileVersion file) {
     var mode = file.metadata().getOrDefault("mode", "");
     var time = file.metadata().getOrDefault("mtime", "");
-    int usual = file.path().endsWith("/") ? OF_FOLDERS : OF_FILES;
+    int usual = file.path().endsWith("/") ? OF_DIRECTORIES : OF_FILES;
     return new Attributes(
         MODE.matcher(mode).matches() ? Integer.parseInt(mode, 8) : usual,
         TIME.matcher(time).matches() ? instant(new BigDecimal(time)) : file.modifiedAt());

@@ -16,15 +16,15 @@ import java.util.Set;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// An open folder. It holds one page of the cluster's list at a time, however large the folder is.
-/// Thread-safe.
+/// An open directory. It holds one page of the cluster's list at a time, however large the
+/// directory is. Thread-safe.
 ///
 /// Left out is what cannot have its name here: an empty one, `.`, `..`, one of more than 255 bytes,
-/// and a folder that is called as a file is.
+/// and a directory that is called as a file is.
 final class Listing {
   static final int MAX_NAME_BYTES = 255;
 
-  record Entry(String name, boolean folder) {}
+  record Entry(String name, boolean directory) {}
 
   /// That of the cluster.
   private static final Comparator<String> ORDER =
@@ -39,12 +39,12 @@ final class Listing {
   private @Nullable FileQuery next;
   private Set<String> listedFirst = Set.of();
 
-  /// The files with whose names the last name begins: only they can be called as a later folder.
+  /// The files with whose names the last name begins: only they can be called as a later directory.
   private final Deque<String> stems = new ArrayDeque<>();
 
   /// Creates one.
   ///
-  /// @param beingWritten the names of files in the folder that the cluster may not know yet
+  /// @param beingWritten the names of files in the directory that the cluster may not know yet
   Listing(FileStore files, String prefix, Supplier<Set<String>> beingWritten) {
     this.files = files;
     this.prefix = prefix;
@@ -80,7 +80,7 @@ final class Listing {
   }
 
   private void add(FilePage page) {
-    var paths = new ArrayList<>(page.folders());
+    var paths = new ArrayList<>(page.directories());
     page.files().forEach(file -> paths.add(file.path()));
     paths.stream().map(path -> path.substring(prefix.length())).sorted(ORDER).forEach(this::add);
   }
@@ -89,12 +89,12 @@ final class Listing {
     while (!stems.isEmpty() && !rest.startsWith(stems.getLast())) {
       stems.removeLast();
     }
-    boolean folder = rest.endsWith("/");
-    var name = folder ? rest.substring(0, rest.length() - 1) : rest;
+    boolean directory = rest.endsWith("/");
+    var name = directory ? rest.substring(0, rest.length() - 1) : rest;
     if (canBeShown(name) && !name.equals(stems.peekLast()) && !listedFirst.contains(name)) {
-      window.add(new Entry(name, folder));
+      window.add(new Entry(name, directory));
     }
-    if (!folder) {
+    if (!directory) {
       stems.addLast(name);
     }
   }

@@ -113,8 +113,8 @@ final class ProcFileSystem implements Processes {
     }
   }
 
-  private static List<Path> list(Path folder) {
-    try (var entries = Files.list(folder)) {
+  private static List<Path> list(Path directory) {
+    try (var entries = Files.list(directory)) {
       return entries.toList();
     } catch (IOException | UncheckedIOException _) {
       return List.of(); // gone meanwhile, or hidden

@@ -87,7 +87,7 @@ record Replies(int user, int group) {
     return of(8).putInt(bytes).array();
   }
 
-  /// `fuse_statfs_out`, with no sizes: what fits depends on each folder's rule.
+  /// `fuse_statfs_out`, with no sizes: what fits depends on each directory's rule.
   static byte[] fileSystem() {
     return of(80)
         .position(5 * Long.BYTES)
@@ -108,12 +108,12 @@ record Replies(int user, int group) {
         break;
       }
       out.putLong(UNKNOWN_INODE).putLong(++next).putInt(name.length);
-      out.putInt(entry.folder() ? DT_DIR : DT_REG).put(Arrays.copyOf(name, padded));
+      out.putInt(entry.directory() ? DT_DIR : DT_REG).put(Arrays.copyOf(name, padded));
     }
     return Arrays.copyOf(out.array(), out.position());
   }
 
-  /// Ends a reply with `fuse_attr`. One link tells `find` that a folder's count means nothing.
+  /// Ends a reply with `fuse_attr`. One link tells `find` that a directory's count means nothing.
   private byte[] attr(ByteBuffer out, Status status) {
     var time = status.attributes().modifiedAt();
     long seconds = time.getEpochSecond();
@@ -126,7 +126,7 @@ record Replies(int user, int group) {
         .putInt(nanos)
         .putInt(nanos)
         .putInt(nanos);
-    out.putInt((status.folder() ? S_IFDIR : S_IFREG) | status.attributes().permissions());
+    out.putInt((status.directory() ? S_IFDIR : S_IFREG) | status.attributes().permissions());
     return out.putInt(1).putInt(user).putInt(group).putInt(0).putInt(MAX_WRITE_BYTES).array();
   }
 

@@ -35,7 +35,7 @@ final class Session {
   private final Consumer<String> warnings;
   private final AtomicLong lastHandle = new AtomicLong();
   private final Map<Long, OpenFile> openFiles = new ConcurrentHashMap<>();
-  private final Map<Long, Listing> openFolders = new ConcurrentHashMap<>();
+  private final Map<Long, Listing> openDirectories = new ConcurrentHashMap<>();
 
   /// Creates one.
   ///
@@ -93,10 +93,10 @@ final class Session {
       case SETATTR -> setAttributes(in);
       case MKDIR -> {
         int mode = in.u32();
-        yield replies.entry(tree.makeFolder(in.node(), in.skip(4).name(), mode));
+        yield replies.entry(tree.makeDirectory(in.node(), in.skip(4).name(), mode));
       }
       case UNLINK -> done(() -> tree.delete(in.node(), in.name()));
-      case RMDIR -> done(() -> tree.deleteFolder(in.node(), in.name()));
+      case RMDIR -> done(() -> tree.deleteDirectory(in.node(), in.name()));
       case RENAME, RENAME2 -> done(() -> rename(in));
       case CREATE -> create(in);
       case OPEN -> open(in);
@@ -108,9 +108,9 @@ final class Session {
         yield done(() -> open.node.sync(open));
       }
       case RELEASE -> done(() -> release(in.u64()));
-      case OPENDIR -> Replies.opened(add(openFolders, tree.list(in.node())), false);
+      case OPENDIR -> Replies.opened(add(openDirectories, tree.list(in.node())), false);
       case READDIR -> list(in);
-      case RELEASEDIR -> done(() -> openFolders.remove(in.u64()));
+      case RELEASEDIR -> done(() -> openDirectories.remove(in.u64()));
       case SYMLINK, LINK, MKNOD -> throw new Refusal(Errno.EOPNOTSUPP);
       case OTHER -> throw new Refusal(Errno.ENOSYS);
     };
@@ -220,7 +220,7 @@ final class Session {
   }
 
   private byte[] list(Request in) throws IOException {
-    var listing = handle(openFolders, in.u64());
+    var listing = handle(openDirectories, in.u64());
     long index = in.u64();
     int mostBytes = in.u32();
     var entries = listing.from(index, mostBytes / Replies.MIN_ENTRY_BYTES);

@@ -20,8 +20,9 @@ import java.util.Set;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// The paths of a cluster as files in folders: finds, makes, deletes and renames them. Thread-safe;
-/// the kernel has checked permissions and kinds, and changes one folder in one request at a time.
+/// The paths of a cluster as files in directories: finds, makes, deletes and renames them.
+/// Thread-safe; the kernel has checked permissions and kinds, and changes one directory in one
+/// request at a time.
 final class Tree {
   private final FileStore files;
   private final Uploads uploads;
@@ -42,7 +43,7 @@ final class Tree {
     this.uploads = uploads;
     this.clock = clock;
     this.openFiles = openFiles;
-    nodes.tell(new FolderNode(Nodes.ROOT, prefix, files, clock.instant()));
+    nodes.tell(new DirectoryNode(Nodes.ROOT, prefix, files, clock.instant()));
   }
 
   Node node(long id) throws Refusal {
@@ -58,7 +59,7 @@ final class Tree {
     nodes.forget(id, count);
   }
 
-  /// A file hides a folder of its name.
+  /// A file hides a directory of its name.
   Status lookUp(long parent, String name) throws IOException {
     var path = path(parent, name);
     if (nodes.at(path) instanceof FileNode known) {
@@ -76,7 +77,7 @@ final class Tree {
     if (first.isEmpty()) {
       throw new Refusal(Errno.ENOENT);
     }
-    return told(folder(path + "/", first.getFirst()));
+    return told(directory(path + "/", first.getFirst()));
   }
 
   /// Nothing is stored until its writer commits.
@@ -89,12 +90,12 @@ final class Tree {
     return writer;
   }
 
-  Status makeFolder(long parent, String name, int permissions) throws IOException {
+  Status makeDirectory(long parent, String name, int permissions) throws IOException {
     var path = checked(path(parent, name) + "/");
     var metadata = new Attributes(permissions, clock.instant()).addedTo(Map.of());
     try {
       var empty = InputStream.nullInputStream();
-      return told(folder(path, files.put(path, empty, 0, metadata, new Precondition.Absent())));
+      return told(directory(path, files.put(path, empty, 0, metadata, new Precondition.Absent())));
     } catch (ClusterException e) {
       throw e.code() == Code.STALE ? new Refusal(Errno.EEXIST) : e;
     }
@@ -107,7 +108,7 @@ final class Tree {
     nodes.unlink(path);
   }
 
-  void deleteFolder(long parent, String name) throws IOException {
+  void deleteDirectory(long parent, String name) throws IOException {
     var path = path(parent, name) + "/";
     if (!beingWritten(path).isEmpty()
         || firstIn(path, 2).stream().anyMatch(file -> !file.path().equals(path))) {
@@ -118,7 +119,8 @@ final class Tree {
     nodes.unlink(path);
   }
 
-  /// A folder is refused as if its target were on another file system: `mv` then moves its files.
+  /// A directory is refused as if its target were on another file system: `mv` then moves its
+  /// files.
   void rename(long parent, String name, long newParent, String newName, boolean replace)
       throws IOException {
     var from = path(parent, name);
@@ -139,8 +141,8 @@ final class Tree {
     nodes.moved(file, from);
   }
 
-  Listing list(long folder) throws Refusal {
-    var prefix = nodes.get(folder).path;
+  Listing list(long directory) throws Refusal {
+    var prefix = nodes.get(directory).path;
     return new Listing(files, prefix, () -> beingWritten(prefix));
   }
 
@@ -150,17 +152,17 @@ final class Tree {
     return status;
   }
 
-  private FolderNode folder(String path, FileVersion firstFile) {
-    var folder =
-        nodes.at(path) instanceof FolderNode known
+  private DirectoryNode directory(String path, FileVersion firstFile) {
+    var directory =
+        nodes.at(path) instanceof DirectoryNode known
             ? known
-            : new FolderNode(nodes.nextId(), path, files, clock.instant());
-    folder.found(firstFile.path().equals(path) ? firstFile : null);
-    return folder;
+            : new DirectoryNode(nodes.nextId(), path, files, clock.instant());
+    directory.found(firstFile.path().equals(path) ? firstFile : null);
+    return directory;
   }
 
-  private void keep(long folder) throws IOException {
-    if (nodes.get(folder) instanceof FolderNode parent) {
+  private void keep(long directory) throws IOException {
+    if (nodes.get(directory) instanceof DirectoryNode parent) {
       parent.keep();
     }
   }

@@ -159,10 +159,10 @@ final class MemoryFiles {
             .toList();
     var page = names.subList(0, Math.min(names.size(), Math.min(PAGE, query.limit())));
     var files = new ArrayList<FileVersion>();
-    var folders = new ArrayList<String>();
+    var directories = new ArrayList<String>();
     for (var name : page) {
       if (!query.delimiter().isEmpty() && name.indexOf('/', start) >= 0) {
-        folders.add(name);
+        directories.add(name);
       } else {
         files.add(current.get(name));
       }
@@ -172,6 +172,6 @@ final class MemoryFiles {
             ? null
             : new FileQuery(
                 query.scope(), query.prefix(), query.delimiter(), page.getLast(), 0, query.limit());
-    return new FilePage(files, folders, next, false);
+    return new FilePage(files, directories, next, false);
   }
 }

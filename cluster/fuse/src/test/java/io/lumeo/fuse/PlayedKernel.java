@@ -106,7 +106,7 @@ final class PlayedKernel implements Processes, AutoCloseable {
     return "%o %d %d".formatted(reply.getInt(76), reply.getLong(48), reply.getInt(68));
   }
 
-  /// The names in the root, a folder's with `/`. Of each reply it takes only the first entry, as
+  /// The names in the root, a directory's with `/`. Of each reply it takes only the first entry, as
   /// the kernel does for a program with a small buffer.
   List<String> list() throws Refusal {
     long handle = call(Opcode.OPENDIR, Nodes.ROOT).getLong();

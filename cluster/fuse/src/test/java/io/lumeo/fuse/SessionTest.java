@@ -279,16 +279,16 @@ class SessionTest {
   }
 
   @Test
-  void aFolderOutlastsItsLastFileAndIsRemovedOnlyWhenEmpty() throws IOException {
+  void aDirectoryOutlastsItsLastFileAndIsRemovedOnlyWhenEmpty() throws IOException {
     files.put("d/f", "text");
-    long folder = kernel.lookUp("d");
+    long directory = kernel.lookUp("d");
     fails(Errno.ENOTEMPTY, () -> kernel.call(RMDIR, ROOT, "d"));
-    kernel.call(UNLINK, folder, "f");
+    kernel.call(UNLINK, directory, "f");
     assertThat(files.all()).containsOnlyKeys("d/");
 
-    kernel.call(CREATE, folder, O_WRONLY, 0644, 0L, "new");
+    kernel.call(CREATE, directory, O_WRONLY, 0644, 0L, "new");
     fails(Errno.ENOTEMPTY, () -> kernel.call(RMDIR, ROOT, "d"));
-    kernel.call(UNLINK, folder, "new");
+    kernel.call(UNLINK, directory, "new");
     kernel.call(RMDIR, ROOT, "d");
     assertThat(files.all()).isEmpty();
   }

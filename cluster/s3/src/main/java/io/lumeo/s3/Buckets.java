@@ -3,9 +3,9 @@ package io.lumeo.s3;
 import io.lumeo.block.StorageException;
 import io.lumeo.cluster.files.FileStore;
 import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.files.DirectoryRule;
 import io.lumeo.cluster.protocol.files.FileQuery;
 import io.lumeo.cluster.protocol.files.FileQuery.Scope;
-import io.lumeo.cluster.protocol.files.FolderRule;
 import io.lumeo.cluster.protocol.files.S3Properties;
 import io.lumeo.cluster.protocol.files.Upload;
 import io.lumeo.s3.S3Exception.Code;
@@ -18,9 +18,9 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
 
-/// The buckets of a cluster: its top folders, if their names are fit. A bucket exists while it has
-/// files, or a property that keeps it when it is empty. It is versioned if its folder's rule keeps
-/// versions.
+/// The buckets of a cluster: its top directories, if their names are fit. A bucket exists while it
+/// has files, or a property that keeps it when it is empty. It is versioned if its directory's rule
+/// keeps versions.
 public final class Buckets {
   public static final String NAME_RULE =
       "the name of a bucket has 3 to 63 small letters, digits, dots and hyphens, with a letter or digit at both ends and beside each dot, and is no IP address";
@@ -41,13 +41,13 @@ public final class Buckets {
     return NAME.matcher(name).matches();
   }
 
-  /// With the time of their making; the epoch for a folder that S3 has never changed.
+  /// With the time of their making; the epoch for a directory that S3 has never changed.
   public SortedMap<String, Instant> all() throws IOException {
     var buckets = new TreeMap<String, Instant>();
     for (var query = FileQuery.of(Scope.CURRENT, "", "/"); query != null; ) {
       var page = files.list(query);
-      page.folders().stream()
-          .map(folder -> folder.substring(0, folder.length() - 1))
+      page.directories().stream()
+          .map(directory -> directory.substring(0, directory.length() - 1))
           .filter(Buckets::isName)
           .forEach(name -> buckets.put(name, Instant.EPOCH));
       query = page.next();
@@ -143,7 +143,7 @@ public final class Buckets {
     return keepsVersions(bucket) ? switches(bucket) : Versioning.OFF;
   }
 
-  /// What the versioning is if the folder's rule keeps versions.
+  /// What the versioning is if the directory's rule keeps versions.
   Versioning switches(String bucket) throws IOException {
     return versioning(files.property(S3Properties.VERSIONING + bucket));
   }
@@ -172,7 +172,7 @@ public final class Buckets {
 
   /// Whether replaced and deleted objects are kept as versions.
   public boolean keepsVersions(String bucket) throws IOException {
-    return FolderRule.of(bucket + "/", files.rules()).keepVersions().isPositive();
+    return DirectoryRule.of(bucket + "/", files.rules()).keepVersions().isPositive();
   }
 
   /// Else they would hold space for a week, and turn up in the next bucket of that name.

@@ -51,7 +51,7 @@ final class Listings {
     var list = begin(call, "ListBucketResult", Scope.CURRENT, after, 0);
     list.result()
         .add("Prefix", list.encoding().encode(list.prefix()))
-        .add("KeyCount", list.page().files().size() + list.page().folders().size())
+        .add("KeyCount", list.page().files().size() + list.page().directories().size())
         .add("ContinuationToken", token)
         .add("StartAfter", list.encoding().encode(start.orElse(null)));
     var next = list.page().next();
@@ -93,7 +93,7 @@ final class Listings {
                   .add("IsLatest", file.latest())
                   .add(BucketOperations.owner("Owner")));
     }
-    return withFolders(call, list);
+    return withDirectories(call, list);
   }
 
   private Begun begin(Call call, String root, Scope scope, String afterKey, long afterVersion)
@@ -109,7 +109,7 @@ final class Listings {
         limit == 0
             ? new FilePage(List.of(), List.of(), null, false)
             : files.list(new FileQuery(scope, path, delimiter, after, afterVersion, limit));
-    if (page.files().isEmpty() && page.folders().isEmpty()) {
+    if (page.files().isEmpty() && page.directories().isEmpty()) {
       buckets.require(call.bucket());
     }
     var result =
@@ -127,7 +127,7 @@ final class Listings {
       var entry = entry(call, list, "Contents", file);
       list.result().add(withOwner ? entry.add(BucketOperations.owner("Owner")) : entry);
     }
-    return withFolders(call, list);
+    return withDirectories(call, list);
   }
 
   private static Xml entry(Call call, Begun list, String element, FileVersion file) {
@@ -143,10 +143,12 @@ final class Listings {
             .add("StorageClass", "STANDARD");
   }
 
-  private static Response withFolders(Call call, Begun list) {
-    for (var folder : list.page().folders()) {
+  private static Response withDirectories(Call call, Begun list) {
+    for (var directory : list.page().directories()) {
       list.result()
-          .add(new Xml("CommonPrefixes").add("Prefix", list.encoding().encode(call.keyOf(folder))));
+          .add(
+              new Xml("CommonPrefixes")
+                  .add("Prefix", list.encoding().encode(call.keyOf(directory))));
     }
     return Response.of(list.result());
   }

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 
 /// An HTTP request, not yet believed.
 ///
-/// @param path decoded, and not normalised: `..` and `//` are part of a key
+/// @param path decoded, and not normalized: `..` and `//` are part of a key
 /// @param query decoded
 /// @param headers by their names in lower case; the values of one name are joined by commas
 /// @param body as it was sent; a client that waits for `100 Continue` gets it at the first read

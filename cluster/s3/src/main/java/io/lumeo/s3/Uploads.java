@@ -156,7 +156,7 @@ final class Uploads {
           .add("NextKeyMarker", encoding.encode(call.keyOf(page.getLast().path())))
           .add("NextUploadIdMarker", page.getLast().id());
     }
-    var lastFolder = "";
+    var lastDirectory = "";
     for (var upload : page) {
       var key = call.keyOf(upload.path());
       int at = delimiter.isEmpty() ? -1 : key.indexOf(delimiter, prefix.length());
@@ -164,9 +164,9 @@ final class Uploads {
         result.add(
             owned(new Xml("Upload").add("Key", encoding.encode(key)), upload)
                 .add("Initiated", upload.begunAt()));
-      } else if (!lastFolder.equals(key.substring(0, at + delimiter.length()))) {
-        lastFolder = key.substring(0, at + delimiter.length());
-        result.add(new Xml("CommonPrefixes").add("Prefix", encoding.encode(lastFolder)));
+      } else if (!lastDirectory.equals(key.substring(0, at + delimiter.length()))) {
+        lastDirectory = key.substring(0, at + delimiter.length());
+        result.add(new Xml("CommonPrefixes").add("Prefix", encoding.encode(lastDirectory)));
       }
     }
     return Response.of(result);

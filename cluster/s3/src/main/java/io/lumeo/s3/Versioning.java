@@ -14,11 +14,11 @@ import java.util.stream.Stream;
 /// So one that is made meanwhile is `null` only if its writer has marked it.
 ///
 /// @param switches the ids after which it was enabled, suspended, enabled and so on; none while the
-///   folder's rule keeps no versions
+///   directory's rule keeps no versions
 record Versioning(List<Long> switches) {
   static final Versioning OFF = new Versioning(List.of());
 
-  /// Of a folder whose rule was not set through S3.
+  /// Of a directory whose rule was not set through S3.
   static final Versioning ALWAYS = new Versioning(List.of(0L));
 
   private static final String MARK = "x-amz-null";

@@ -7,9 +7,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.lumeo.cluster.files.FileStore;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.files.DirectoryRule;
 import io.lumeo.cluster.protocol.files.FilePage;
 import io.lumeo.cluster.protocol.files.FileVersion;
-import io.lumeo.cluster.protocol.files.FolderRule;
 import io.lumeo.testing.RecordSamples;
 import java.lang.reflect.Proxy;
 import java.time.Instant;
@@ -24,10 +24,10 @@ class BucketsTest {
 
   /// Or nothing could be deleted there, just when that is what helps.
   @Test
-  void aFolderCanBeChangedThoughTheMastersHaveNoMemoryToKeepItsBucket() {
-    assertThatCode(() -> refusing(Code.NO_SPACE).requireAndKeep("folder"))
+  void aDirectoryCanBeChangedThoughTheMastersHaveNoMemoryToKeepItsBucket() {
+    assertThatCode(() -> refusing(Code.NO_SPACE).requireAndKeep("directory"))
         .doesNotThrowAnyException();
-    assertThatThrownBy(() -> refusing(Code.NOT_LEADER).requireAndKeep("folder"))
+    assertThatThrownBy(() -> refusing(Code.NOT_LEADER).requireAndKeep("directory"))
         .hasMessage("refused");
   }
 
@@ -49,7 +49,7 @@ class BucketsTest {
     return new FileVersion(id, path, 0, Instant.EPOCH, "", new TreeMap<>(metadata), false, true);
   }
 
-  /// Of a cluster whose folder has files and no property, and that sets none.
+  /// Of a cluster whose directory has files and no property, and that sets none.
   private Buckets refusing(Code code) {
     var files =
         Proxy.newProxyInstance(
@@ -58,7 +58,7 @@ class BucketsTest {
             (_, method, _) ->
                 switch (method.getName()) {
                   case "property" -> Optional.empty();
-                  case "rules" -> List.of(FolderRule.DEFAULT);
+                  case "rules" -> List.of(DirectoryRule.DEFAULT);
                   case "list" ->
                       new FilePage(RecordSamples.of(FileVersion.class), List.of(), null, false);
                   default -> throw new ClusterException(code, "refused");

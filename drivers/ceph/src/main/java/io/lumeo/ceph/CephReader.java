@@ -58,12 +58,12 @@ final class CephReader {
   /// When a manager last answered.
   private volatile Map<Long, Figures.Space> lastSpaces = Map.of();
 
-  /// @param folder where [Facts] are kept
-  CephReader(CephClient client, Path folder) {
+  /// @param directory where [Facts] are kept
+  CephReader(CephClient client, Path directory) {
     this.client = client;
-    this.trashedSizes = new Facts(folder.resolve("trashed-sizes"));
-    this.snapshotTimes = new Facts(folder.resolve("snapshot-times"));
-    this.dataPools = new Facts(folder.resolve("data-pools"));
+    this.trashedSizes = new Facts(directory.resolve("trashed-sizes"));
+    this.snapshotTimes = new Facts(directory.resolve("snapshot-times"));
+    this.dataPools = new Facts(directory.resolve("data-pools"));
   }
 
   OsdMap osdMap() throws StorageFailure {

@@ -70,7 +70,7 @@ record CephSettings(
     try {
       var ssh =
           SshCommands.to(
-              client, SshCommands.usualFolder(name -> Optional.ofNullable(System.getenv(name))));
+              client, SshCommands.usualDirectory(name -> Optional.ofNullable(System.getenv(name))));
       return sudo ? ssh.throughSudo() : ssh;
     } catch (IllegalArgumentException e) {
       throw new InvalidArgument(String.valueOf(e.getMessage()));

@@ -318,9 +318,9 @@ final class CephStepRunner implements StepRunner<Step> {
   /// Ids never come back, so a label that stays does no harm. A full pool would wait.
   private void forget(Listing listing, String key) throws StorageFailure {
     var namespace = listing.namespace();
-    boolean isLabelled =
+    boolean isLabeled =
         listing.byKey(key).filter(item -> !item.label().equals(Label.NONE)).isPresent();
-    if (isLabelled && !namespace.pool().isFull()) {
+    if (isLabeled && !namespace.pool().isFull()) {
       var _ = client.run(Command.of(client.rados(namespace, "rmomapkey", Label.OBJECT, key)));
     }
   }

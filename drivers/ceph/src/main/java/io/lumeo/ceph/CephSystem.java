@@ -80,7 +80,7 @@ final class CephSystem implements StorageSystem {
 
   private record Recent(Instant takenAt, OsdMap map) {}
 
-  /// @param state the folder of journals, locks and [Facts]
+  /// @param state the directory of journals, locks and [Facts]
   CephSystem(
       String name,
       CephClient client,
@@ -97,8 +97,8 @@ final class CephSystem implements StorageSystem {
     this.exports = new Exports(client);
     this.clones = new ServedClones(client, reader, host);
     this.journal = new PlanJournal<>(state.resolve("plans").resolve(name), Step.class);
-    var folder = state.resolve("locks").resolve(name);
-    this.locks = new Locks(name, client, new ChangeLocks(folder), folder, machine, clock);
+    var dir = state.resolve("locks").resolve(name);
+    this.locks = new Locks(name, client, new ChangeLocks(dir), dir, machine, clock);
     this.clock = clock;
   }
 

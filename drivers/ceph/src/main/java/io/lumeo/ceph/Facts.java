@@ -26,7 +26,7 @@ final class Facts {
   /// Its last sign tells a whole line from one that was cut, or is being written.
   private static final Pattern LINE = Pattern.compile("([^=]+)=(-?\\d{1,18});");
 
-  private final Path folder;
+  private final Path directory;
 
   /// By the uuids of the namespaces, then by keys.
   private final Map<String, Map<String, Long>> known = new ConcurrentHashMap<>();
@@ -37,9 +37,9 @@ final class Facts {
     Map<String, Long> ask(String key) throws StorageFailure;
   }
 
-  /// @param folder has a file for each namespace
-  Facts(Path folder) {
-    this.folder = folder;
+  /// @param directory has a file for each namespace
+  Facts(Path directory) {
+    this.directory = directory;
   }
 
   /// Those of these keys, as far as they are known by now. All others are forgotten.
@@ -67,7 +67,7 @@ final class Facts {
   }
 
   private Map<String, Long> load(String namespace) {
-    try (var lines = Files.lines(folder.resolve(namespace))) {
+    try (var lines = Files.lines(directory.resolve(namespace))) {
       return lines
           .map(LINE::matcher)
           .filter(Matcher::matches)
@@ -80,12 +80,12 @@ final class Facts {
   private synchronized void store(String namespace, Map<String, Long> facts) {
     try {
       StateFiles.write(
-          folder.resolve(namespace),
+          directory.resolve(namespace),
           facts.entrySet().stream()
               .map(it -> it.getKey() + "=" + it.getValue() + ";\n")
               .collect(joining()));
     } catch (IOException _) {
-      // Who may only read the state folder can still look; the next process asks Ceph again.
+      // Who may only read the state directory can still look; the next process asks Ceph again.
     }
   }
 }

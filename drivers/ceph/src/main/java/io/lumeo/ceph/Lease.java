@@ -13,7 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /// Keeps the Lumeos of other hosts from changing a namespace: an advisory lock of RADOS that ends
-/// by itself. Its holder must also have the lock of its own state folder. For one thread.
+/// by itself. Its holder must also have the lock of its own state directory. For one thread.
 final class Lease implements AutoCloseable {
   /// A step begins within this time, and a label is written in no more than
   /// [Command#DEFAULT_DEADLINE]: both well before the lock ends.
@@ -29,7 +29,8 @@ final class Lease implements AutoCloseable {
   private final InstantSource clock;
   private Instant takenAt = Instant.MIN;
 
-  /// @param cookie the same for all processes of one state folder on one machine, and for no other
+  /// @param cookie the same for all processes of one state directory on one machine, and for no
+  ///   other
   /// @param patience how long another is waited for
   record Holder(String cookie, Duration patience) {}
 
@@ -81,7 +82,7 @@ final class Lease implements AutoCloseable {
   }
 
   /// Each run of `rados` is another client to Ceph, so a lock is given up by breaking it: also one
-  /// that a killed process of this state folder has left.
+  /// that a killed process of this state directory has left.
   ///
   /// @return whether it was ours
   private boolean release() throws StorageFailure {

@@ -19,15 +19,15 @@ import java.util.List;
 import java.util.UUID;
 import java.util.stream.Stream;
 
-/// One change at a time in a namespace: by files among the processes of one state folder, and by a
-/// [Lease] among hosts. Safe for use by several threads.
+/// One change at a time in a namespace: by files among the processes of one state directory, and by
+/// a [Lease] among hosts. Safe for use by several threads.
 ///
-/// @param folder that of `local`
+/// @param directory that of `local`
 record Locks(
     String system,
     CephClient client,
     ChangeLocks local,
-    Path folder,
+    Path directory,
     Machine machine,
     InstantSource clock) {
   private static final Duration PATIENCE = Duration.ofSeconds(30);
@@ -57,7 +57,7 @@ record Locks(
   /// The tag of the clones that this Lumeo looks into. Only it knows whether it still does.
   String inspectorTag() {
     return "lumeo.inspector="
-        + Sha256.hex(machine.identity() + folder.toAbsolutePath().normalize()).substring(0, 16);
+        + Sha256.hex(machine.identity() + directory.toAbsolutePath().normalize()).substring(0, 16);
   }
 
   /// Whether a new plan needs them: what only adds writes labels that nobody else has.
@@ -78,7 +78,7 @@ record Locks(
   }
 
   private String cookie(Namespace namespace) throws CommandFailed {
-    var file = folder.resolve(namespace.uuid() + ".cookie");
+    var file = directory.resolve(namespace.uuid() + ".cookie");
     try {
       var cookie = Files.exists(file) ? Files.readString(file, ISO_8859_1) : "";
       if (!cookie.matches("[0-9a-f][0-9a-f-]{35}")) {
@@ -88,7 +88,7 @@ record Locks(
       return Sha256.hex(cookie + machine.identity() + machine.boot());
     } catch (IOException e) {
       throw new CommandFailed(
-          "cannot lock %s by %s: %s; check that the state folder is there and writable"
+          "cannot lock %s by %s: %s; check that the state directory is there and writable"
               .formatted(system, file, e.getMessage()),
           e);
     }

@@ -6,7 +6,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/// What tells the machine that Lumeo runs on from another with a copy of its state folder.
+/// What tells the machine that Lumeo runs on from another with a copy of its state directory.
 ///
 /// @param identity the same after a restart
 /// @param boot another after each, and in each clone of a virtual machine that has started

@@ -68,8 +68,8 @@ record Mapping(String device, @Nullable FileSystem fileSystem, String imageId) {
     if (!device.matches("/dev/rbd\\d+")) {
       return List.of();
     }
-    var folder = device.replace("/dev/rbd", "/sys/bus/rbd/devices/");
-    var ids = client.run(Command.of("cat", folder + "/cluster_fsid", folder + "/image_id"));
+    var directory = device.replace("/dev/rbd", "/sys/bus/rbd/devices/");
+    var ids = client.run(Command.of("cat", directory + "/cluster_fsid", directory + "/image_id"));
     return ids.succeeded() ? ids.stdout().lines().toList() : List.of();
   }
 

@@ -22,8 +22,8 @@ record ServedClones(CephClient client, CephReader reader, VolumeInspector host)
 
   Inspection lookInto(String inspection, Item clone, InspectionRequest request, Progress progress)
       throws StorageFailure {
-    var socket = folder(inspection) + "/nbd";
-    client.expectSuccess(Command.of("mkdir", "--mode=700", folder(inspection)));
+    var socket = directory(inspection) + "/nbd";
+    client.expectSuccess(Command.of("mkdir", "--mode=700", directory(inspection)));
     try {
       var serve =
           Command.of(
@@ -75,12 +75,12 @@ record ServedClones(CephClient client, CephReader reader, VolumeInspector host)
     var _ =
         client.run(
             Command.of(
-                "pkill", "--full", "^[^ ]*qemu-nbd .* --socket=" + folder(inspection) + "/"));
-    client.expectSuccess(Command.of("rm", "--recursive", "--force", folder(inspection)));
+                "pkill", "--full", "^[^ ]*qemu-nbd .* --socket=" + directory(inspection) + "/"));
+    client.expectSuccess(Command.of("rm", "--recursive", "--force", directory(inspection)));
   }
 
   /// Nobody can guess the name before it is made, and making it fails if it is there.
-  private static String folder(String inspection) {
+  private static String directory(String inspection) {
     return "/tmp/lumeo-" + Sha256.hex(inspection).substring(0, 32);
   }
 }

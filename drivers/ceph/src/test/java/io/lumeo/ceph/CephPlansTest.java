@@ -63,10 +63,10 @@ class CephPlansTest {
   private String monday;
 
   @BeforeEach
-  void begin(@TempDir Path folder) throws StorageFailure {
+  void begin(@TempDir Path directory) throws StorageFailure {
     host = new MemoryCeph();
-    state = folder;
-    ceph = Client.of(host, Map.of(), folder, () -> now);
+    state = directory;
+    ceph = Client.of(host, Map.of(), directory, () -> now);
     pool = ceph.pool("rbd");
     db = ceph.create(pool, "db");
     ceph.write("rbd/db", 0, 4096, 1);
@@ -395,13 +395,13 @@ class CephPlansTest {
         "complete"
       })
   void aPlanThatIsCutAnywhereEndsWholeOrNotAtAll(String kind) throws StorageFailure {
-    var folder = state;
+    var directory = state;
     var whole = change(kind);
     var before = seen();
     ceph.apply(whole);
     var after = seen();
     for (int command = 0; ; command++) {
-      begin(folder.resolve("cut-" + command));
+      begin(directory.resolve("cut-" + command));
       if (!isCut(change(kind), command)) {
         assertThat(command).isPositive();
         return;

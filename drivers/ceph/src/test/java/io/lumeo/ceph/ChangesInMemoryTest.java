@@ -8,8 +8,8 @@ import java.util.Map;
 /// The suite on a Ceph in memory.
 class ChangesInMemoryTest extends ChangesSuite {
   @Override
-  Client open(Path folder) throws StorageFailure {
-    return Client.of(new MemoryCeph(), Map.of(), folder, InstantSource.system());
+  Client open(Path directory) throws StorageFailure {
+    return Client.of(new MemoryCeph(), Map.of(), directory, InstantSource.system());
   }
 
   @Override

@@ -39,7 +39,7 @@ abstract class ChangesSuite {
   private String pool;
   private String tenant;
 
-  abstract Client open(Path folder) throws Exception;
+  abstract Client open(Path directory) throws Exception;
 
   /// Makes the namespace `rbd/tenant`, which takes an administrator.
   abstract void createTenant() throws Exception;
@@ -53,8 +53,8 @@ abstract class ChangesSuite {
   }
 
   @BeforeAll
-  void begin(@TempDir Path folder) throws Exception {
-    ceph = open(folder);
+  void begin(@TempDir Path directory) throws Exception {
+    ceph = open(directory);
     createTenant();
     var pools = ceph.system().outline();
     pool = pools.pool("rbd").orElseThrow().uuid();

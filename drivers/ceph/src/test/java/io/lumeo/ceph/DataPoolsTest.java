@@ -34,11 +34,11 @@ class DataPoolsTest {
   private String db;
 
   @BeforeEach
-  void begin(@TempDir Path folder) throws StorageFailure {
+  void begin(@TempDir Path directory) throws StorageFailure {
     ec.isErasureCoded = true;
     ec.quotaBytes = 64 * MIB;
     ec.storedBytes = 60 * MIB;
-    ceph = Client.of(host, Map.of("pools", "rbd"), folder, InstantSource.system());
+    ceph = Client.of(host, Map.of("pools", "rbd"), directory, InstantSource.system());
     ceph.rbd("create", "--size", SIZE + "B", "--data-pool=ec", "rbd/db");
     db = ceph.volume("rbd/db").uuid();
   }

@@ -44,11 +44,11 @@ class LookingTest {
   private Client ceph;
 
   @BeforeEach
-  void begin(@TempDir Path folder) throws StorageFailure {
-    state = folder;
+  void begin(@TempDir Path directory) throws StorageFailure {
+    state = directory;
     ceph =
         Client.of(
-            host, Map.of(), folder, InstantSource.fixed(Instant.parse("2026-03-01T00:00:00Z")));
+            host, Map.of(), directory, InstantSource.fixed(Instant.parse("2026-03-01T00:00:00Z")));
   }
 
   @Test

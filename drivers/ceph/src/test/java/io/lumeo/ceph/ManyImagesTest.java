@@ -28,9 +28,9 @@ class ManyImagesTest {
   private Client ceph;
 
   @BeforeEach
-  void begin(@TempDir Path folder) throws StorageFailure {
-    state = folder;
-    ceph = open(host, folder);
+  void begin(@TempDir Path directory) throws StorageFailure {
+    state = directory;
+    ceph = open(host, directory);
   }
 
   private static Client open(MemoryCeph host, Path state) throws StorageFailure {

@@ -22,7 +22,7 @@ record MappingHost(CephRig rig, KernelRig guest) implements Commands, AutoClosea
     var host = new MappingHost(rig, KernelRig.bootConnected());
     try {
       host.guest.loadRbd();
-      // The guest does not see a folder in this host's memory.
+      // The guest does not see a directory in this host's memory.
       host.shell(
           "mkdir -p %1$s; mount -t tmpfs none %1$s".formatted(host.file("conf").getParent()));
       for (var file : List.of(host.file("conf"), host.file("keyring"))) {

@@ -46,7 +46,7 @@ class RealCephIT extends ChangesSuite {
   private static final Duration BETWEEN_LOOKS = Duration.ofSeconds(3);
 
   private CephRig rig;
-  private Path folder;
+  private Path directory;
 
   CephRig.Release release() {
     return CephRig.Release.INSTALLED;
@@ -54,7 +54,7 @@ class RealCephIT extends ChangesSuite {
 
   @Override
   Client open(Path own) throws Exception {
-    folder = own;
+    directory = own;
     rig = CephRig.start(own.resolve("c"), release());
     return client(rig.commands(), CephRig.POOL);
   }
@@ -62,7 +62,7 @@ class RealCephIT extends ChangesSuite {
   private Client client(Commands host, String pool) throws StorageFailure {
     var options = new HashMap<>(rig.options());
     options.put("pools", pool);
-    return Client.of(host, options, folder.resolve("state"), InstantSource.system());
+    return Client.of(host, options, directory.resolve("state"), InstantSource.system());
   }
 
   @Override
@@ -114,7 +114,7 @@ class RealCephIT extends ChangesSuite {
     RecordedCephTest.expectTheExample(
         transcript.recording(
             changing(line -> Stream.concat(line.stream(), identity.stream()).toList())),
-        folder);
+        directory);
 
     rig.ceph("osd", "unset", "noout");
     if (Boolean.getBoolean("rewrite")) {
@@ -251,7 +251,7 @@ class RealCephIT extends ChangesSuite {
   }
 
   private Path export(String spec) throws IOException {
-    var file = folder.resolve("exported");
+    var file = directory.resolve("exported");
     Files.deleteIfExists(file);
     rig.rbd("export", "--no-progress", spec, file);
     return file;

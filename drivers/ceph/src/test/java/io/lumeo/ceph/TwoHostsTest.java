@@ -27,21 +27,21 @@ class TwoHostsTest {
 
   private final MemoryCeph host = new MemoryCeph();
   private Instant now = Instant.EPOCH;
-  private Path folder;
+  private Path directory;
   private Client here;
   private String db;
   private String monday;
 
   @BeforeEach
   void begin(@TempDir Path own) throws StorageFailure {
-    folder = own;
+    directory = own;
     here = open("here");
     db = here.create(here.pool("rbd"), "db");
     monday = here.snapshot(db, "monday");
   }
 
   private Client open(String state) throws StorageFailure {
-    return Client.of(host, Map.of(), folder.resolve(state), () -> now);
+    return Client.of(host, Map.of(), directory.resolve(state), () -> now);
   }
 
   /// As another host that has the lock.
@@ -133,20 +133,25 @@ class TwoHostsTest {
     assertThat(there.unfinished()).hasSize(1);
   }
 
-  /// Another machine with the same state folder.
+  /// Another machine with the same state directory.
   private Client cloneOfHere() {
     var machine = new Machine("twin", "boot");
     return new Client(
         new CephSystem(
-            "ceph", here.other(), VolumeInspector.NONE, folder.resolve("here"), machine, () -> now),
+            "ceph",
+            here.other(),
+            VolumeInspector.NONE,
+            directory.resolve("here"),
+            machine,
+            () -> now),
         here.other());
   }
 
   @Test
   void noCookieIsWrittenThroughALink() throws Exception {
-    var precious = Files.writeString(folder.resolve("precious"), "as it was");
+    var precious = Files.writeString(directory.resolve("precious"), "as it was");
     Files.createSymbolicLink(
-        folder.resolve("here/locks/ceph/" + here.pool("rbd") + ".cookie"), precious);
+        directory.resolve("here/locks/ceph/" + here.pool("rbd") + ".cookie"), precious);
 
     here.apply(new Change.SetTags(db, tags("a"), tags()));
 
@@ -154,7 +159,7 @@ class TwoHostsTest {
   }
 
   @Test
-  void aStateFolderKeepsItsCookieAndSharesItWithNoOther() throws StorageFailure {
+  void aStateDirectoryKeepsItsCookieAndSharesItWithNoOther() throws StorageFailure {
     var cookies = new ArrayList<String>();
     host.before =
         line -> {

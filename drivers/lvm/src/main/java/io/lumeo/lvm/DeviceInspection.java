@@ -19,8 +19,8 @@ import java.util.List;
 
 /// Inspects the file systems on any block device of a host.
 ///
-/// @param folder the private mount point; created for the inspection and removed after it
-public record DeviceInspection(HostCommands host, Path folder) {
+/// @param directory the private mount point; created for the inspection and removed after it
+public record DeviceInspection(HostCommands host, Path directory) {
 
   /// Knows where the key of an encrypted device is.
   @FunctionalInterface
@@ -80,13 +80,13 @@ public record DeviceInspection(HostCommands host, Path folder) {
   private Inspection inspect(
       List<DiskContent> contents, InspectionRequest request, Progress progress)
       throws StorageFailure {
-    try (var place = PrivateMount.open(host, folder)) {
+    try (var place = PrivateMount.open(host, directory)) {
       return new ContentInspection(host, contents, place, progress).inspect(request);
     }
   }
 
   private String unlockedName() {
-    return "lumeo-verify-" + folder.getFileName();
+    return "lumeo-verify-" + directory.getFileName();
   }
 
   private void lock() throws StorageFailure {
@@ -97,7 +97,7 @@ public record DeviceInspection(HostCommands host, Path folder) {
 
   /// Cleans up after an interrupted inspection.
   public void removeLeftover() throws StorageFailure {
-    new PrivateMount(host, folder).close();
+    new PrivateMount(host, directory).close();
     if (host.run(Command.of("test", "-b", CryptMapping.path(unlockedName()))).succeeded()) {
       lock();
     }

@@ -7,12 +7,16 @@ import java.nio.file.Path;
 ///
 /// @param reservePercent the share of a group that is kept free for the growth of pools' metadata;
 ///   0 to 50. Nothing but a pool's metadata is extended into it
-/// @param backupFolder where backups of the groups' metadata are kept, on the host itself
+/// @param backupDirectory where backups of the groups' metadata are kept, on the host itself
 /// @param backupsKept how many backups of each group are kept at least
 /// @param backupDays for how many days every backup is kept
-/// @param runtimeFolder where an inspection mounts, on the host itself; gone after a restart
+/// @param runtimeDirectory where an inspection mounts, on the host itself; gone after a restart
 public record DriverRules(
-    int reservePercent, Path backupFolder, int backupsKept, int backupDays, Path runtimeFolder) {
+    int reservePercent,
+    Path backupDirectory,
+    int backupsKept,
+    int backupDays,
+    Path runtimeDirectory) {
 
   /// Checks what it is given.
   public DriverRules {
@@ -20,14 +24,14 @@ public record DriverRules(
       throw new IllegalArgumentException(
           "reserve %d %%, %d backups, %d days".formatted(reservePercent, backupsKept, backupDays));
     }
-    if (!backupFolder.isAbsolute() || !runtimeFolder.isAbsolute()) {
+    if (!backupDirectory.isAbsolute() || !runtimeDirectory.isAbsolute()) {
       throw new IllegalArgumentException(
-          "%s and %s must be absolute".formatted(backupFolder, runtimeFolder));
+          "%s and %s must be absolute".formatted(backupDirectory, runtimeDirectory));
     }
   }
 
   /// A reserve of 5 %, and 50 backups plus all of the last 30 days, kept in the default state
-  /// folder.
+  /// directory.
   public static DriverRules defaults() {
     return keepingStateIn(Path.of("/var/lib/lumeo"));
   }
@@ -38,7 +42,7 @@ public record DriverRules(
     return new DriverRules(5, Path.of(Allowlist.BACKUPS), 50, 30, Path.of(Allowlist.INSPECTIONS));
   }
 
-  /// The same, with the backups in a host's state folder.
+  /// The same, with the backups in a host's state directory.
   public static DriverRules keepingStateIn(Path state) {
     return new DriverRules(5, state.resolve("vgcfg"), 50, 30, Path.of("/run/lumeo/inspect"));
   }

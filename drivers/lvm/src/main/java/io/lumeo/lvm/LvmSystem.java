@@ -78,8 +78,8 @@ import org.jspecify.annotations.Nullable;
 /// The LVM driver: the [StorageSystem] of one host, local or over ssh.
 ///
 /// [Planner] decides, as a pure function of the host's state; [PlanExecution] applies, step by
-/// step, with a [PlanJournal] in the state folder. Thread-safe; changes to one group are
-/// serialised, also across processes.
+/// step, with a [PlanJournal] in the state directory. Thread-safe; changes to one group are
+/// serialized, also across processes.
 public final class LvmSystem implements StorageSystem {
   private static final String INSPECTION = "a snapshot";
 
@@ -108,15 +108,15 @@ public final class LvmSystem implements StorageSystem {
 
   /// A host's LVM.
   ///
-  /// @param name unique among the systems of one state folder: letters, digits and `._-`
+  /// @param name unique among the systems of one state directory: letters, digits and `._-`
   /// @param commands how its commands are run, with root's rights
-  /// @param stateFolder where journals and locks are kept; they survive a crash of the machine
+  /// @param stateDirectory where journals and locks are kept; they survive a crash of the machine
   /// @param rules what its owner has set
   /// @param random for the names of plans
   public LvmSystem(
       String name,
       Commands commands,
-      Path stateFolder,
+      Path stateDirectory,
       DriverRules rules,
       InstantSource clock,
       RandomGenerator random) {
@@ -130,14 +130,16 @@ public final class LvmSystem implements StorageSystem {
 
     this.rules = rules;
     this.planner = new Planner(name, rules);
-    this.journal = new PlanJournal<>(stateFolder.resolve("plans").resolve(name), Step.class);
-    this.locks = new ChangeLocks(stateFolder.resolve("locks").resolve(name));
+    this.journal = new PlanJournal<>(stateDirectory.resolve("plans").resolve(name), Step.class);
+    this.locks = new ChangeLocks(stateDirectory.resolve("locks").resolve(name));
     this.metadataSnapshots =
-        new MetadataSnapshots(host, stateFolder.resolve("metadata-snapshots").resolve(name), locks);
+        new MetadataSnapshots(
+            host, stateDirectory.resolve("metadata-snapshots").resolve(name), locks);
     this.openParts =
-        new OpenParts(host, stateFolder.resolve("open-parts").resolve(name), locks, this::activate);
+        new OpenParts(
+            host, stateDirectory.resolve("open-parts").resolve(name), locks, this::activate);
     this.backupPruner =
-        new BackupPruner(host, rules, stateFolder.resolve("old-backups").resolve(name), clock);
+        new BackupPruner(host, rules, stateDirectory.resolve("old-backups").resolve(name), clock);
     this.stateCache = new HostStateCache(clock);
     this.clock = clock;
     this.random = random;
@@ -447,7 +449,7 @@ public final class LvmSystem implements StorageSystem {
 
   private Map<String, String> backup(String backup) throws StorageFailure {
     Names.checkFile(backup);
-    var result = host.run(Command.of("cat", rules.backupFolder().resolve(backup).toString()));
+    var result = host.run(Command.of("cat", rules.backupDirectory().resolve(backup).toString()));
     return result.succeeded() ? Map.of(backup, result.stdout()) : Map.of();
   }
 
@@ -769,6 +771,6 @@ public final class LvmSystem implements StorageSystem {
   }
 
   private DeviceInspection inspection(String id) {
-    return new DeviceInspection(host, rules.runtimeFolder().resolve(id));
+    return new DeviceInspection(host, rules.runtimeDirectory().resolve(id));
   }
 }

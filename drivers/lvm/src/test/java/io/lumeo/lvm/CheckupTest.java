@@ -89,7 +89,7 @@ class CheckupTest {
     assertThat(backups.enabled()).isTrue();
     assertThat(backups.sequences()).containsOnly(Map.entry("main", 17L));
 
-    assertThat(backups.archiveFolder()).isEqualTo("/var/lib/lvm/archive");
+    assertThat(backups.archiveDirectory()).isEqualTo("/var/lib/lvm/archive");
     assertThat(backups.archivedFiles()).isEqualTo(2);
   }
 

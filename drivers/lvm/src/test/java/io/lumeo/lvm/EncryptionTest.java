@@ -31,7 +31,7 @@ class EncryptionTest {
   private static final String KEY = "/etc/cryptsetup-keys.d/secret.key";
   private static final String NEW_KEY = "/etc/cryptsetup-keys.d/new.key";
 
-  @TempDir Path folder;
+  @TempDir Path directory;
   private final SimulatedHost host = new SimulatedHost();
   private LvmSystem system;
 
@@ -41,7 +41,7 @@ class EncryptionTest {
         new LvmSystem(
             "host",
             host,
-            folder,
+            directory,
             DriverRules.defaults(),
             InstantSource.fixed(Instant.parse("2026-03-01T12:00:00Z")),
             new Random(42));

@@ -28,10 +28,10 @@ public final class ExampleHost {
 
   private ExampleHost() {}
 
-  public static KernelRig boot(Path folder) throws IOException {
+  public static KernelRig boot(Path directory) throws IOException {
     var disks = new ArrayList<Path>();
     for (int i = 0; i < DISK_BYTES.length; i++) {
-      var disk = folder.resolve("disk" + i);
+      var disk = directory.resolve("disk" + i);
       try (var file = new RandomAccessFile(disk.toFile(), "rw")) {
         file.setLength(DISK_BYTES[i]);
       }

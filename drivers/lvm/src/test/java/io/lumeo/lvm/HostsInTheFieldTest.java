@@ -31,7 +31,7 @@ class HostsInTheFieldTest {
   private static final TreeSet<String> NONE = new TreeSet<>();
   private static final Change.StoreSize STORE = new Change.StoreSize.OfOrigin(20);
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private final SimulatedHost host = new SimulatedHost();
   private final SimulatedHost.Lv pool = host.pool("pool", 100);
@@ -40,7 +40,7 @@ class HostsInTheFieldTest {
   @BeforeEach
   void open() {
     var clock = InstantSource.fixed(Instant.parse("2026-03-01T12:00:00Z"));
-    system = new LvmSystem("host", host, folder, DriverRules.defaults(), clock, new Random(1));
+    system = new LvmSystem("host", host, directory, DriverRules.defaults(), clock, new Random(1));
   }
 
   @ParameterizedTest

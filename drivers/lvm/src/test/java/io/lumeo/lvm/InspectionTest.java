@@ -45,13 +45,13 @@ import org.junit.jupiter.params.provider.CsvSource;
 class InspectionTest {
   private static final Instant NOW = Instant.parse("2026-03-01T12:00:00Z");
 
-  @TempDir Path folder;
+  @TempDir Path directory;
   private final SimulatedHost host = new SimulatedHost();
   private final FilesInside inside = new FilesInside(host);
 
   private LvmSystem system() {
     return new LvmSystem(
-        "host", inside, folder, DriverRules.defaults(), InstantSource.fixed(NOW), new Random(3));
+        "host", inside, directory, DriverRules.defaults(), InstantSource.fixed(NOW), new Random(3));
   }
 
   private static InspectionRequest request(String snapshot, @Nullable Path copyTo) {
@@ -97,7 +97,7 @@ class InspectionTest {
         .forEach(name -> sums.put("leads/" + name, "ab12"));
     var request =
         new InspectionRequest(
-            thinSnapshot("ext4").uuid, false, List.of(), sums, List.of("leads/device"), folder);
+            thinSnapshot("ext4").uuid, false, List.of(), sums, List.of("leads/device"), directory);
     assertThat(system().inspect(request, Progress.none()).findings())
         .extracting(Finding::detail)
         .containsExactly(
@@ -107,7 +107,7 @@ class InspectionTest {
             "it is not there",
             "it cannot be read",
             "ab12",
-            "it is neither a regular file nor a folder");
+            "it is neither a regular file nor a directory");
     assertThat(inside.lines("sha256sum").getFirst())
         .endsWith("-- ./etc/there ./leads/rotten ./etc/other");
   }
@@ -125,7 +125,7 @@ class InspectionTest {
       throws StorageFailure, IOException {
     inside.answer("stat -c %s", new CommandResult(0, size + "\n", "", Duration.ZERO, false));
     inside.answer("head -c", new CommandResult(0, "", "", Duration.ZERO, false));
-    var target = Files.createFile(folder.resolve("download"));
+    var target = Files.createFile(directory.resolve("download"));
     var request =
         new InspectionRequest(
             thinSnapshot("ext4").uuid, false, List.of(), Map.of(), List.of(path), null, target);
@@ -172,7 +172,7 @@ class InspectionTest {
     return system()
         .inspect(
             new InspectionRequest(
-                snapshot.uuid, true, List.of("/missing"), Map.of(), files, folder),
+                snapshot.uuid, true, List.of("/missing"), Map.of(), files, directory),
             Progress.none());
   }
 
@@ -349,7 +349,7 @@ class InspectionTest {
     system().inspect(request(snapshot.uuid, null), Progress.none());
     assertThat(inside.lines("e2fsck")).isNotEmpty();
     assertThat(left).isEmpty();
-    assertThat(folder.resolve("locks/host").toFile().list())
+    assertThat(directory.resolve("locks/host").toFile().list())
         .containsExactly(SimulatedHost.GROUP_UUID + ".lock");
   }
 

@@ -47,7 +47,7 @@ class PlansUnderTroubleTest {
   private static final String OTHER_KEY = "/etc/cryptsetup-keys.d/other.key";
   private static final String GONE = TrashPlanner.NAME_PREFIX + "gone";
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @SeededTest(seeds = 250, nightly = 1000)
   void whateverBefallsAPlanItIsReportedAndFinishedOrTakenBack(Random random)
@@ -90,7 +90,12 @@ class PlansUnderTroubleTest {
 
   private LvmSystem system(SimulatedHost host, long seed) {
     return new LvmSystem(
-        "host", host, folder, DriverRules.defaults(), InstantSource.fixed(NOW), new Random(seed));
+        "host",
+        host,
+        directory,
+        DriverRules.defaults(),
+        InstantSource.fixed(NOW),
+        new Random(seed));
   }
 
   private static SimulatedHost host() {
@@ -202,7 +207,7 @@ class PlansUnderTroubleTest {
   }
 
   private PlanJournal<Step> journal() {
-    return new PlanJournal<>(folder.resolve("plans/host"), Step.class);
+    return new PlanJournal<>(directory.resolve("plans/host"), Step.class);
   }
 
   private static boolean speaksOf(PlanEntry<Step> entry, List<String> arguments) {
@@ -225,7 +230,7 @@ class PlansUnderTroubleTest {
 
   /// Whether the plan had come to its good end, and something befell what comes after it.
   private boolean isDone(Plan plan) throws IOException {
-    var entry = folder.resolve("plans/host/ended").resolve(plan.id() + ".json");
+    var entry = directory.resolve("plans/host/ended").resolve(plan.id() + ".json");
     return Files.exists(entry)
         && Json.read(Files.readAllBytes(entry)) instanceof Map<?, ?> fields
         && String.valueOf(fields.get("ending")).matches("(DONE|DELAYED): .*");
@@ -265,7 +270,7 @@ class PlansUnderTroubleTest {
   }
 
   private void noLockIsLeft() throws StorageFailure {
-    new ChangeLocks(folder.resolve("locks/host")).take(SimulatedHost.GROUP_UUID, "vg").close();
+    new ChangeLocks(directory.resolve("locks/host")).take(SimulatedHost.GROUP_UUID, "vg").close();
   }
 
   private void everythingIsWhole(SimulatedHost host, Change change) {
@@ -294,7 +299,7 @@ class PlansUnderTroubleTest {
   }
 
   private List<Path> leftNew() {
-    try (var files = Files.walk(folder)) {
+    try (var files = Files.walk(directory)) {
       return files.filter(file -> file.toString().endsWith(".json")).filter(this::open).toList();
     } catch (IOException e) {
       throw new UncheckedIOException(e);
@@ -302,6 +307,6 @@ class PlansUnderTroubleTest {
   }
 
   private boolean open(Path file) {
-    return file.getParent().equals(folder.resolve("plans/host"));
+    return file.getParent().equals(directory.resolve("plans/host"));
   }
 }

@@ -198,7 +198,7 @@ public final class SimulatedHost implements Commands {
   public final Map<String, Lv> volumes = new LinkedHashMap<>();
   public final Map<String, Long> devices = new TreeMap<>();
   public final Map<String, String> files = new TreeMap<>();
-  private final Set<String> folders = new TreeSet<>();
+  private final Set<String> directories = new TreeSet<>();
   final TreeSet<String> blankDevices = new TreeSet<>();
 
   /// What LVM calls a device that has another name as well.
@@ -383,8 +383,9 @@ public final class SimulatedHost implements Commands {
     };
   }
 
-  /// Whatever the driver asks for, the helper does too, with its own folders in place of a test's;
-  /// but for people's own programs, and files that are copied out of a snapshot to anywhere.
+  /// Whatever the driver asks for, the helper does too, with its own directories in place of a
+  /// test's; but for people's own programs, and files that are copied out of a snapshot to
+  /// anywhere.
   private static void requireHelped(Command command) {
     var words =
         command.arguments().stream()
@@ -448,7 +449,7 @@ public final class SimulatedHost implements Commands {
       case "blkid" -> blkid(a);
       case "dumpe2fs", "xfs_info", "xfs_spaceman" -> span(a.getFirst(), a.getLast());
       case "mkdir" -> {
-        folders.add(a.getLast());
+        directories.add(a.getLast());
         yield ok("");
       }
       case "tee" -> tee(a, text(command.input()));
@@ -658,7 +659,7 @@ public final class SimulatedHost implements Commands {
   private CommandResult tee(List<String> a, String input) {
     var file = a.getLast();
     change(a);
-    if (!folders.contains(file.substring(0, file.lastIndexOf('/')))) {
+    if (!directories.contains(file.substring(0, file.lastIndexOf('/')))) {
       return failed(1, "tee: %s: No such file or directory".formatted(file));
     }
     files.put(file, input);
@@ -703,7 +704,7 @@ public final class SimulatedHost implements Commands {
       case "fullreport" -> ok(report());
       case "vgcfgbackup" -> {
         var file = a.get(1);
-        if (!folders.contains(file.substring(0, file.lastIndexOf('/')))) {
+        if (!directories.contains(file.substring(0, file.lastIndexOf('/')))) {
           yield failed("  Couldn't create temporary text file name.");
         }
         files.put(file, backupText());

@@ -37,7 +37,7 @@ class SnapshotSpaceTest {
       </superblock>
       """;
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private final SimulatedHost host = new SimulatedHost();
   private final List<String> asked = new ArrayList<>();
@@ -54,7 +54,7 @@ class SnapshotSpaceTest {
         new LvmSystem(
             "here",
             new Thin(),
-            folder,
+            directory,
             DriverRules.defaults(),
             () -> Instant.parse("2026-03-01T12:00:00Z"),
             new Random(1));
@@ -146,7 +146,7 @@ class SnapshotSpaceTest {
     held = true;
     assertThatThrownBy(() -> lvm.snapshotSpace(pool)).hasMessageContaining("busy");
     assertThat(held).as("somebody else reads them").isTrue();
-    var mark = folder.resolve("metadata-snapshots/here").resolve(pool);
+    var mark = directory.resolve("metadata-snapshots/here").resolve(pool);
     Files.writeString(mark, "");
     assertThat(lvm.snapshotSpace(pool)).hasSize(1);
     assertThat(held).isFalse();
@@ -155,12 +155,12 @@ class SnapshotSpaceTest {
 
   @Test
   void whatAKilledProcessLeftIsLetGoOfAtTheNextStartThoughNoSnapshotIsThere() throws Exception {
-    var mark = folder.resolve("metadata-snapshots/here").resolve(uuid("pool"));
+    var mark = directory.resolve("metadata-snapshots/here").resolve(uuid("pool"));
     Files.createDirectories(mark.getParent());
     Files.writeString(mark, "");
     held = true;
     host.lose(host.named("home-snap"));
-    try (var _ = new ChangeLocks(folder.resolve("locks/here")).take(uuid("pool"), "it")) {
+    try (var _ = new ChangeLocks(directory.resolve("locks/here")).take(uuid("pool"), "it")) {
       lvm.unfinished();
       assertThat(held).as("another process still reads").isTrue();
     }
@@ -172,7 +172,7 @@ class SnapshotSpaceTest {
   @Test
   void whatWasLeftIsLetGoOfThoughTheMetadataAreTooFullToBeRead() throws Exception {
     var pool = uuid("pool");
-    var mark = folder.resolve("metadata-snapshots/here").resolve(pool);
+    var mark = directory.resolve("metadata-snapshots/here").resolve(pool);
     Files.createDirectories(mark.getParent());
     Files.writeString(mark, "");
     held = true;

@@ -5,7 +5,7 @@ import java.util.Collections;
 import java.util.HashSet;
 import java.util.Set;
 
-/// A volume and its known ancestors, from the origins in the catalogue.
+/// A volume and its known ancestors, from the origins in the catalog.
 ///
 /// The format keeps no origin for a device made outside Lumeo, by the kernel or LVM. It may come
 /// from anything, so it and its descendants count as related to everything: the user knows better.

@@ -134,10 +134,10 @@ public class OpenPool implements Closeable {
         volumes.options());
   }
 
-  /// The reader is in another folder. A device keeps its name, which may be a link.
+  /// The reader is in another directory. A device keeps its name, which may be a link.
   private static String absolute(Path file) throws IOException {
-    var folder = requireNonNull(file.toAbsolutePath().getParent());
-    return folder.toRealPath().resolve(file.getFileName()).toString();
+    var directory = requireNonNull(file.toAbsolutePath().getParent());
+    return directory.toRealPath().resolve(file.getFileName()).toString();
   }
 
   /// The kernel's status line, after a commit, as the kernel does it.

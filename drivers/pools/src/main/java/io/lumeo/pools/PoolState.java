@@ -187,7 +187,7 @@ record PoolState(
     return parent(volume).map(this::uuid).or(() -> tagged).orElse(null);
   }
 
-  /// What the catalogue says a volume was made from, if that still exists. A younger volume only
+  /// What the catalog says a volume was made from, if that still exists. A younger volume only
   /// reuses the name of a deleted origin, unless the origin tag shows that the clock was wrong.
   Optional<Volume> parent(Volume volume) {
     return Optional.ofNullable(volume.origin())

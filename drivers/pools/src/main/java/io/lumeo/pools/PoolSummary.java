@@ -9,7 +9,7 @@ import io.lumeo.thin.PoolStatus;
 /// A pool at one moment, without its volumes.
 ///
 /// @param name that of its metadata file without `.meta`
-/// @param changeCount of its catalogue
+/// @param changeCount of its catalog
 record PoolSummary(
     String name, String uuid, long changeCount, PoolStatus status, PoolOptions options) {
   /// A sum of monotonic counters; every change of the pool raises one. Not the transaction id,

@@ -51,8 +51,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// [PoolPlanner] plans, as a pure function of what was found. A plan of one step is one commit of
 /// the engine and is run directly; a longer one is run by a [PlanExecution], through a journal in
-/// the state folder. Safe for use by several threads. Changes that could lose data run one at a
-/// time, those of other processes with the same state folder included.
+/// the state directory. Safe for use by several threads. Changes that could lose data run one at a
+/// time, those of other processes with the same state directory included.
 public final class PoolSystem implements StorageSystem {
   /// Bounds the size of a server's response. Further ranges are verified instead of skipped.
   private static final int MAX_UNMODIFIED_EXTENTS = 1 << 18;
@@ -73,17 +73,17 @@ public final class PoolSystem implements StorageSystem {
 
   /// A pool whose volumes are not inspected from here.
   ///
-  /// @param name unique among the systems of one state folder: letters, digits and `._-`
+  /// @param name unique among the systems of one state directory: letters, digits and `._-`
   /// @param access where the pool is found
-  /// @param stateFolder where journals and locks are kept; they survive a crash of the machine
+  /// @param stateDirectory where journals and locks are kept; they survive a crash of the machine
   /// @param random for the names of plans
   public PoolSystem(
       String name,
       PoolAccess access,
-      Path stateFolder,
+      Path stateDirectory,
       InstantSource clock,
       RandomGenerator random) {
-    this(name, access, FileSystemInspector.NONE, stateFolder, clock, random);
+    this(name, access, FileSystemInspector.NONE, stateDirectory, clock, random);
   }
 
   /// The same, whose volumes `host` inspects.
@@ -91,16 +91,16 @@ public final class PoolSystem implements StorageSystem {
       String name,
       PoolAccess access,
       FileSystemInspector host,
-      Path stateFolder,
+      Path stateDirectory,
       InstantSource clock,
       RandomGenerator random) {
     if (!name.matches("[A-Za-z0-9][A-Za-z0-9._-]*")) {
       throw new IllegalArgumentException("'%s' is not the name of a system".formatted(name));
     }
     this.name = name;
-    this.journal = new PlanJournal<>(stateFolder.resolve("plans").resolve(name), PoolStep.class);
+    this.journal = new PlanJournal<>(stateDirectory.resolve("plans").resolve(name), PoolStep.class);
     this.options = access.options();
-    this.locks = new ChangeLocks(stateFolder.resolve("locks").resolve(name));
+    this.locks = new ChangeLocks(stateDirectory.resolve("locks").resolve(name));
     this.clock = clock;
     this.random = random;
     this.connections = new Connections(access);

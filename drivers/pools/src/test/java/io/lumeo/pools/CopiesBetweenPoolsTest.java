@@ -42,7 +42,7 @@ class CopiesBetweenPoolsTest {
   private static final int BLOCK = 64 << 10;
   private static final int MIB = 1 << 20;
 
-  @TempDir Path folder;
+  @TempDir Path dir;
 
   private Place here;
   private Place there;
@@ -55,12 +55,12 @@ class CopiesBetweenPoolsTest {
     private Instant now = Instant.parse("2026-03-01T12:00:00Z");
 
     Place(String name, int dataBytes) throws IOException {
-      directory = Files.createDirectory(folder.resolve(name));
+      directory = Files.createDirectory(dir.resolve(name));
       var options = PoolOptions.DEFAULT.withErrorIfNoSpace(true);
       Volumes.create(
               PoolFiles.in(directory), new Volumes.Format(BLOCK, dataBytes, 2 * MIB, options))
           .close();
-      system = new PoolSystem(name, this, folder.resolve("state"), () -> now, new Random(1));
+      system = new PoolSystem(name, this, dir.resolve("state"), () -> now, new Random(1));
     }
 
     @Override

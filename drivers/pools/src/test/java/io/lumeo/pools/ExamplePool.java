@@ -60,7 +60,7 @@ final class ExamplePool implements PoolAccess, AutoCloseable {
 
   final Volumes volumes;
   final List<ExportView> exports = new ArrayList<>();
-  private final Path folder;
+  private final Path directory;
   private Trouble trouble = Trouble.FAILS;
   private int troubleAt = -1;
   private int changes;
@@ -74,19 +74,20 @@ final class ExamplePool implements PoolAccess, AutoCloseable {
   Instant now = NOW;
   PoolSystem system;
 
-  ExamplePool(Path folder) throws IOException {
-    this.folder = folder;
-    Files.createDirectories(folder);
+  ExamplePool(Path directory) throws IOException {
+    this.directory = directory;
+    Files.createDirectories(directory);
     var options = PoolOptions.DEFAULT.withErrorIfNoSpace(true);
     volumes =
-        Volumes.create(PoolFiles.in(folder), new Volumes.Format(BLOCK, 16 * MIB, 2 * MIB, options));
+        Volumes.create(
+            PoolFiles.in(directory), new Volumes.Format(BLOCK, 16 * MIB, 2 * MIB, options));
     system = another();
   }
 
   /// The same pool as another process sees it, after a crash of this one.
   PoolSystem another() {
     InstantSource clock = () -> now;
-    return new PoolSystem("pool", this, folder.resolve("state"), clock, new Random(1));
+    return new PoolSystem("pool", this, directory.resolve("state"), clock, new Random(1));
   }
 
   /// Lets the change of that number, counted from 0 and from now, meet trouble.

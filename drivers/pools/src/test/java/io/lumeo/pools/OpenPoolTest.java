@@ -30,7 +30,7 @@ class OpenPoolTest {
   private static final long BLOCK = 64 << 10;
   private static final long MIB = 1 << 20;
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private Volumes volumes;
   private OpenPool pool;
@@ -38,7 +38,7 @@ class OpenPoolTest {
   @BeforeEach
   void make() throws IOException {
     var format = new Volumes.Format(BLOCK, 16 * MIB, 2 * MIB, PoolOptions.DEFAULT);
-    volumes = Volumes.create(PoolFiles.in(folder), format);
+    volumes = Volumes.create(PoolFiles.in(directory), format);
     pool = new OpenPool(volumes, Serving.NOBODY);
     volumes.createVolume("v", MIB, Set.of(), null, null);
   }

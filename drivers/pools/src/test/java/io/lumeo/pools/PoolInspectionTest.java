@@ -37,7 +37,7 @@ class PoolInspectionTest {
   private static final Inspection SOUND =
       new Inspection(List.of(new Finding("look", true, "")), List.of());
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private final PlayedHost host = new PlayedHost();
   private ExamplePool pool;
@@ -75,7 +75,7 @@ class PoolInspectionTest {
 
   @BeforeEach
   void make() throws Exception {
-    pool = new ExamplePool(folder);
+    pool = new ExamplePool(directory);
     system = another();
     pool.foreign("v");
     pool.write("v", 5);
@@ -91,7 +91,7 @@ class PoolInspectionTest {
 
   private PoolSystem another() {
     return new PoolSystem(
-        "pool", pool, host, folder.resolve("state"), () -> ExamplePool.NOW, new Random(seed++));
+        "pool", pool, host, directory.resolve("state"), () -> ExamplePool.NOW, new Random(seed++));
   }
 
   private List<String> names() throws StorageFailure {

@@ -37,7 +37,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /// was to be, never in between, and no plan is forgotten. A plan of one step leaves nothing to
 /// finish.
 class PoolPlansUnderTroubleTest {
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private int pools;
 
@@ -125,7 +125,7 @@ class PoolPlansUnderTroubleTest {
   }
 
   private ExamplePool pool() throws IOException, StorageFailure {
-    var pool = new ExamplePool(folder.resolve("pool" + pools++));
+    var pool = new ExamplePool(directory.resolve("pool" + pools++));
     pool.made("v");
     pool.write("v", 1);
     pool.snapshot("v", "s");

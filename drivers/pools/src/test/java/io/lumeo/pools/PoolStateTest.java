@@ -38,14 +38,14 @@ class PoolStateTest {
 
   /// Each is the snapshot of the one before, and served to somebody.
   @Test
-  void howOftenAVolumeIsLookedAtDoesNotDependOnHowManyThereAre(@TempDir Path folder)
+  void howOftenAVolumeIsLookedAtDoesNotDependOnHowManyThereAre(@TempDir Path directory)
       throws Exception {
     var volumes = new Counted<Volume>(PoolStateTest::snapshot);
     var exports =
         new Counted<ExportView>(i ->
             new ExportView(
                 "v" + i, null, null, 512, true, 2, List.of("127.0.0.1:" + i), IoView.NONE));
-    try (var example = new ExamplePool(folder)) {
+    try (var example = new ExamplePool(directory)) {
       var state =
           new PoolState(
               example.connect().summary(),

@@ -61,13 +61,13 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// A Lumeo pool seen and changed through the model.
 class PoolSystemTest {
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private ExamplePool pool;
 
   @BeforeEach
   void make() throws IOException {
-    pool = new ExamplePool(folder);
+    pool = new ExamplePool(directory);
   }
 
   @AfterEach
@@ -188,16 +188,16 @@ class PoolSystemTest {
 
   @Test
   void aPoolThatIsOpenElsewhereIsBusyAndOneThatIsNotThereIsNotFound() throws Exception {
-    var elsewhere = system(() -> new OpenPool(open(folder), Serving.NOBODY));
+    var elsewhere = system(() -> new OpenPool(open(directory), Serving.NOBODY));
     assertThatThrownBy(elsewhere::inventory)
         .isInstanceOf(Busy.class)
         .hasMessageContaining("could not reach the pool of other");
-    var nowhere = system(() -> new OpenPool(open(folder.resolve("no")), Serving.NOBODY));
+    var nowhere = system(() -> new OpenPool(open(directory.resolve("no")), Serving.NOBODY));
     assertThatThrownBy(nowhere::usage).isInstanceOf(NotFound.class);
   }
 
-  private static Volumes open(Path folder) throws IOException {
-    return Volumes.open(PoolFiles.in(folder), null);
+  private static Volumes open(Path directory) throws IOException {
+    return Volumes.open(PoolFiles.in(directory), null);
   }
 
   @FunctionalInterface
@@ -218,28 +218,28 @@ class PoolSystemTest {
             return List.of();
           }
         };
-    return new PoolSystem("other", access, folder.resolve("state"), () -> NOW, new Random(2));
+    return new PoolSystem("other", access, directory.resolve("state"), () -> NOW, new Random(2));
   }
 
   @Test
   void aPoolThatNobodyServesIsOpenedForEachLookAndEachChange() throws Exception {
     pool.foreign("v");
     pool.close();
-    var system = system(() -> new OpenPool(open(folder), Serving.NOBODY));
+    var system = system(() -> new OpenPool(open(directory), Serving.NOBODY));
     var volume = system.inventory().volume("pool/v").orElseThrow();
     var outcome = system.apply(system.plan(snapshot(volume.uuid(), "s")), Progress.none());
     assertThat(outcome.result()).isEqualTo(Result.DONE);
-    try (var reopened = open(folder)) {
+    try (var reopened = open(directory)) {
       assertThat(reopened.get("s").origin()).isEqualTo("v");
     }
-    pool = new ExamplePool(folder.resolve("another"));
+    pool = new ExamplePool(directory.resolve("another"));
   }
 
   @Test
   void threadsOfOneSystemWaitForEachOtherAtAPoolThatNobodyServes() throws Exception {
     pool.foreign("v");
     pool.close();
-    var system = system(() -> new OpenPool(open(folder), Serving.NOBODY));
+    var system = system(() -> new OpenPool(open(directory), Serving.NOBODY));
     Callable<Inventory> look = system::inventory;
     try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
       var looks = threads.invokeAll(Collections.nCopies(16, look));
@@ -247,12 +247,12 @@ class PoolSystemTest {
         assertThat(seen.get().volume("pool/v")).isPresent();
       }
     }
-    pool = new ExamplePool(folder.resolve("another"));
+    pool = new ExamplePool(directory.resolve("another"));
   }
 
   @Test
-  void aSystemNeedsANameThatCanBeAFolders() {
-    assertThatThrownBy(() -> new PoolSystem("../x", pool, folder, () -> NOW, new Random(1)))
+  void aSystemNeedsANameThatCanBeADirectories() {
+    assertThatThrownBy(() -> new PoolSystem("../x", pool, directory, () -> NOW, new Random(1)))
         .isInstanceOf(IllegalArgumentException.class);
   }
 
@@ -711,7 +711,7 @@ class PoolSystemTest {
 
   @Test
   void aVolumeShowsItsAddressQuotaAndExternalOrigin() throws Exception {
-    var base = Files.write(folder.resolve("base"), new byte[] {9}).toString();
+    var base = Files.write(directory.resolve("base"), new byte[] {9}).toString();
     Files.write(Path.of(base), new byte[511], StandardOpenOption.APPEND);
     pool.apply(new Change.CreateVolume(pool.pool(), "v", MIB, tags(), null, BLOCK, base));
     assertThat(pool.read("v")).isEqualTo(9);
@@ -792,7 +792,7 @@ class PoolSystemTest {
     var change = snapshot(pool.uuid("v"), "s");
     pool.apply(pool.system.planFromLastLook(change));
     assertThat(pool.listings).isEqualTo(1);
-    assertThat(folder.resolve("state")).doesNotExist();
+    assertThat(directory.resolve("state")).doesNotExist();
   }
 
   @Test
@@ -939,11 +939,11 @@ class PoolSystemTest {
     assertThatThrownBy(() -> system.plan(snapshot(volume.uuid(), "s")))
         .isInstanceOf(Refused.class)
         .hasMessageContaining("read-only");
-    pool = new ExamplePool(folder.resolve("another"));
+    pool = new ExamplePool(directory.resolve("another"));
   }
 
   private Volumes readOnly() throws IOException {
-    return Volumes.openReadOnly(PoolFiles.in(folder));
+    return Volumes.openReadOnly(PoolFiles.in(directory));
   }
 
   // --- plans that no longer hold
@@ -994,7 +994,8 @@ class PoolSystemTest {
   void thereIsOneWriterPerPool() throws Exception {
     var v = pool.foreign("v");
     var plan = pool.system.plan(new Change.Rename(v, "s"));
-    var others = new ChangeLocks(folder.resolve("state/locks/pool")).take(pool.pool(), "the pool");
+    var others =
+        new ChangeLocks(directory.resolve("state/locks/pool")).take(pool.pool(), "the pool");
     var waiting = new FutureTask<>(() -> pool.apply(plan));
     var waiter = Thread.ofVirtual().start(waiting);
     while (waiter.isAlive() && waiter.getState() != Thread.State.TIMED_WAITING) {

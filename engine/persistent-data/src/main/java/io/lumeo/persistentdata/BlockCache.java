@@ -260,7 +260,7 @@ final class BlockCache {
     frames.setRelease(way, frame);
   }
 
-  /// Fibonacci hashing: neighbouring blocks, and blocks a power of two apart, land in different
+  /// Fibonacci hashing: neighboring blocks, and blocks a power of two apart, land in different
   /// sets.
   private int set(long block) {
     long hash = (block * 0x9E37_79B9_7F4A_7C15L) >>> 32;

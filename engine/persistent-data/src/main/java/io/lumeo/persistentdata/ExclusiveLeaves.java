@@ -2,7 +2,7 @@ package io.lumeo.persistentdata;
 
 import java.io.IOException;
 
-/// Finds the leaves of a [BTree] that no other tree refers to, one stretch of neighbours at a time.
+/// Finds the leaves of a [BTree] that no other tree refers to, one stretch of neighbors at a time.
 /// Nodes that are shared are not read.
 final class ExclusiveLeaves {
   private final TransactionManager transaction;

@@ -8,7 +8,7 @@ import java.nio.ByteOrder;
 import java.nio.LongBuffer;
 import org.jspecify.annotations.Nullable;
 
-/// Reads B-tree nodes for those who need each once: without a cache, neighbours in one read, and
+/// Reads B-tree nodes for those who need each once: without a cache, neighbors in one read, and
 /// into arrays that the next node overwrites. Not thread-safe; each thread takes its own.
 public final class NodeReader {
   /// The most blocks in one read; they fit the processor's cache.
@@ -42,10 +42,10 @@ public final class NodeReader {
   /// Reads and verifies a node with values of eight bytes. The view, [#keys] and [#values] hold
   /// until the next call.
   ///
-  /// @param neighbours how many blocks from this one on will be asked for, at least 1
+  /// @param neighbors how many blocks from this one on will be asked for, at least 1
   /// @throws StorageException.Damaged if there is no such block, or it is not such a node
-  public NodeView read(long block, int neighbours) throws IOException {
-    int offset = load(block, neighbours);
+  public NodeView read(long block, int neighbors) throws IOException {
+    int offset = load(block, neighbors);
     BlockChecksum.verify(node, block, BlockKind.BTREE_NODE);
     BTreeNode.verifyHeader(node, block);
     BTreeNode.requireValueSize(node, block, Long.BYTES);
@@ -83,13 +83,13 @@ public final class NodeReader {
   }
 
   /// Copies a block to [#node]; returns where it is in the buffer.
-  private int load(long block, int neighbours) throws IOException {
+  private int load(long block, int neighbors) throws IOException {
     TransactionManager.requireExisting(block, blockCount);
     if (block < begin || block >= end) {
       try {
-        fill(block, Math.min(Math.min(neighbours, MAX_READ_AHEAD), blockCount - block));
+        fill(block, Math.min(Math.min(neighbors, MAX_READ_AHEAD), blockCount - block));
       } catch (IOException _) {
-        fill(block, 1); // the bad sector may be a neighbour's; if not, this fails again
+        fill(block, 1); // the bad sector may be a neighbor's; if not, this fails again
       }
     }
     int offset = (int) (block - begin) * BLOCK_BYTES;

@@ -2,7 +2,7 @@ package io.lumeo.persistentdata;
 
 import java.io.IOException;
 
-/// Receives runs of neighbouring blocks, in ascending order.
+/// Receives runs of neighboring blocks, in ascending order.
 @FunctionalInterface
 public interface RunVisitor {
   /// Takes the blocks `[begin, end)`.

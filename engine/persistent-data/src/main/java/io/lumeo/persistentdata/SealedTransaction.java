@@ -55,7 +55,7 @@ public final class SealedTransaction {
     device.flush();
   }
 
-  /// In ascending order, neighbours in one write.
+  /// In ascending order, neighbors in one write.
   private void writeFrames() throws IOException {
     int longest = Math.min(frames.size(), MAX_RUN);
     try (var arena = Arena.ofConfined()) {
@@ -72,15 +72,15 @@ public final class SealedTransaction {
     }
   }
 
-  private void writeRun(List<Frame> neighbours, MemorySegment run) throws IOException {
+  private void writeRun(List<Frame> neighbors, MemorySegment run) throws IOException {
     long length = 0;
-    for (var frame : neighbours) {
+    for (var frame : neighbors) {
       BlockChecksum.seal(frame.segment(), frame.block(), frame.kind());
       MemorySegment.copy(frame.segment(), 0, run, length, TransactionManager.BLOCK_BYTES);
       length += TransactionManager.BLOCK_BYTES;
     }
     device.write(
-        neighbours.getFirst().block() * TransactionManager.BLOCK_BYTES, run.asSlice(0, length));
+        neighbors.getFirst().block() * TransactionManager.BLOCK_BYTES, run.asSlice(0, length));
   }
 
   /// Under the metadata lock, after [#write] returned: what the transaction freed can be allocated

@@ -145,7 +145,7 @@ class TransactionManagerTest {
   }
 
   @Test
-  void blocksAreWrittenInOrderAndNeighboursTogetherAndTheSuperblockLast() throws IOException {
+  void blocksAreWrittenInOrderAndNeighborsTogetherAndTheSuperblockLast() throws IOException {
     var transaction = create();
     for (int i = 0; i < 600; i++) {
       transaction.newBlock(BlockKind.BITMAP);

@@ -14,9 +14,9 @@ import java.util.TreeSet;
 
 /// The roots of the last commit before a pool was closed, for a repair without the superblock.
 ///
-/// Others change a pool without a word to the catalogue, and may leave the old roots as they are.
-/// So the note also has the checksums of the blocks that they write first: a commit takes the
-/// lowest free blocks, and a restore or repair begins after the superblock.
+/// Others change a pool without a word to the catalog, and may leave the old roots as they are. So
+/// the note also has the checksums of the blocks that they write first: a commit takes the lowest
+/// free blocks, and a restore or repair begins after the superblock.
 ///
 /// @param checksums by metadata block
 public record ClosingNote(long mappingRoot, long detailsRoot, Map<Long, Integer> checksums) {

@@ -5,7 +5,7 @@ import org.jspecify.annotations.Nullable;
 
 /// How a pool behaves: the kernel's table features and what Lumeo adds. Nothing of it is in the
 /// pool's metadata; as with the kernel, whoever opens the pool says it
-/// ([io.lumeo.thin.volume.Volumes] keeps it in the catalogue).
+/// ([io.lumeo.thin.volume.Volumes] keeps it in the catalog).
 ///
 /// @param lowWaterBlocks free data blocks below which an event is raised, once per crossing
 /// @param zeroNewBlocks whether a partly written new block is zeroed first (the kernel's

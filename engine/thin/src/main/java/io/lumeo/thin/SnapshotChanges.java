@@ -8,7 +8,7 @@ import io.lumeo.thin.metadata.PoolMetadata;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/// Tells where a snapshot may hold something else than another one, merging neighbours. It is seen
+/// Tells where a snapshot may hold something else than another one, merging neighbors. It is seen
 /// by where their blocks lie: what both map to the same data block they have in common.
 ///
 /// No lock is held: whoever asks has both open, so they are not deleted, and nobody writes to them,

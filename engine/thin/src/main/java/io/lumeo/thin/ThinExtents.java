@@ -6,7 +6,7 @@ import io.lumeo.thin.metadata.DeviceState;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/// Tells the extents of one range of a thin device, merging neighbours of the same state, a limited
+/// Tells the extents of one range of a thin device, merging neighbors of the same state, a limited
 /// number of mappings at a time so that no lock is held while the visitor works.
 final class ThinExtents {
   /// How many mappings are looked at under one hold of the device's lock.

@@ -26,7 +26,7 @@ class CrashImagesIT {
   /// One in so many operations of the metadata disk is looked at.
   private static final int SAMPLE = 6;
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @SeededTest(seeds = 1, nightly = 2)
   void theChecksFindNothingWrongWithWhatAPowerCutLeaves(Random random) throws IOException {
@@ -54,6 +54,6 @@ class CrashImagesIT {
   private void expectClean(CrashingDisk found) throws IOException {
     byte[] bytes = new byte[(int) found.sizeBytes()];
     found.read(0, MemorySegment.ofArray(bytes));
-    ThinTools.expectClean(Files.write(folder.resolve("metadata"), bytes));
+    ThinTools.expectClean(Files.write(directory.resolve("metadata"), bytes));
   }
 }

@@ -1,6 +1,6 @@
 package io.lumeo.thin;
 
-import io.lumeo.thin.CrashingFolder.Content;
+import io.lumeo.thin.CrashingDirectory.Content;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.lang.reflect.InvocationHandler;
@@ -42,29 +42,29 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/// A [CrashingFolder] as a file system of the JDK, so that code that knows paths runs on it
+/// A [CrashingDirectory] as a file system of the JDK, so that code that knows paths runs on it
 /// unchanged. It does what a journal of records needs: files are opened, read, written, cut short,
-/// synced, renamed over one another and deleted, and the folder is synced.
+/// synced, renamed over one another and deleted, and the directory is synced.
 ///
 /// Its paths are proxies of ordinary paths that say which file system they belong to.
 public final class CrashingFileSystem extends FileSystem {
-  private static final Path FOLDER = Path.of("/crashing");
+  private static final Path DIRECTORY = Path.of("/crashing");
 
   /// They lend their attributes: all here is root's, and no link.
-  private static final Path ROOTS_FOLDER = Path.of("/proc");
+  private static final Path ROOTS_DIRECTORY = Path.of("/proc");
 
   private static final Path ROOTS_FILE = Path.of("/proc/version");
 
-  private final CrashingFolder folder;
+  private final CrashingDirectory dir;
   private final Provider provider = new Provider();
 
-  public CrashingFileSystem(CrashingFolder folder) {
-    this.folder = folder;
+  public CrashingFileSystem(CrashingDirectory dir) {
+    this.dir = dir;
   }
 
-  /// The file of that name in the folder.
+  /// The file of that name in the directory.
   public Path path(String name) {
-    return wrapped(FOLDER.resolve(name));
+    return wrapped(DIRECTORY.resolve(name));
   }
 
   private Path wrapped(Path plain) {
@@ -111,7 +111,7 @@ public final class CrashingFileSystem extends FileSystem {
   }
 
   private Content existing(Path path) throws NoSuchFileException {
-    var content = folder.find(name(path));
+    var content = dir.find(name(path));
     if (content == null) {
       throw new NoSuchFileException(path.toString());
     }
@@ -123,14 +123,14 @@ public final class CrashingFileSystem extends FileSystem {
     public FileChannel newFileChannel(
         Path path, Set<? extends OpenOption> options, FileAttribute<?>... attributes)
         throws IOException {
-      if (plain(path).equals(FOLDER)) {
-        return new FolderChannel(folder);
+      if (plain(path).equals(DIRECTORY)) {
+        return new DirectoryChannel(dir);
       }
-      var content = folder.find(name(path));
+      var content = dir.find(name(path));
       if (content == null
           && (options.contains(StandardOpenOption.CREATE)
               || options.contains(StandardOpenOption.CREATE_NEW))) {
-        content = folder.create(name(path));
+        content = dir.create(name(path));
       }
       var opened = content == null ? existing(path) : content;
       if (options.contains(StandardOpenOption.TRUNCATE_EXISTING)) {
@@ -149,7 +149,7 @@ public final class CrashingFileSystem extends FileSystem {
     @Override
     public void delete(Path path) throws IOException {
       existing(path);
-      folder.delete(name(path));
+      dir.delete(name(path));
     }
 
     @Override
@@ -158,12 +158,12 @@ public final class CrashingFileSystem extends FileSystem {
         throw new UnsupportedOperationException("a move that is not atomic");
       }
       existing(source);
-      folder.rename(name(source), name(target));
+      dir.rename(name(source), name(target));
     }
 
     @Override
     public void checkAccess(Path path, AccessMode... modes) throws IOException {
-      if (!plain(path).equals(FOLDER)) {
+      if (!plain(path).equals(DIRECTORY)) {
         existing(path);
       }
     }
@@ -191,7 +191,7 @@ public final class CrashingFileSystem extends FileSystem {
     @Override
     public DirectoryStream<Path> newDirectoryStream(
         Path directory, DirectoryStream.Filter<? super Path> filter) {
-      return new OpenFolder();
+      return new OpenDirectory();
     }
 
     @Override
@@ -228,8 +228,8 @@ public final class CrashingFileSystem extends FileSystem {
     @Override
     public <A extends BasicFileAttributes> A readAttributes(
         Path path, Class<A> type, LinkOption... options) throws IOException {
-      if (FOLDER.startsWith(plain(path))) {
-        return Files.readAttributes(ROOTS_FOLDER, type);
+      if (DIRECTORY.startsWith(plain(path))) {
+        return Files.readAttributes(ROOTS_DIRECTORY, type);
       }
       existing(path);
       return Files.readAttributes(ROOTS_FILE, type);
@@ -246,8 +246,8 @@ public final class CrashingFileSystem extends FileSystem {
     }
   }
 
-  /// The folder held open, which is how the catalogue reaches its files.
-  private final class OpenFolder implements SecureDirectoryStream<Path> {
+  /// The directory held open, which is how the catalog reaches its files.
+  private final class OpenDirectory implements SecureDirectoryStream<Path> {
     @Override
     public SecureDirectoryStream<Path> newDirectoryStream(Path path, LinkOption... options) {
       return this;
@@ -277,13 +277,13 @@ public final class CrashingFileSystem extends FileSystem {
 
     @Override
     public <V extends FileAttributeView> V getFileAttributeView(Class<V> type) {
-      return Files.getFileAttributeView(ROOTS_FOLDER, type);
+      return Files.getFileAttributeView(ROOTS_DIRECTORY, type);
     }
 
     @Override
     public <V extends FileAttributeView> V getFileAttributeView(
         Path path, Class<V> type, LinkOption... options) {
-      var like = folder.find(name(path)) == null ? ROOTS_FOLDER.resolve("missing") : ROOTS_FILE;
+      var like = dir.find(name(path)) == null ? ROOTS_DIRECTORY.resolve("missing") : ROOTS_FILE;
       return Files.getFileAttributeView(like, type);
     }
 
@@ -296,7 +296,7 @@ public final class CrashingFileSystem extends FileSystem {
     public void close() {}
   }
 
-  /// What a channel on a file or folder has in common: nothing but that it can be synced.
+  /// What a channel on a file or directory has in common: nothing but that it can be synced.
   private abstract static class SyncedChannel extends FileChannel {
     @Override
     public int read(ByteBuffer target) throws IOException {
@@ -377,16 +377,16 @@ public final class CrashingFileSystem extends FileSystem {
     protected void implCloseChannel() {}
   }
 
-  private static final class FolderChannel extends SyncedChannel {
-    private final CrashingFolder folder;
+  private static final class DirectoryChannel extends SyncedChannel {
+    private final CrashingDirectory dir;
 
-    FolderChannel(CrashingFolder folder) {
-      this.folder = folder;
+    DirectoryChannel(CrashingDirectory dir) {
+      this.dir = dir;
     }
 
     @Override
     public void force(boolean metadata) throws IOException {
-      folder.sync();
+      dir.sync();
     }
   }
 

@@ -24,11 +24,11 @@ public class FormatIT {
   private static final long METADATA_BYTES = 2 << 20;
   private static final int COMMITS = 16;
 
-  @TempDir private Path folder;
+  @TempDir private Path directory;
 
   @SeededTest(seeds = 2, nightly = 4)
   void theToolsAcceptEveryCommitAndSeeWhatTheModelSays(Random random) throws IOException {
-    var image = folder.resolve("metadata");
+    var image = directory.resolve("metadata");
     try (var metadata = new MemoryDevice(METADATA_BYTES)) {
       var model = new SharingModel(random, metadata, new ForgetfulDevice(3000L << 16));
       try {

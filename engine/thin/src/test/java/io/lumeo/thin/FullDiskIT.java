@@ -27,18 +27,20 @@ class FullDiskIT {
   private static final long BLOCK = 64 << 10;
   private static final long MIB = 1 << 20;
 
-  @TempDir private Path folder;
+  @TempDir private Path directory;
   private PoolFiles files;
 
   @BeforeEach
   void mount() {
-    Tool.named("mount").run("-t", "tmpfs", "-o", "size=1m", "lumeo-test", folder).expectSuccess();
-    files = PoolFiles.in(folder);
+    Tool.named("mount")
+        .run("-t", "tmpfs", "-o", "size=1m", "lumeo-test", directory)
+        .expectSuccess();
+    files = PoolFiles.in(directory);
   }
 
   @AfterEach
   void unmount() {
-    Mounts.unmount(folder);
+    Mounts.unmount(directory);
   }
 
   private static Volumes.Format format(long metadataBytes) {
@@ -49,12 +51,12 @@ class FullDiskIT {
   void aPoolThatDoesNotFitIsNotMade() {
     assertThatThrownBy(() -> Volumes.create(files, format(2 * MIB)))
         .isInstanceOf(StorageException.OutOfSpace.class);
-    assertThat(folder).isEmptyDirectory();
+    assertThat(directory).isEmptyDirectory();
   }
 
   @Test
   void aFullDiskFailsWhatNeedsSpaceAndBreaksNothing() throws IOException {
-    var ballast = folder.resolve("ballast");
+    var ballast = directory.resolve("ballast");
     try (var volumes = Volumes.create(files, format(64 * 4096))) {
       volumes.createVolume("v", 32 * MIB, Set.of(), null, null);
       Files.write(ballast, new byte[(int) (4 * BLOCK)]);
@@ -63,7 +65,7 @@ class FullDiskIT {
         assertThat(mapped).isGreaterThan(2);
         device.flush();
         assertThat(volumes.details().get("v").mappedBlocks()).isEqualTo(mapped);
-        long made = fillCatalogue(volumes);
+        long made = fillCatalog(volumes);
         assertThat(volumes.status().mode()).isEqualTo(PoolMode.WRITE);
         assertThat(volumes.list()).hasSize((int) made + 1);
 
@@ -90,11 +92,11 @@ class FullDiskIT {
       try (var filler = volumes.open("data");
           var device = volumes.open(name)) {
         fill(filler);
-        fillCatalogue(volumes);
+        fillCatalog(volumes);
 
         assertThatThrownBy(() -> volumes.resize(name, BLOCK))
             .isInstanceOf(StorageException.OutOfSpace.class)
-            .hasMessageContaining("pool.catalogue");
+            .hasMessageContaining("pool.catalog");
 
         assertThat(volumes.get(name).sizeBytes()).isEqualTo(MIB);
         assertThat(device.sizeBytes()).isEqualTo(MIB);
@@ -140,7 +142,7 @@ class FullDiskIT {
   @ParameterizedTest
   @ValueSource(strings = {"a snapshot", "a snapshot by message", "a rollback to it", "a tag"})
   void aRollbackThatCouldNotBeRecordedIsRememberedBeyond(String next) throws IOException {
-    var ballast = folder.resolve("ballast");
+    var ballast = directory.resolve("ballast");
     long sizeBytes;
     try (var volumes = Volumes.create(files, format(64 * 4096))) {
       volumes.createVolume("v", MIB, Set.of(), null, null);
@@ -204,13 +206,13 @@ class FullDiskIT {
     }
   }
 
-  /// Returns how many volumes were made before the catalogue had no space.
-  private static int fillCatalogue(Volumes volumes) throws IOException {
+  /// Returns how many volumes were made before the catalog had no space.
+  private static int fillCatalog(Volumes volumes) throws IOException {
     for (int made = 0; ; made++) {
       try {
         volumes.createVolume("%03d".formatted(made) + "n".repeat(120), MIB, Set.of(), null, null);
       } catch (StorageException.OutOfSpace full) {
-        assertThat(full).hasMessageContaining("pool.catalogue").hasMessageContaining("full");
+        assertThat(full).hasMessageContaining("pool.catalog").hasMessageContaining("full");
         return made;
       }
     }

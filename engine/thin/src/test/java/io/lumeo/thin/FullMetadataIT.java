@@ -27,7 +27,7 @@ class FullMetadataIT {
   private static final int VIRTUAL_BLOCKS = 1_500;
   private static final PoolOptions OPTIONS = PoolOptions.DEFAULT.withErrorIfNoSpace(true);
 
-  @TempDir private Path folder;
+  @TempDir private Path directory;
 
   /// Small metadata, in which one node is much; from 64 blocks on.
   @SeededTest(seeds = 3, nightly = 10)
@@ -161,7 +161,7 @@ class FullMetadataIT {
     private void assertNothingIsLost() throws IOException {
       scenario.pool().commit();
       scenario.checkSound();
-      var copy = folder.resolve("metadata");
+      var copy = directory.resolve("metadata");
       MetadataImage.of(scenario.metadata).save(copy);
       ThinTools.expectClean(copy);
       for (var id : List.copyOf(model.keySet())) {

@@ -26,11 +26,11 @@ class HostSpaceIT {
   private static final int SECTOR = 512;
   private static final long MIB = 1 << 20;
 
-  @TempDir private Path folder;
+  @TempDir private Path directory;
 
   @AfterEach
   void unmount() {
-    Mounts.unmount(folder);
+    Mounts.unmount(directory);
   }
 
   @ParameterizedTest
@@ -45,12 +45,12 @@ class HostSpaceIT {
   void whatIsDataIsOverwrittenWholeOnAFullFileSystem(
       int mebibytes, int blockKibibytes, boolean zeroNewBlocks) throws IOException {
     Tool.named("mount")
-        .run("-t", "tmpfs", "-o", "size=" + mebibytes + "m", "lumeo-test", folder)
+        .run("-t", "tmpfs", "-o", "size=" + mebibytes + "m", "lumeo-test", directory)
         .expectSuccess();
     long block = (long) blockKibibytes << 10;
     var options = PoolOptions.DEFAULT.withZeroNewBlocks(zeroNewBlocks);
     var format = new Volumes.Format(block, 64 * MIB, 64 * 4096, options);
-    try (var volumes = Volumes.create(PoolFiles.in(folder), format)) {
+    try (var volumes = Volumes.create(PoolFiles.in(directory), format)) {
       volumes.createVolume("v", 32 * MIB, Set.of(), null, null);
       volumes.createVolume("churn", 32 * MIB, Set.of(), null, null);
       try (var device = volumes.open("v");
@@ -77,7 +77,7 @@ class HostSpaceIT {
         device.flush();
       }
     }
-    assertThat(Volumes.check(PoolFiles.in(folder), Progress.NONE).problems()).isEmpty();
+    assertThat(Volumes.check(PoolFiles.in(directory), Progress.NONE).problems()).isEmpty();
   }
 
   /// So that some of the blocks to come have been in use before, and were punched out.

@@ -54,14 +54,14 @@ class RestoredMetadataIT {
       </superblock>
       """;
 
-  @TempDir private Path folder;
+  @TempDir private Path directory;
   private Path metadata;
   private Path xml;
 
   @BeforeEach
   void names() {
-    metadata = folder.resolve("metadata");
-    xml = folder.resolve("dump.xml");
+    metadata = directory.resolve("metadata");
+    xml = directory.resolve("dump.xml");
   }
 
   private void restore(String dump, Path target) throws IOException {
@@ -112,7 +112,7 @@ class RestoredMetadataIT {
 
   @SeededTest(seeds = 3)
   void ourDumpIsRestoredToTheSameContent(Random random) throws IOException {
-    var restored = folder.resolve("restored");
+    var restored = directory.resolve("restored");
     history(random);
     var dump = ThinDump.ours(metadata);
 
@@ -128,7 +128,7 @@ class RestoredMetadataIT {
 
   @SeededTest(seeds = 3)
   void repairedMetadataIsAccepted(Random random) throws IOException {
-    var repaired = folder.resolve("repaired");
+    var repaired = directory.resolve("repaired");
     history(random);
     Files.write(repaired, new byte[(int) RESTORED_BYTES]);
 
@@ -163,10 +163,10 @@ class RestoredMetadataIT {
 
     assertThat(ThinDump.ours(metadata)).contains(" flags=\"1\"");
     assertThat(ThinDump.parse(ThinDump.ours(metadata))).isEqualTo(ThinDump.parse(SHARED));
-    restore(ThinDump.ours(metadata), folder.resolve("again"));
+    restore(ThinDump.ours(metadata), directory.resolve("again"));
   }
 
-  /// The kernel copies an uninitialised buffer into the superblock; whatever is there means
+  /// The kernel copies an uninitialized buffer into the superblock; whatever is there means
   /// nothing.
   @Test
   void garbageBehindTheSpaceMapRootsIsIgnored() throws IOException {

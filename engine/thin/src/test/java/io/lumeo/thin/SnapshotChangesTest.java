@@ -33,7 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
 class SnapshotChangesTest {
   private static final long MIB = 1 << 20;
 
-  @TempDir private Path folder;
+  @TempDir private Path directory;
 
   private record Found(long offset, long length, ExtentState state) {}
 
@@ -171,10 +171,10 @@ class SnapshotChangesTest {
 
   @Test
   void onlyWhatDoesNotChangeIsCompared() throws IOException {
-    var origin = folder.resolve("origin");
+    var origin = directory.resolve("origin");
     Files.write(origin, new byte[BLOCK]);
     var format = new Volumes.Format(BLOCK, 16 * MIB, MIB, PoolOptions.DEFAULT);
-    try (var volumes = Volumes.create(PoolFiles.in(folder), format)) {
+    try (var volumes = Volumes.create(PoolFiles.in(directory), format)) {
       volumes.createVolume("v", MIB, Set.of(), null, null);
       volumes.createVolume("over", MIB, Set.of(), null, origin.toString());
       volumes.createSnapshot("s", "v", Set.of());

@@ -16,7 +16,7 @@ public record Caller(String name, Role role, Via via, String from, List<Scope> s
 
   /// The credential used.
   public enum Via {
-    /// The token that lies in the server's folder, which only its owner can read.
+    /// The token that lies in the server's directory, which only its owner can read.
     OWNER,
     /// A token that an administrator made.
     TOKEN,

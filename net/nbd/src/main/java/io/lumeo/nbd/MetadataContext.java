@@ -8,7 +8,7 @@ import java.io.IOException;
 public interface MetadataContext {
 
   /// Tells the flags of a range, ascending and without gaps, until the range ends or the visitor
-  /// has enough. Neighbours may have the same flags.
+  /// has enough. Neighbors may have the same flags.
   void tell(long offset, long lengthBytes, Visitor visitor) throws IOException;
 
   /// Takes what is told.

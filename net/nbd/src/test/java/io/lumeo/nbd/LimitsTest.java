@@ -57,8 +57,8 @@ class LimitsTest {
   }
 
   @Test
-  void aFullPortTakesNothingFromTheUnixSocket(@TempDir Path folder) throws IOException {
-    var socket = UnixDomainSocketAddress.of(folder.resolve("nbd.sock"));
+  void aFullPortTakesNothingFromTheUnixSocket(@TempDir Path directory) throws IOException {
+    var socket = UnixDomainSocketAddress.of(directory.resolve("nbd.sock"));
     try (var server =
             NbdServer.builder(TestExports.of("disk", new MemoryDevice(4096)))
                 .listen(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))

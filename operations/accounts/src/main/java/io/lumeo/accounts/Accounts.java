@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 /// Passwords, sessions, tokens and links are stored only as hashes, so reading the state file
 /// grants no access. Thread-safe.
 public final class Accounts {
-  /// The user of a one-time link: the one who started the server and can read its folder.
+  /// The user of a one-time link: the one who started the server and can read its directory.
   public static final String OWNER = "owner";
 
   /// How long a session lasts, and how long when nothing is done with it.

@@ -34,7 +34,7 @@ class AccountsTest {
   /// The least that bcrypt allows.
   private static final int CHEAP = 4;
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private Instant now = Instant.parse("2026-12-18T12:00:00Z");
   private Database database;
@@ -42,7 +42,7 @@ class AccountsTest {
 
   /// Where it is remembered.
   StateLocation place() {
-    return new SqliteFile(folder.resolve("state.db"));
+    return new SqliteFile(directory.resolve("state.db"));
   }
 
   @BeforeEach
@@ -282,7 +282,7 @@ class AccountsTest {
             accounts.link());
     database.close();
 
-    try (var files = Files.list(folder)) {
+    try (var files = Files.list(directory)) {
       for (var file : files.toList()) {
         var bytes = new String(Files.readAllBytes(file), StandardCharsets.ISO_8859_1);
         assertThat(secrets).as(file.toString()).noneMatch(bytes::contains);

@@ -25,7 +25,7 @@ class ExternalIdentityTest {
   private static final String PASSWORD = "correct horse battery";
   private static final int CHEAP = 4;
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private Instant now = Instant.parse("2026-12-19T12:00:00Z");
   private Database database;
@@ -33,7 +33,7 @@ class ExternalIdentityTest {
 
   @BeforeEach
   void open() throws StateException {
-    database = Database.open(folder.resolve("state.db"));
+    database = Database.open(directory.resolve("state.db"));
     accounts = Accounts.open(database, () -> now, CHEAP);
   }
 

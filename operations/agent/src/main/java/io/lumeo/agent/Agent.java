@@ -13,7 +13,7 @@ import io.lumeo.audit.AuditResult;
 import io.lumeo.audit.Redaction;
 import io.lumeo.audit.Reserve;
 import io.lumeo.configuration.Configuration;
-import io.lumeo.configuration.ConfigurationFolder;
+import io.lumeo.configuration.ConfigurationDirectory;
 import io.lumeo.configuration.ConfigurationHistory;
 import io.lumeo.configuration.ConfigurationReader;
 import io.lumeo.configuration.ConfigurationSource;
@@ -48,7 +48,7 @@ import org.jspecify.annotations.Nullable;
 /// The agent: a daemon that manages all hosts of a configuration until it is stopped.
 ///
 /// One thread calls [#run]; any thread or signal handler may call [#reload] and [#stop]. There is
-/// one agent per state folder: a second one is refused when it opens the state file.
+/// one agent per state directory: a second one is refused when it opens the state file.
 public final class Agent implements AutoCloseable {
   private static final System.Logger LOG = System.getLogger(Agent.class.getName());
 
@@ -101,7 +101,7 @@ public final class Agent implements AutoCloseable {
 
   /// The agent's dependencies, so that tests can replace each.
   ///
-  /// @param hosts makes hosts; given the state folder of the configuration
+  /// @param hosts makes hosts; given the state directory of the configuration
   public record Parts(
       TimeSource time,
       RandomGenerator random,
@@ -164,10 +164,10 @@ public final class Agent implements AutoCloseable {
   /// @throws io.lumeo.state.StateException if another agent runs on the same state
   /// @throws IOException if a file cannot be read or written
   public static Agent open(Path file, Parts parts) throws IOException {
-    var folder = new ConfigurationFolder(file);
+    var directory = new ConfigurationDirectory(file);
     var reader = new ConfigurationReader();
     var configuration =
-        switch (reader.read(folder.read())) {
+        switch (reader.read(directory.read())) {
           case ReadResult.Valid(var valid) -> valid.readFrom(file);
           case ReadResult.Refused(var mistakes) -> throw new AgentRefused(lines(mistakes));
         };
@@ -177,7 +177,7 @@ public final class Agent implements AutoCloseable {
     var database = Database.open(configuration.statePlace(known.secrets()));
     try {
       var history = ConfigurationHistory.open(database, parts.time());
-      var source = new ConfigurationSource(folder, reader, history);
+      var source = new ConfigurationSource(directory, reader, history);
       if (source.reload("agent", "the agent started")
           instanceof ConfigurationSource.Change.Refused(var mistakes)) {
         throw new AgentRefused(lines(mistakes));

@@ -45,7 +45,7 @@ public record HostSetup(
 
   /// Recommends changes by the system's last inventory.
   ///
-  /// @param options by which a command finds this host; one that has a folder is found by that
+  /// @param options by which a command finds this host; one that has a directory is found by that
   public Advisor advisor(Inventory inventory, List<String> options) {
     return advisor(inventory, settings.commandTarget(options));
   }

@@ -17,8 +17,8 @@ import java.util.Map;
 import java.util.stream.Collectors;
 
 /// The last count of what deleting each volume of a pool would free. Counting can take minutes, so
-/// lists show this. It is a file per pool in the state folder: a list must be quick, and so opens
-/// no database.
+/// lists show this. It is a file per pool in the state directory: a list must be quick, and so
+/// opens no database.
 ///
 /// @param endingBytes see [SnapshotSpace#endingBytes]; only the agent counts them, for forecasts
 public record SpaceCounts(Map<String, Count> byUuid, Map<String, Long> endingBytes) {

@@ -2,7 +2,7 @@ package io.lumeo.agent;
 
 import io.lumeo.common.Sha256;
 import io.lumeo.configuration.Configuration;
-import io.lumeo.configuration.ConfigurationFolder;
+import io.lumeo.configuration.ConfigurationDirectory;
 import io.lumeo.configuration.ConfigurationReader;
 import io.lumeo.configuration.ReadResult;
 import io.lumeo.configuration.Secrets;
@@ -67,14 +67,14 @@ public final class StateArchive {
   /// @throws IOException if something cannot be read or written; `target` is not there then
   public static Summary backUp(Path main, Configuration configuration, Secrets secrets, Path target)
       throws IOException {
-    var folder = target.toAbsolutePath().getParent();
+    var directory = target.toAbsolutePath().getParent();
     Files.createFile(
         target, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
-    var copy = Files.createTempDirectory(folder, ".lumeo-state");
+    var copy = Files.createTempDirectory(directory, ".lumeo-state");
     try {
       var sums = new TreeMap<String, String>();
       try (var archive = new ZipOutputStream(Files.newOutputStream(target))) {
-        for (var source : new ConfigurationFolder(main).read()) {
+        for (var source : new ConfigurationDirectory(main).read()) {
           var name =
               source.file().startsWith("conf.d/")
                   ? CONFIGURATION + source.file()
@@ -200,7 +200,7 @@ public final class StateArchive {
     return sums;
   }
 
-  /// Rejects names that would escape the target folders.
+  /// Rejects names that would escape the target directories.
   private static boolean isOurs(String name) {
     return name.equals(STATE)
         || (name.matches(RECORD + "[^/]+") && !name.endsWith("/.."))
@@ -228,8 +228,8 @@ public final class StateArchive {
   }
 
   /// Restores the configuration to `main`, and the rest to where that says. Existing files are
-  /// moved aside; an existing database is saved as a file in the state folder. Nobody may use the
-  /// state meanwhile.
+  /// moved aside; an existing database is saved as a file in the state directory. Nobody may use
+  /// the state meanwhile.
   ///
   /// @param secrets reads the password of a database
   /// @throws io.lumeo.state.StateException if an agent or a server runs on the state
@@ -267,7 +267,7 @@ public final class StateArchive {
         Files.copy(main, old, StandardCopyOption.COPY_ATTRIBUTES);
         aside.add(old);
       }
-      new ConfigurationFolder(main).replace(checked.sources());
+      new ConfigurationDirectory(main).replace(checked.sources());
     }
     return new Summary(checked.archive(), checked.entries().size(), bytes, List.copyOf(aside));
   }

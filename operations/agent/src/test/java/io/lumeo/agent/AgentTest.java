@@ -51,7 +51,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// The whole process, with hosts in memory and time that the test moves.
 class AgentTest {
-  @TempDir Path folder;
+  @TempDir Path directory;
   private final ManualTime time = new ManualTime(Workplace.START);
   private final Map<String, MemorySystem> systems = new ConcurrentHashMap<>();
   private final Watching watching = new Watching();
@@ -134,7 +134,7 @@ class AgentTest {
 
   @BeforeEach
   void prepare() throws IOException {
-    file = folder.resolve("lumeo.yaml");
+    file = directory.resolve("lumeo.yaml");
     write("one", "");
     system("one");
     home = systems.get("one").contents().volume("vg0/home").orElseThrow().uuid();
@@ -173,7 +173,11 @@ class AgentTest {
         %s
         """
             .formatted(
-                folder.resolve("state"), database(), folder.resolve("audit.jsonl"), host, more));
+                directory.resolve("state"),
+                database(),
+                directory.resolve("audit.jsonl"),
+                host,
+                more));
   }
 
   private MemorySystem system(String name) {

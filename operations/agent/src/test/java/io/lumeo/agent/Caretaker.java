@@ -21,21 +21,25 @@ final class Caretaker {
   final HostWork work;
 
   /// @param commands of the host that is looked after
-  /// @param folder where its journals and locks are
-  Caretaker(Workplace place, Commands commands, Path folder, Random random) {
-    this(place, commands, folder, random, new Installation("0123456789abcdef"));
+  /// @param directory where its journals and locks are
+  Caretaker(Workplace place, Commands commands, Path directory, Random random) {
+    this(place, commands, directory, random, new Installation("0123456789abcdef"));
   }
 
   /// One of several installations that look after the host.
   Caretaker(
-      Workplace place, Commands commands, Path folder, Random random, Installation installation) {
+      Workplace place,
+      Commands commands,
+      Path directory,
+      Random random,
+      Installation installation) {
     setup =
         installation.own(
             LvmHosts.setup(
                 new HostSettings("host", new HostSettings.LocalLvm(Duration.ofMinutes(2))),
                 commands,
                 Duration.ofMinutes(2),
-                folder,
+                directory,
                 place.time,
                 new Random(random.nextLong())));
     work =

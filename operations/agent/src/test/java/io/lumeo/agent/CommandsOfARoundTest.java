@@ -21,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// What an agent costs a host that it looks after: each command is a process there, and a round
 /// trip where it is another machine.
 class CommandsOfARoundTest {
-  @TempDir Path folder;
+  @TempDir Path directory;
   private Workplace place;
   private Caretaker agent;
   private final SimulatedHost host = new SimulatedHost();
@@ -43,7 +43,7 @@ class CommandsOfARoundTest {
 
   @BeforeEach
   void open() throws IOException, InterruptedException {
-    place = new Workplace(folder);
+    place = new Workplace(directory);
     place.configure(
         """
         policies:
@@ -55,7 +55,7 @@ class CommandsOfARoundTest {
         """);
     host.thick("data", 50).with("ext4", "/srv");
     host.thick("logs", 50).with("xfs", "/var/log");
-    agent = new Caretaker(place, new Counted(), folder, new Random(1));
+    agent = new Caretaker(place, new Counted(), directory, new Random(1));
     assertThat(agent.round()).isEmpty();
     place.time.pass(Duration.ofHours(1));
     assertThat(agent.round()).isEmpty();

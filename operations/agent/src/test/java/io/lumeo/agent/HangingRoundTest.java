@@ -28,7 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// An agent that is told something while a command of a host does not end: it gives up the command,
 /// and nothing else.
 class HangingRoundTest {
-  @TempDir Path folder;
+  @TempDir Path directory;
   private final ManualTime time = new ManualTime(Workplace.START);
   private final SimulatedHost host = new SimulatedHost();
   private final CountDownLatch hangs = new CountDownLatch(1);
@@ -59,7 +59,7 @@ class HangingRoundTest {
 
   private Path write(String deadline) throws IOException {
     return Files.writeString(
-        folder.resolve("lumeo.yaml"),
+        directory.resolve("lumeo.yaml"),
         """
         state: %1$s/state
         audit:
@@ -74,7 +74,7 @@ class HangingRoundTest {
               - name: home
             schedule: 0 * * * *
         """
-            .formatted(folder, deadline));
+            .formatted(directory, deadline));
   }
 
   /// An agent on a thread of its own.
@@ -85,7 +85,7 @@ class HangingRoundTest {
     Running() throws IOException {
       agent =
           Agent.open(
-              folder.resolve("lumeo.yaml"),
+              directory.resolve("lumeo.yaml"),
               new Agent.Parts(
                   time,
                   new Random(1),
@@ -153,7 +153,7 @@ class HangingRoundTest {
   }
 
   private void noLockIsLeft() throws IOException, StorageFailure {
-    var locks = folder.resolve("state/locks/one");
+    var locks = directory.resolve("state/locks/one");
     try (var files = Files.list(locks)) {
       for (var file : files.toList()) {
         var name = String.valueOf(file.getFileName());

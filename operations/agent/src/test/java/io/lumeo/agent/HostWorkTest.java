@@ -30,12 +30,12 @@ class HostWorkTest {
   }
 
   @Test
-  void aRefreshThatFailsIsTriedAgainAtTheNextPoll(@TempDir Path folder) throws Exception {
+  void aRefreshThatFailsIsTriedAgainAtTheNextPoll(@TempDir Path directory) throws Exception {
     var host = new SimulatedHost();
     var words = new ArrayList<String>();
-    try (var place = new Workplace(folder)) {
+    try (var place = new Workplace(directory)) {
       place.configure("policies: []");
-      var work = new Caretaker(place, new Recording(host, words), folder, new Random(1)).work;
+      var work = new Caretaker(place, new Recording(host, words), directory, new Random(1)).work;
       work.watch();
       words.clear();
       work.watch();

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// Two installations with a policy of the same id look after one host, and neither takes what the
 /// other has made for its own.
 class InstallationsTest {
-  @TempDir Path folder;
+  @TempDir Path directory;
   private final SimulatedHost host = new SimulatedHost();
   private final List<Workplace> places = new ArrayList<>();
 
@@ -39,7 +39,7 @@ class InstallationsTest {
     private final Caretaker agent;
 
     Site(String name, int kept) throws IOException {
-      var own = Files.createDirectories(folder.resolve(name));
+      var own = Files.createDirectories(directory.resolve(name));
       place = new Workplace(own);
       places.add(place);
       place.configure(
@@ -109,8 +109,8 @@ class InstallationsTest {
   @Test
   void aStateKeepsItsInstallation() throws IOException {
     Installation first;
-    var copy = folder.resolve("backup.db");
-    try (var database = Database.open(folder.resolve("state.db"))) {
+    var copy = directory.resolve("backup.db");
+    try (var database = Database.open(directory.resolve("state.db"))) {
       first = Installation.open(database, new Random(1));
       assertThat(Installation.open(database, new Random(2))).isEqualTo(first);
       database.copyTo(copy);

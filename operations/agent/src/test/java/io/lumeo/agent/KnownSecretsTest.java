@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class KnownSecretsTest {
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   /// It is read when it is used, so it can change without a reload.
   @Test
@@ -22,7 +22,7 @@ class KnownSecretsTest {
     var configuration =
         Workplace.configuration(
             "channels: [{name: c, kind: webhook, url: 'https://example.com/x', secretFile: %s}]"
-                .formatted(folder.resolve("key")));
+                .formatted(directory.resolve("key")));
     var source = ((WebhookChannel) configuration.channels().getFirst()).secret().orElseThrow();
     var known = new KnownSecrets(new Secrets(_ -> Optional.empty()));
 
@@ -41,7 +41,7 @@ class KnownSecretsTest {
   }
 
   private void write(String secret) throws IOException {
-    var file = Files.writeString(folder.resolve("key"), secret);
+    var file = Files.writeString(directory.resolve("key"), secret);
     Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-------"));
   }
 }

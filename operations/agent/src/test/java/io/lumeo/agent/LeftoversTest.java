@@ -18,7 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// What an inspection leaves on a host is removed while the agent goes on, not at its next start.
 class LeftoversTest {
-  @TempDir Path folder;
+  @TempDir Path directory;
   private Workplace place;
   private final SimulatedHost host = new SimulatedHost();
   private boolean isWeak;
@@ -26,7 +26,7 @@ class LeftoversTest {
 
   @BeforeEach
   void open() throws IOException {
-    place = new Workplace(folder);
+    place = new Workplace(directory);
     place.configure(
         """
         policies:
@@ -65,7 +65,7 @@ class LeftoversTest {
 
   @Test
   void theCloneOfAnInspectionGoesWhenTheHostAnswersAgain() throws Exception {
-    var agent = new Caretaker(place, new Remote(), folder, new Random(1));
+    var agent = new Caretaker(place, new Remote(), directory, new Random(1));
     agent.round();
     place.time.pass(Duration.ofHours(1));
     agent.round();

@@ -43,7 +43,7 @@ class LongCommandsTest {
           maximum: 3GiB
       """;
 
-  @TempDir Path folder;
+  @TempDir Path directory;
   private Workplace place;
   private final SimulatedHost host = new SimulatedHost();
   private Caretaker agent;
@@ -74,11 +74,11 @@ class LongCommandsTest {
 
   @BeforeEach
   void open() throws IOException, InterruptedException {
-    place = new Workplace(folder);
+    place = new Workplace(directory);
     place.configure(RULES);
     host.pool("pool", 200);
     host.thin("home", "pool", 100).with("ext4", "/home");
-    agent = new Caretaker(place, new Slow(), folder, new Random(1));
+    agent = new Caretaker(place, new Slow(), directory, new Random(1));
     assertThat(agent.round()).isEmpty();
     place.time.pass(Duration.ofHours(1));
     assertThat(agent.round()).isEmpty();

@@ -58,9 +58,10 @@ class SmallPartsTest {
   }
 
   @Test
-  void aClockThatIsWrongWhenTheMachineStartsIsNotBelieved(@TempDir Path folder) throws Exception {
+  void aClockThatIsWrongWhenTheMachineStartsIsNotBelieved(@TempDir Path directory)
+      throws Exception {
     var time = new ManualTime(Workplace.START);
-    try (var state = Database.open(folder.resolve("state.db"))) {
+    try (var state = Database.open(directory.resolve("state.db"))) {
       assertThat(ClockWatch.open(time, state).moved()).isZero();
 
       time.set(Instant.parse("2036-01-01T00:00:00Z"));
@@ -80,9 +81,9 @@ class SmallPartsTest {
 
   /// Else it would never delete anything.
   @Test
-  void aMachineThatIsOffAtNightBelievesItsClockSoon(@TempDir Path folder) throws Exception {
+  void aMachineThatIsOffAtNightBelievesItsClockSoon(@TempDir Path directory) throws Exception {
     var time = new ManualTime(Workplace.START);
-    try (var state = Database.open(folder.resolve("state.db"))) {
+    try (var state = Database.open(directory.resolve("state.db"))) {
       assertThat(ClockWatch.open(time, state).moved()).isZero();
       time.set(Instant.EPOCH); // its battery is empty
       var watch = ClockWatch.open(time, state);
@@ -171,9 +172,9 @@ class SmallPartsTest {
 
   /// Prometheus takes a counter that falls for one that began anew.
   @Test
-  void countsOfRunsNeverFall(@TempDir Path folder) throws Exception {
+  void countsOfRunsNeverFall(@TempDir Path directory) throws Exception {
     var task = Task.snapshot("hourly");
-    try (var place = new Workplace(folder)) {
+    try (var place = new Workplace(directory)) {
       for (var hour = 0; hour < 600; hour++) {
         var at = Workplace.START.plus(Duration.ofHours(hour));
         var result = hour % 3 == 0 ? RunRecord.Result.FAILED : RunRecord.Result.DONE;
@@ -214,7 +215,7 @@ class SmallPartsTest {
   }
 
   @Test
-  void aHostsCommandsMayTakeAsLongAsItsSettingsSay(@TempDir Path folder) throws Exception {
+  void aHostsCommandsMayTakeAsLongAsItsSettingsSay(@TempDir Path directory) throws Exception {
     var deadline = Duration.ofMinutes(7);
     var asked = new ArrayList<Duration>();
     var setup =
@@ -222,7 +223,7 @@ class SmallPartsTest {
             new HostSettings("here", new HostSettings.LocalLvm(deadline)),
             notingDeadlines(asked),
             deadline,
-            folder,
+            directory,
             TimeSource.system(),
             new Random(1));
     setup.commands().run(Command.of("true"));
@@ -258,9 +259,9 @@ class SmallPartsTest {
   }
 
   @Test
-  void runsAreForgottenAfterAWhileButForTheLastAndTheLastSuccess(@TempDir Path folder)
+  void runsAreForgottenAfterAWhileButForTheLastAndTheLastSuccess(@TempDir Path directory)
       throws Exception {
-    try (var place = new Workplace(folder)) {
+    try (var place = new Workplace(directory)) {
       var task = Task.snapshot("p");
       var runs = place.runs();
       var start = Workplace.START;

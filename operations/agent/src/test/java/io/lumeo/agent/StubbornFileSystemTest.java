@@ -16,14 +16,14 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// A file system that is full and cannot grow: ext4 refuses while it has an error on record.
 class StubbornFileSystemTest {
-  @TempDir Path folder;
+  @TempDir Path directory;
   private Workplace place;
   private SimulatedHost host;
   private Caretaker agent;
 
   @BeforeEach
   void open() throws IOException {
-    place = new Workplace(folder);
+    place = new Workplace(directory);
     place.configure(
         """
         growth:
@@ -36,7 +36,7 @@ class StubbornFileSystemTest {
         """);
     host = new SimulatedHost();
     host.thick("data", 50).with("ext4", "/srv").damaged(true);
-    agent = new Caretaker(place, host, folder, new Random(1));
+    agent = new Caretaker(place, host, directory, new Random(1));
   }
 
   @AfterEach

@@ -93,7 +93,7 @@ class UnreliableCommandsTest {
 
   /// One host and the agents that look after it one after the other.
   private static final class Story implements AutoCloseable {
-    private final Path folder;
+    private final Path directory;
     private final Workplace place;
     private final SimulatedHost host = new SimulatedHost();
     private final List<List<String>> unrecorded = new ArrayList<>();
@@ -104,11 +104,11 @@ class UnreliableCommandsTest {
     Story(Random random) throws IOException {
       this.random = random;
       var memory = Path.of("/dev/shm");
-      folder =
+      directory =
           Files.isWritable(memory)
               ? Files.createTempDirectory(memory, "story")
               : Files.createTempDirectory("story");
-      place = new Workplace(folder);
+      place = new Workplace(directory);
       place.configure(RULES);
       host.thick("data", 50).with("ext4", "/srv");
       host.thick("archive", 50).with("xfs", "/archive");
@@ -127,7 +127,7 @@ class UnreliableCommandsTest {
     }
 
     private Caretaker agent() {
-      return new Caretaker(place, host, folder, random);
+      return new Caretaker(place, host, directory, random);
     }
 
     /// One who is killed is followed by another.
@@ -145,7 +145,7 @@ class UnreliableCommandsTest {
     @Override
     public void close() throws IOException {
       place.close();
-      try (var files = Files.walk(folder)) {
+      try (var files = Files.walk(directory)) {
         for (var file : files.sorted(Comparator.reverseOrder()).toList()) {
           Files.delete(file);
         }

@@ -27,28 +27,28 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 
-/// What an agent has around it, in a folder, for tests: closed and opened again as by a restart.
+/// What an agent has around it, in a directory, for tests: closed and opened again as by a restart.
 public final class Workplace implements AutoCloseable {
   public static final long GIB = 1L << 30;
   public static final Instant START = Instant.parse("2026-03-01T12:00:00Z");
 
   public final ManualTime time = new ManualTime(START);
-  private final Path folder;
+  private final Path directory;
   private Configuration configuration = configuration("");
   private Database database;
   private AuditLog audit;
   private AgentState state;
 
-  public Workplace(Path folder) throws IOException {
-    this.folder = folder;
+  public Workplace(Path directory) throws IOException {
+    this.directory = directory;
     open();
   }
 
   private void open() throws IOException {
-    database = Database.open(folder.resolve("state.db"));
+    database = Database.open(directory.resolve("state.db"));
     audit =
         AuditLog.open(
-            new AuditLocation(folder.resolve("audit.jsonl"), Optional.empty(), 64 << 20),
+            new AuditLocation(directory.resolve("audit.jsonl"), Optional.empty(), 64 << 20),
             database,
             time,
             new Random(1),
@@ -96,7 +96,7 @@ public final class Workplace implements AutoCloseable {
 
   /// Puts other sections in force.
   public Configuration configure(String sections) {
-    configuration = configuration(folder, sections);
+    configuration = configuration(directory, sections);
     return configuration;
   }
 

@@ -35,7 +35,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 class AlertingTest {
 
-  @TempDir Path folder;
+  @TempDir Path directory;
   private final SimulatedClock clock = new SimulatedClock();
   private final ChannelContext context = Samples.context(Samples.CONTEXT.programs(), clock::now);
   private final Kept mail = new Kept("mail");
@@ -46,7 +46,7 @@ class AlertingTest {
 
   /// Where it is remembered.
   StateLocation place() {
-    return new SqliteFile(folder.resolve("state.db"));
+    return new SqliteFile(directory.resolve("state.db"));
   }
 
   @BeforeEach
@@ -442,7 +442,7 @@ class AlertingTest {
     }
     assertThat(firing).isFalse();
     assertThat(mail.messages.stream().map(Message::id)).doesNotHaveDuplicates();
-    var copy = folder.resolve("copy.db");
+    var copy = directory.resolve("copy.db");
     database.copyTo(copy);
     assertThat(Files.size(copy)).isLessThan(1 << 20);
   }

@@ -14,9 +14,9 @@ import javax.net.ssl.TrustManagerFactory;
 public record Certificate(Path file, SSLContext context) {
   public static final String PASSWORD = "changeit";
 
-  public static Certificate in(Path folder)
+  public static Certificate in(Path directory)
       throws IOException, InterruptedException, GeneralSecurityException {
-    var file = folder.resolve("key.p12");
+    var file = directory.resolve("key.p12");
     var keytool =
         new ProcessBuilder(
                 Path.of(System.getProperty("java.home"), "bin", "keytool").toString(),

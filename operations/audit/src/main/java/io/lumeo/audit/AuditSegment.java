@@ -17,9 +17,9 @@ record AuditSegment(Path file, Optional<Long> first) {
   /// The segments that are there, from the oldest to the current.
   static List<AuditSegment> all(Path current) throws IOException {
     var segments = new ArrayList<AuditSegment>();
-    var folder = current.toAbsolutePath().getParent();
-    if (folder != null && Files.isDirectory(folder)) {
-      try (var files = Files.list(folder)) {
+    var directory = current.toAbsolutePath().getParent();
+    if (directory != null && Files.isDirectory(directory)) {
+      try (var files = Files.list(directory)) {
         files.forEach(file ->
             first(current, file)
                 .ifPresent(first -> segments.add(new AuditSegment(file, Optional.of(first)))));

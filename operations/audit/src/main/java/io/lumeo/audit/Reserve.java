@@ -39,14 +39,14 @@ public final class Reserve {
 
   private static final int BLOCK_BYTES = 64 << 10;
 
-  private final List<Path> folders;
+  private final List<Path> directories;
 
   /// The reserve of a record. Nothing is written yet.
   ///
   /// @param record the file that records are added to
-  /// @param state the folder of the state file and the journal of plans
+  /// @param state the directory of the state file and the journal of plans
   public Reserve(Path record, Path state) {
-    this.folders =
+    this.directories =
         Stream.of(record.toAbsolutePath().resolveSibling(""), state.toAbsolutePath())
             .distinct()
             .toList();
@@ -54,24 +54,26 @@ public final class Reserve {
 
   /// Says which disk is full, if one is.
   public Optional<String> shortage() {
-    return folders.stream()
+    return directories.stream()
         .filter(Reserve::isFull)
         .findFirst()
-        .map(folder ->
+        .map(directory ->
             "the disk that holds %s is full (%s are free, the state and the audit record need %s)"
                 .formatted(
-                    folder, Words.bytes(availableBytes(folder)), Words.bytes(LOW_WATER_BYTES)));
+                    directory,
+                    Words.bytes(availableBytes(directory)),
+                    Words.bytes(LOW_WATER_BYTES)));
   }
 
   /// Sets aside what is missing, as far as that leaves the disk well above its low-water mark.
   /// Failures are logged: a disk with room takes records without a reserve.
   public synchronized void refill() {
     try {
-      for (var folder : onePerDisk()) {
-        var missing = SIZE_BYTES - heldBytes(folder);
-        var bytes = Math.min(missing, availableBytes(folder) - 2 * LOW_WATER_BYTES);
+      for (var directory : onePerDisk()) {
+        var missing = SIZE_BYTES - heldBytes(directory);
+        var bytes = Math.min(missing, availableBytes(directory) - 2 * LOW_WATER_BYTES);
         if (bytes > 0) {
-          try (var ballast = open(folder)) {
+          try (var ballast = open(directory)) {
             grow(ballast, bytes);
           }
         }
@@ -89,10 +91,10 @@ public final class Reserve {
     if (shortage().isEmpty()) {
       return;
     }
-    for (var folder : onePerDisk()) {
-      var available = availableBytes(folder);
-      if (available < STEP_BYTES && Files.isWritable(folder.resolve(FILE))) {
-        try (var ballast = open(folder)) {
+    for (var directory : onePerDisk()) {
+      var available = availableBytes(directory);
+      if (available < STEP_BYTES && Files.isWritable(directory.resolve(FILE))) {
+        try (var ballast = open(directory)) {
           // Root may use blocks that are not counted as available, which only writing shows. What
           // is available is left alone: another record may be about to use it.
           if (available == 0) {
@@ -107,50 +109,51 @@ public final class Reserve {
 
   /// Whether a disk is full and less than half of its reserve is left.
   ///
-  /// @throws IOException if a folder cannot be looked at
+  /// @throws IOException if a directory cannot be looked at
   public boolean isHalfSpent() throws IOException {
     return onePerDisk().stream()
-        .anyMatch(folder -> isFull(folder) && heldBytes(folder) < SIZE_BYTES / 2);
+        .anyMatch(directory -> isFull(directory) && heldBytes(directory) < SIZE_BYTES / 2);
   }
 
   private Collection<Path> onePerDisk() throws IOException {
     var byDevice = new LinkedHashMap<Object, Path>();
-    for (var folder : folders) {
-      if (Files.isDirectory(folder)) {
-        byDevice.putIfAbsent(Files.getAttribute(folder, "unix:dev"), folder);
+    for (var directory : directories) {
+      if (Files.isDirectory(directory)) {
+        byDevice.putIfAbsent(Files.getAttribute(directory, "unix:dev"), directory);
       }
     }
     return byDevice.values();
   }
 
-  private static boolean isFull(Path folder) {
-    return availableBytes(folder) < LOW_WATER_BYTES;
+  private static boolean isFull(Path directory) {
+    return availableBytes(directory) < LOW_WATER_BYTES;
   }
 
-  /// A folder that is not there will be on its parent's disk. A disk without a size is never full.
-  private static long availableBytes(Path folder) {
-    var available = folder.toFile().getUsableSpace();
-    if (available > 0 || folder.toFile().getTotalSpace() > 0) {
+  /// A directory that is not there will be on its parent's disk. A disk without a size is never
+  /// full.
+  private static long availableBytes(Path directory) {
+    var available = directory.toFile().getUsableSpace();
+    if (available > 0 || directory.toFile().getTotalSpace() > 0) {
       return available;
     }
-    var parent = folder.getParent();
-    return parent != null && Files.notExists(folder) ? availableBytes(parent) : Long.MAX_VALUE;
+    var parent = directory.getParent();
+    return parent != null && Files.notExists(directory) ? availableBytes(parent) : Long.MAX_VALUE;
   }
 
-  private static long heldBytes(Path folder) {
-    return folder.resolve(FILE).toFile().length();
+  private static long heldBytes(Path directory) {
+    return directory.resolve(FILE).toFile().length();
   }
 
   /// For appending, so that it gets no holes when another process shortens it. One that root makes
-  /// is given to the folder's owner, whose server must be able to release it.
-  private static FileChannel open(Path folder) throws IOException {
-    var file = folder.resolve(FILE);
+  /// is given to the directory's owner, whose server must be able to release it.
+  private static FileChannel open(Path directory) throws IOException {
+    var file = directory.resolve(FILE);
     if (Files.notExists(file, NOFOLLOW_LINKS)) {
       Files.createFile(
           file, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
       if (Files.getAttribute(file, "unix:uid", NOFOLLOW_LINKS).equals(0)) {
         Files.setAttribute(
-            file, "unix:uid", Files.getAttribute(folder, "unix:uid"), NOFOLLOW_LINKS);
+            file, "unix:uid", Files.getAttribute(directory, "unix:uid"), NOFOLLOW_LINKS);
       }
     }
     return FileChannel.open(file, StandardOpenOption.APPEND, NOFOLLOW_LINKS);

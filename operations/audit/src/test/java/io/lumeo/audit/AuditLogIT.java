@@ -13,7 +13,7 @@ class AuditLogIT extends AuditLogTest {
 
   @Test
   void onAFullDiskOnlyDeletingAndExtendingAreRecorded() throws IOException {
-    try (var disk = SmallDisk.mount(folder, 16);
+    try (var disk = SmallDisk.mount(directory, 16);
         var journal = journal(false, NO_ROTATION)) {
       change(journal, "volume.create");
       for (var verb :
@@ -21,7 +21,7 @@ class AuditLogIT extends AuditLogTest {
               "volume.delete", "pool.change", "grow.pool-data", "volume.extend", "trash.purge")) {
         disk.fill();
         assertThatThrownBy(() -> change(journal, "volume.create"))
-            .hasMessageContaining("the disk that holds %s is full", folder.resolve("log"));
+            .hasMessageContaining("the disk that holds %s is full", directory.resolve("log"));
         journal.log().begin(Journal.entry("begin." + verb));
         disk.fill();
         journal.log().end(List.of(Journal.entry(verb)));
@@ -30,7 +30,7 @@ class AuditLogIT extends AuditLogTest {
 
       disk.free();
       change(journal, "volume.create");
-      assertThat(folder.resolve("log/audit.reserve")).hasSize(8 << 20);
+      assertThat(directory.resolve("log/audit.reserve")).hasSize(8 << 20);
       assertThat(journal.verify()).isEqualTo(new Verification.Intact(14, 0, 0));
     }
   }

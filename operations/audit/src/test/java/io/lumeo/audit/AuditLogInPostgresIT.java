@@ -18,6 +18,6 @@ class AuditLogInPostgresIT extends AuditLogIT {
 
   @Override
   Journal journal(boolean anchored, long rotateAtBytes) throws IOException {
-    return new Journal(folder, place, anchored, rotateAtBytes);
+    return new Journal(directory, place, anchored, rotateAtBytes);
   }
 }

@@ -27,14 +27,14 @@ import org.junit.jupiter.api.io.TempDir;
 class AuditLogTest {
   static final long NO_ROTATION = 1L << 40;
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private Journal journal() throws IOException {
     return journal(true, NO_ROTATION);
   }
 
   Journal journal(boolean anchored, long rotateAtBytes) throws IOException {
-    return new Journal(folder, anchored, rotateAtBytes);
+    return new Journal(directory, anchored, rotateAtBytes);
   }
 
   @Test
@@ -56,7 +56,7 @@ class AuditLogTest {
       assertThat(journal.add("next").previousHash()).isEqualTo(added.hash());
       assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(journal.file())))
           .isIn("rw-r-----", "rw-------");
-      assertThat(Files.readString(folder.resolve("anchor"))).startsWith("1 " + added.hash());
+      assertThat(Files.readString(directory.resolve("anchor"))).startsWith("1 " + added.hash());
     }
   }
 
@@ -105,7 +105,7 @@ class AuditLogTest {
       assertThat(journal.verify()).isEqualTo(new Verification.Intact(0, 0, 0));
       assertThat(journal.log().find(AuditQuery.latest(5))).isEmpty();
     }
-    var nowhere = new AuditLocation(folder.resolve("no/audit"), Optional.empty(), 1);
+    var nowhere = new AuditLocation(directory.resolve("no/audit"), Optional.empty(), 1);
     assertThat(AuditLog.verify(nowhere, Optional.empty()))
         .isEqualTo(new Verification.Intact(0, 0, 0));
   }
@@ -337,10 +337,10 @@ class AuditLogTest {
 
   @Test
   void aLostStateFileIsMadeAnewFromTheRecord() throws IOException {
-    try (var journal = new Journal(folder, true, 20_000)) {
+    try (var journal = new Journal(directory, true, 20_000)) {
       journal.add(250);
       journal.stop();
-      Files.delete(folder.resolve("state.db"));
+      Files.delete(directory.resolve("state.db"));
       assertThat(AuditLog.verify(journal.place, Optional.empty()))
           .isEqualTo(new Verification.Intact(250, 0, 0));
       journal.open();
@@ -353,7 +353,7 @@ class AuditLogTest {
 
   @Test
   void whatTheStateFileForgetsIsFoundInTheFiles() throws IOException {
-    try (var journal = new Journal(folder, false, 20_000)) {
+    try (var journal = new Journal(directory, false, 20_000)) {
       journal.add(250);
       journal.log().forget(Instant.EPOCH, 20);
       assertThat(journal.log().find(AuditQuery.latest(1000))).hasSize(20);
@@ -377,8 +377,10 @@ class AuditLogTest {
   /// Another history with right hashes, where only the end is known elsewhere.
   @Test
   void whatTheStateFileForgetsItIsStillAWitnessOf() throws IOException {
-    try (var journal = new Journal(Files.createDirectory(folder.resolve("ours")), false, 1 << 20);
-        var other = new Journal(Files.createDirectory(folder.resolve("other")), false, 1 << 20)) {
+    try (var journal =
+            new Journal(Files.createDirectory(directory.resolve("ours")), false, 1 << 20);
+        var other =
+            new Journal(Files.createDirectory(directory.resolve("other")), false, 1 << 20)) {
       journal.add(9);
       journal.log().forget(Instant.EPOCH, 2);
       other.add("something.else");
@@ -455,9 +457,9 @@ class AuditLogTest {
   @Test
   void anIntentThatAWitnessRefusedIsNotLeftOpen() throws IOException {
     try (var journal = journal()) {
-      Files.createDirectory(folder.resolve("anchor"));
+      Files.createDirectory(directory.resolve("anchor"));
       assertThatThrownBy(() -> change(journal, "volume.create")).isInstanceOf(IOException.class);
-      Files.delete(folder.resolve("anchor"));
+      Files.delete(directory.resolve("anchor"));
       assertThat(journal.verify()).isEqualTo(new Verification.Intact(2, 0, 0));
     }
   }

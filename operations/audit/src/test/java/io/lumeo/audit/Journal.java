@@ -14,30 +14,30 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.TreeMap;
 
-/// A record in a folder, for tests: opened, written, closed and opened again.
+/// A record in a directory, for tests: opened, written, closed and opened again.
 final class Journal implements AutoCloseable {
   static final Instant START = Instant.parse("2026-03-01T12:00:00Z");
 
   final AuditLocation place;
-  final Path folder;
+  final Path directory;
   final StateLocation state;
   private final Random random = new Random(7);
   private Instant now = START;
   private Database database;
   private AuditLog log;
 
-  Journal(Path folder, boolean anchored, long rotateAtBytes) throws IOException {
-    this(folder, new SqliteFile(folder.resolve("state.db")), anchored, rotateAtBytes);
+  Journal(Path directory, boolean anchored, long rotateAtBytes) throws IOException {
+    this(directory, new SqliteFile(directory.resolve("state.db")), anchored, rotateAtBytes);
   }
 
-  Journal(Path folder, StateLocation state, boolean anchored, long rotateAtBytes)
+  Journal(Path directory, StateLocation state, boolean anchored, long rotateAtBytes)
       throws IOException {
-    this.folder = folder;
+    this.directory = directory;
     this.state = state;
     this.place =
         new AuditLocation(
-            folder.resolve("log/audit.jsonl"),
-            anchored ? Optional.of(folder.resolve("anchor")) : Optional.empty(),
+            directory.resolve("log/audit.jsonl"),
+            anchored ? Optional.of(directory.resolve("anchor")) : Optional.empty(),
             rotateAtBytes);
     open();
   }

@@ -20,6 +20,6 @@ class SeveralWritersInPostgresIT extends SeveralWritersTest {
 
   @Override
   Journal journal(boolean anchored, long rotateAtBytes) throws IOException {
-    return new Journal(folder, place, anchored, rotateAtBytes);
+    return new Journal(directory, place, anchored, rotateAtBytes);
   }
 }

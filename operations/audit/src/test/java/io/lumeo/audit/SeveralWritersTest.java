@@ -19,10 +19,10 @@ import org.junit.jupiter.api.io.TempDir;
 class SeveralWritersTest {
   private static final int EACH = 60;
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   Journal journal(boolean anchored, long rotateAtBytes) throws IOException {
-    return new Journal(folder, anchored, rotateAtBytes);
+    return new Journal(directory, anchored, rotateAtBytes);
   }
 
   @Test
@@ -30,12 +30,12 @@ class SeveralWritersTest {
     try (var journal = journal(true, 20_000)) {
       journal.add(1);
       var other =
-          OtherWriter.start(journal.place, journal.state, folder.resolve("other.log"), EACH);
+          OtherWriter.start(journal.place, journal.state, directory.resolve("other.log"), EACH);
       for (int i = 0; other.isAlive() || i < EACH; i++) {
         journal.add("own." + i);
       }
       assertThat(other.waitFor(1, TimeUnit.MINUTES)).isTrue();
-      assertThat(other.exitValue()).as(Files.readString(folder.resolve("other.log"))).isZero();
+      assertThat(other.exitValue()).as(Files.readString(directory.resolve("other.log"))).isZero();
 
       var records = journal.log().find(AuditQuery.latest(1_000_000));
       assertThat(journal.verify())
@@ -69,7 +69,7 @@ class SeveralWritersTest {
   void whatAnotherProcessToldTheFileOnlyIsAdopted() throws IOException {
     try (var journal = journal(false, 1 << 20)) {
       journal.add(1);
-      var state = folder.resolve("other.db");
+      var state = directory.resolve("other.db");
       journal.database().copyTo(state);
       try (var lost = Database.open(state);
           var other =
@@ -114,7 +114,7 @@ class SeveralWritersTest {
       for (int i = 0; i < bytes.length; i++) {
         bytes[i] = (byte) (random.nextInt(1 << random.nextInt(17)) == 7 ? '\n' : 'x');
       }
-      var file = folder.resolve("lines-" + round);
+      var file = directory.resolve("lines-" + round);
       Files.write(file, bytes);
       var text = new String(bytes, java.nio.charset.StandardCharsets.ISO_8859_1);
       long offset = 0;

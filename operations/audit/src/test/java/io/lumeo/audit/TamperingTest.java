@@ -24,14 +24,14 @@ import org.junit.jupiter.api.io.TempDir;
 class TamperingTest {
   private static final int RECORDS = 9;
 
-  @TempDir static Path folder;
+  @TempDir static Path directory;
   private static Journal journal;
   private static byte[] original;
   private static List<String> lines;
 
   @BeforeAll
   static void write() throws IOException {
-    journal = new Journal(folder, true, 1 << 20);
+    journal = new Journal(directory, true, 1 << 20);
     journal.add(RECORDS);
     original = Files.readAllBytes(journal.file());
     lines = journal.lines();

@@ -35,7 +35,7 @@ import java.util.stream.Stream;
 
 /// A validated configuration: all references resolve, and nothing conflicts.
 ///
-/// @param state the folder of the state file, locks, reports and backups of group metadata
+/// @param state the directory of the state file, locks, reports and backups of group metadata
 /// @param database what is used instead of the state file
 /// @param growth the rules; the first that matches an object applies
 /// @param file the main file, absolute; empty if it was not read from one
@@ -62,11 +62,11 @@ public record Configuration(
   public static final Section<Configuration> SECTION =
       Section.of(Configuration.class, "configuration", "What lumeo's agent and server are told")
           .defaulting(
-              "state", Scalars.PATH, "/var/lib/lumeo", "the folder that operations remember in")
+              "state", Scalars.PATH, "/var/lib/lumeo", "the directory that operations remember in")
           .optional(
               "database",
               DatabaseSettings.ADDRESS,
-              "a database of PostgreSQL to remember in, in place of the SQLite file in the folder; from the next start on")
+              "a database of PostgreSQL to remember in, in place of the SQLite file in the directory; from the next start on")
           .secret(
               "databasePassword",
               Scalars.SECRET,
@@ -133,7 +133,7 @@ public record Configuration(
 
   /// The defaults, without hosts, for a system that no file covers.
   ///
-  /// @param state the folder of the state file and of the audit record
+  /// @param state the directory of the state file and of the audit record
   public static Configuration standard(Path state) {
     var defaults = SECTION.defaults();
     var audit = Records.with(defaults.audit, "file", state.resolve("audit.jsonl"));
@@ -183,7 +183,7 @@ public record Configuration(
         .toList();
   }
 
-  /// The state's location: a file in the state folder, or the configured database.
+  /// The state's location: a file in the state directory, or the configured database.
   ///
   /// @param secrets reads the password of that, whenever it is needed
   public StateLocation statePlace(Secrets secrets) {

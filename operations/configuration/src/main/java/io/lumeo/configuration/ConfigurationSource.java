@@ -11,7 +11,7 @@ import java.util.concurrent.locks.ReentrantLock;
 /// Holds and reloads the current configuration. A bad file is refused and the old one stays. Safe
 /// for use by several threads.
 public final class ConfigurationSource {
-  private final ConfigurationFolder folder;
+  private final ConfigurationDirectory directory;
   private final ConfigurationReader reader;
   private final ConfigurationHistory history;
   private final AtomicReference<Optional<Configuration>> current =
@@ -32,8 +32,8 @@ public final class ConfigurationSource {
 
   /// A source without a configuration until the first [#reload].
   public ConfigurationSource(
-      ConfigurationFolder folder, ConfigurationReader reader, ConfigurationHistory history) {
-    this.folder = folder;
+      ConfigurationDirectory directory, ConfigurationReader reader, ConfigurationHistory history) {
+    this.directory = directory;
     this.reader = reader;
     this.history = history;
   }
@@ -50,7 +50,7 @@ public final class ConfigurationSource {
   public Change reload(String author, String reason) {
     changing.lock();
     try {
-      return apply(folder.read(), author, reason);
+      return apply(directory.read(), author, reason);
     } catch (IOException e) {
       return refused(e);
     } finally {
@@ -71,10 +71,10 @@ public final class ConfigurationSource {
       if (reader.read(sources.get()) instanceof ReadResult.Refused(var mistakes)) {
         return new Change.Refused(mistakes);
       }
-      if (folder.isThere()) {
-        record(folder.read(), author, "as found before going back to " + number);
+      if (directory.isThere()) {
+        record(directory.read(), author, "as found before going back to " + number);
       }
-      folder.replace(sources.get());
+      directory.replace(sources.get());
       return apply(sources.get(), author, "back to %d: %s".formatted(number, reason));
     } catch (IOException e) {
       return refused(e);
@@ -87,7 +87,7 @@ public final class ConfigurationSource {
     return switch (reader.read(sources)) {
       case ReadResult.Refused(var mistakes) -> new Change.Refused(mistakes);
       case ReadResult.Valid(var valid) -> {
-        var configuration = valid.readFrom(folder.main());
+        var configuration = valid.readFrom(directory.main());
         var version = record(sources, author, reason);
         current.set(Optional.of(configuration));
         yield new Change.Applied(version, configuration);
@@ -108,6 +108,6 @@ public final class ConfigurationSource {
 
   private Change refused(IOException problem) {
     return new Change.Refused(
-        List.of(new Mistake(folder.mainName(), 1, 1, "", String.valueOf(problem.getMessage()))));
+        List.of(new Mistake(directory.mainName(), 1, 1, "", String.valueOf(problem.getMessage()))));
   }
 }

@@ -52,7 +52,7 @@ class ConfigurationReaderTest {
       hosts:
         - {name: alpha, kind: lvm}
         - {name: backup, kind: lvm, ssh: backup}
-        - {name: images, kind: pool, folder: /srv/images}
+        - {name: images, kind: pool, directory: /srv/images}
       policies:
         - id: homes
           schedule: '@daily'
@@ -241,7 +241,7 @@ class ConfigurationReaderTest {
                   - name: pool1
                     kind: pol
                   - kind: pool
-                    folder: /srv/../etc
+                    directory: /srv/../etc
                 policies:
                   - id: p
                     volumes: [{host: nowhere, nam: x}]
@@ -270,7 +270,7 @@ class ConfigurationReaderTest {
             "8:11: hosts[pool1].kind: expected one of lvm, pool, ceph, lumeofs and found the text 'pol'; did you"
                 + " mean 'pool'?",
             "9:5: hosts[2]: the key 'name' is missing: what the other sections call it",
-            "10:13: hosts[2].folder: '/srv/../etc' has . or .. in it; write where it really is",
+            "10:13: hosts[2].directory: '/srv/../etc' has . or .. in it; write where it really is",
             "13:22: policies[p].volumes[0].host: there is no host 'nowhere'",
             "13:31: policies[p].volumes[0].nam: there is no such key here; did you mean 'name'?",
             "14:19: policies[p].schedule: '1 2 ! 4 5' is no schedule: \"!\" stands where a day of"
@@ -431,7 +431,7 @@ class ConfigurationReaderTest {
                   names: [storage.example.com]
                   proxies: [192.0.2.1, '2001:db8::1']
                   tls: {certificate: /c, key: /k}
-                  pool: {folder: /srv/p, nbd: 'localhost:10809', socket: /run/nbd}
+                  pool: {directory: /srv/p, nbd: 'localhost:10809', socket: /run/nbd}
                 """)
             .server();
     assertThat(told)
@@ -518,7 +518,7 @@ class ConfigurationReaderTest {
                 """
                 server:
                   listen: 0.0.0.0:9000
-                  pool: {folder: /srv/p, nbd: '192.0.2.1:10809'}
+                  pool: {directory: /srv/p, nbd: '192.0.2.1:10809'}
                 """,
                 """
                 server: {tls: {certificate: /c}}

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 class ConfigurationSourceTest {
   private static final Instant START = Instant.parse("2026-03-01T12:00:00Z");
 
-  @TempDir Path folder;
+  @TempDir Path directory;
   private Path main;
   private Path more;
   private Database database;
@@ -34,17 +34,17 @@ class ConfigurationSourceTest {
 
   /// Where it is remembered.
   StateLocation place() {
-    return new SqliteFile(folder.resolve("state.db"));
+    return new SqliteFile(directory.resolve("state.db"));
   }
 
   @BeforeEach
   void open() throws IOException {
-    main = folder.resolve("etc/lumeo.yaml");
-    more = folder.resolve("etc/conf.d");
+    main = directory.resolve("etc/lumeo.yaml");
+    more = directory.resolve("etc/conf.d");
     Files.createDirectories(more);
     database = Database.open(place());
     history = ConfigurationHistory.open(database, () -> now);
-    source = new ConfigurationSource(new ConfigurationFolder(main), Sample.READER, history);
+    source = new ConfigurationSource(new ConfigurationDirectory(main), Sample.READER, history);
   }
 
   @AfterEach
@@ -185,7 +185,7 @@ class ConfigurationSourceTest {
 
   @Test
   void aSourceThatCannotBeReadIsNamed() throws IOException {
-    var reader = new ConfigurationFolder(main);
+    var reader = new ConfigurationDirectory(main);
     assertThatThrownBy(reader::read).hasMessageContaining("there is no " + main);
     Files.createDirectory(main);
     assertThatThrownBy(reader::read).hasMessageContaining("is not a file");
@@ -207,14 +207,14 @@ class ConfigurationSourceTest {
   void withoutConfDTheMainFileIsAll() throws IOException {
     Files.delete(more);
     write("state: /a\n");
-    assertThat(new ConfigurationFolder(main).read())
+    assertThat(new ConfigurationDirectory(main).read())
         .containsExactly(new SourceText("lumeo.yaml", "state: /a\n"));
   }
 
-  /// Root may write every folder, so a file stands in the way.
+  /// Root may write every directory, so a file stands in the way.
   @Test
   void onlyTheFilesThatWouldChangeMustBeWritable(@TempDir Path other) throws Exception {
-    var files = new ConfigurationFolder(Files.writeString(other.resolve("lumeo.yaml"), "a"));
+    var files = new ConfigurationDirectory(Files.writeString(other.resolve("lumeo.yaml"), "a"));
     var changed = new SourceText("lumeo.yaml", "b");
     var more = List.of(changed, new SourceText("conf.d/more.yaml", "c"));
     files.checkReplaceable(more);

@@ -25,7 +25,7 @@ class SecretTest {
   private final Secrets secrets =
       new Secrets(name -> Optional.ofNullable(Map.of("SMTP", HIDDEN, "EMPTY", "").get(name)));
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @Test
   void aSecretShowsNothingOfItself() {
@@ -49,12 +49,12 @@ class SecretTest {
   void aSecretThatIsNoneIsRefusedWithoutShowingIt() throws IOException {
     assertRefused(new SecretSource.InEnvironment("NONE"), "the environment has no NONE");
     assertRefused(new SecretSource.InEnvironment("EMPTY"), "the environment has no EMPTY");
-    assertRefused(new SecretSource.InFile(folder), "it is not a file");
+    assertRefused(new SecretSource.InFile(directory), "it is not a file");
     assertRefused(new SecretSource.InFile(file(HIDDEN, "rw-r--r--")), "everybody can read");
     assertRefused(new SecretSource.InFile(file("\n" + HIDDEN, "rw-------")), "is empty");
     assertRefused(new SecretSource.InFile(file("", "rw-------")), "is empty");
     assertRefused(new SecretSource.InFile(file(HIDDEN.repeat(5000), "rw-------")), "too large");
-    var latin = folder.resolve("latin");
+    var latin = directory.resolve("latin");
     Files.write(latin, new byte[] {'h', (byte) 0xE4});
     Files.setPosixFilePermissions(latin, PosixFilePermissions.fromString("rw-------"));
     assertRefused(new SecretSource.InFile(latin), "not UTF-8");
@@ -68,7 +68,7 @@ class SecretTest {
   }
 
   private Path file(String text, String permissions) throws IOException {
-    var file = folder.resolve("secret");
+    var file = directory.resolve("secret");
     Files.writeString(file, text);
     Files.setPosixFilePermissions(file, PosixFilePermissions.fromString(permissions));
     return file;

@@ -30,13 +30,13 @@ class SamplesTest {
   private static final SeriesKey METADATA = new SeriesKey("host", "p1", Measure.METADATA_USED);
   private static final Duration MINUTE = Duration.ofMinutes(1);
 
-  @TempDir Path folder;
+  @TempDir Path directory;
   private Database database;
   private Samples samples;
 
   /// Where it is remembered.
   StateLocation place() {
-    return new SqliteFile(folder.resolve("state.db"));
+    return new SqliteFile(directory.resolve("state.db"));
   }
 
   @BeforeEach

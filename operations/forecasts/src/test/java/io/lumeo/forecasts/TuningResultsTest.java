@@ -18,13 +18,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class TuningResultsTest {
-  @TempDir Path folder;
+  @TempDir Path directory;
   private Database database;
   private TuningResults results;
 
   /// Where it is remembered.
   StateLocation place() {
-    return new SqliteFile(folder.resolve("state.db"));
+    return new SqliteFile(directory.resolve("state.db"));
   }
 
   @BeforeEach

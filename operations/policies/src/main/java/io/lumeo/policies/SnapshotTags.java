@@ -12,7 +12,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// The tags that record a snapshot's policy, run and volume. They survive renames, moves to another
-/// machine and the loss of Lumeo's state: the catalogue can be rebuilt from them.
+/// machine and the loss of Lumeo's state: the catalog can be rebuilt from them.
 ///
 /// Tags hold what LVM allows in one: letters, digits and `_+.-/=!:#&`.
 public final class SnapshotTags {

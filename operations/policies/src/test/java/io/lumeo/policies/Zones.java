@@ -11,31 +11,31 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /// Every zone that the JDK knows, over ten years. Zones whose clocks agree at every instant of
-/// these years are one behaviour under many names, and one of them stands for all.
+/// these years are one behavior under many names, and one of them stands for all.
 final class Zones {
   static final Instant BEGIN = Instant.parse("2020-01-01T00:00:00Z");
   static final Instant END = Instant.parse("2030-01-01T00:00:00Z");
 
   private Zones() {}
 
-  private record Behaviour(ZoneOffset first, List<ZoneOffsetTransition> transitions) {}
+  private record Behavior(ZoneOffset first, List<ZoneOffsetTransition> transitions) {}
 
   static Set<String> all() {
     return new TreeSet<>(ZoneId.getAvailableZoneIds());
   }
 
   static List<ZoneId> distinct() {
-    var zones = new LinkedHashMap<Behaviour, ZoneId>();
+    var zones = new LinkedHashMap<Behavior, ZoneId>();
     for (var name : all()) {
       var zone = ZoneId.of(name);
-      zones.putIfAbsent(behaviour(zone), zone);
+      zones.putIfAbsent(behavior(zone), zone);
     }
     return List.copyOf(zones.values());
   }
 
   static ZoneId representative(ZoneId zone) {
     return distinct().stream()
-        .filter(candidate -> behaviour(candidate).equals(behaviour(zone)))
+        .filter(candidate -> behavior(candidate).equals(behavior(zone)))
         .findFirst()
         .orElseThrow();
   }
@@ -51,7 +51,7 @@ final class Zones {
     return transitions;
   }
 
-  private static Behaviour behaviour(ZoneId zone) {
-    return new Behaviour(zone.getRules().getOffset(BEGIN), transitions(zone));
+  private static Behavior behavior(ZoneId zone) {
+    return new Behavior(zone.getRules().getOffset(BEGIN), transitions(zone));
   }
 }

@@ -182,9 +182,11 @@ class HtmlReportTest {
   }
 
   @Test
-  void theFileIsAFile(@TempDir Path folder) throws IOException {
-    var folderOfChoice = System.getProperty("sample", "");
-    var file = (folderOfChoice.isBlank() ? folder : Path.of(folderOfChoice)).resolve("report.html");
+  void theFileIsAFile(@TempDir Path directory) throws IOException {
+    var directoryOfChoice = System.getProperty("sample", "");
+    var file =
+        (directoryOfChoice.isBlank() ? directory : Path.of(directoryOfChoice))
+            .resolve("report.html");
     Files.writeString(file, HtmlReport.of(SampleReport.week()));
     assertThat(file).isNotEmptyFile().content().endsWith("</html>\n");
   }

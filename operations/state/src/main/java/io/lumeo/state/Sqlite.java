@@ -47,7 +47,8 @@ final class Sqlite implements Engine {
   static Sqlite beside(Path file, boolean readOnly) throws StateException {
     if (Files.notExists(file)) {
       throw new StateException(
-          "there is no state at %s; run the agent once, or name the right folder".formatted(file));
+          "there is no state at %s; run the agent once, or name the right directory"
+              .formatted(file));
     }
     if (!Files.isReadable(file)) {
       throw new StateException(

@@ -41,7 +41,7 @@ final class StateLock implements AutoCloseable {
       if (!holds(channel)) {
         channel.close();
         throw new StateException(
-            "%s is in use by process %s; stop that one first, or give this one another state folder"
+            "%s is in use by process %s; stop that one first, or give this one another state directory"
                 .formatted(state, Files.readString(file).strip()));
       }
       channel.truncate(0);
@@ -55,7 +55,7 @@ final class StateLock implements AutoCloseable {
       throw e;
     } catch (IOException e) {
       throw new StateException(
-          "cannot lock %s: %s; check that its folder exists and is yours"
+          "cannot lock %s: %s; check that its directory exists and is yours"
               .formatted(file, e.getMessage()),
           e);
     }

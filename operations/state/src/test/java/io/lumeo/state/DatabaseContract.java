@@ -15,7 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
 abstract class DatabaseContract {
   static final String TABLE = "CREATE TABLE note (id INTEGER PRIMARY KEY, text TEXT)";
 
-  @TempDir Path folder;
+  @TempDir Path directory;
   StateLocation place;
 
   @BeforeEach
@@ -157,8 +157,8 @@ abstract class DatabaseContract {
 
   @Test
   void aCopyIsPutInPlaceOfWhatIsThere() throws IOException {
-    var copy = folder.resolve("copy.db");
-    var aside = folder.resolve("aside.db");
+    var copy = directory.resolve("copy.db");
+    var aside = directory.resolve("aside.db");
     try (var database = Database.open(place)) {
       database.migrate("notes", List.of(TABLE));
       database.write(handle -> handle.execute("INSERT INTO note VALUES (3, 'then')"));

@@ -21,7 +21,7 @@ class PostgresIT extends DatabaseContract {
 
   private PostgresDatabase place(Password password) {
     var address = PostgresAddress.parse(PostgresServer.shared().newDatabase());
-    return new PostgresDatabase(address, password, folder.resolve("state.db"));
+    return new PostgresDatabase(address, password, directory.resolve("state.db"));
   }
 
   private String sql(String statement) {
@@ -30,7 +30,7 @@ class PostgresIT extends DatabaseContract {
 
   @Test
   void theFileOfBeforeIsTakenAlongOnce() throws IOException {
-    var file = folder.resolve("state.db");
+    var file = directory.resolve("state.db");
     var all =
         """
         CREATE TABLE thing (
@@ -60,7 +60,7 @@ class PostgresIT extends DatabaseContract {
       database.write(handle -> handle.execute("INSERT INTO thing (\"user\") VALUES ('c')"));
       assertThat(sql("SELECT max(id) FROM lumeo.thing")).isEqualTo("7");
 
-      var copy = folder.resolve("copy.db");
+      var copy = directory.resolve("copy.db");
       database.copyTo(copy);
       try (var back = Database.open(copy)) {
         back.migrate("things", List.of(all));
@@ -80,12 +80,12 @@ class PostgresIT extends DatabaseContract {
       }
     }
     assertThat(file).doesNotExist();
-    assertThat(folder.resolve("state.db.moved-1")).exists();
+    assertThat(directory.resolve("state.db.moved-1")).exists();
   }
 
   @Test
   void aFileThatIsInUseIsNotTakenAlong() throws IOException {
-    try (var _ = Database.open(folder.resolve("state.db"))) {
+    try (var _ = Database.open(directory.resolve("state.db"))) {
       assertThatThrownBy(() -> Database.open(place))
           .isInstanceOf(StateException.class)
           .hasMessageContainingAll("cannot take", "along to postgresql://", "is in use by process");

@@ -16,7 +16,7 @@ class SqliteTest extends DatabaseContract {
 
   @Override
   StateLocation newPlace() {
-    file = folder.resolve("state.db");
+    file = directory.resolve("state.db");
     return new SqliteFile(file);
   }
 
@@ -31,7 +31,7 @@ class SqliteTest extends DatabaseContract {
   @Test
   void whoAsksForTheWriterStandsInNobodysWay() throws Exception {
     Database.open(file).close();
-    assertThat(Database.writerOf(new SqliteFile(folder.resolve("none.db")))).isEmpty();
+    assertThat(Database.writerOf(new SqliteFile(directory.resolve("none.db")))).isEmpty();
     var onlooker = Onlooker.start(file);
     try {
       assertThat(onlooker.getInputStream().read()).isEqualTo('.');
@@ -57,10 +57,10 @@ class SqliteTest extends DatabaseContract {
     assertThatThrownBy(() -> Database.open(file))
         .isInstanceOf(StateException.class)
         .hasMessageContaining("is not a state file that can be read");
-    assertThatThrownBy(() -> Database.openBeside(new SqliteFile(folder.resolve("none.db"))))
+    assertThatThrownBy(() -> Database.openBeside(new SqliteFile(directory.resolve("none.db"))))
         .isInstanceOf(StateException.class)
         .hasMessageContaining("there is no state at");
-    assertThatThrownBy(() -> Database.open(folder.resolve("missing/state.db")))
+    assertThatThrownBy(() -> Database.open(directory.resolve("missing/state.db")))
         .isInstanceOf(StateException.class)
         .hasMessageContaining("cannot lock");
   }

@@ -12,7 +12,7 @@ import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/// Runs the workloads of one study, reports progress, honours cancellation, and collects results by
+/// Runs the workloads of one study, reports progress, honors cancellation, and collects results by
 /// parameters. Used by one thread.
 final class StudyRun {
   private final String kind;

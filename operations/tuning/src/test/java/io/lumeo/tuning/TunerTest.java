@@ -34,7 +34,7 @@ class TunerTest {
   private static final Place DEVICES =
       new Place.Devices(List.of("/dev/sdc", "/dev/sdd"), Optional.of("/dev/sde"));
 
-  @TempDir Path folder;
+  @TempDir Path directory;
   private Database database;
   private TuningResults baseline;
   private final ScratchHost host = new ScratchHost();
@@ -42,7 +42,7 @@ class TunerTest {
 
   @BeforeEach
   void open() throws IOException {
-    database = Database.open(folder.resolve("state.db"));
+    database = Database.open(directory.resolve("state.db"));
     baseline = TuningResults.open(database);
   }
 

@@ -25,7 +25,7 @@ class ProblemsAreDataTest {
         .isNotEmpty()
         .isSubsetOf(
             // Magic strings of file formats.
-            "Catalogue", "Uuids", "FolderIndex");
+            "Catalog", "Uuids", "DirectoryIndex");
   }
 
   @Test

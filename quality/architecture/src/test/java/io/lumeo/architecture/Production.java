@@ -28,13 +28,13 @@ final class Production {
 
   private Production() {}
 
-  /// The modules, as folders with main sources.
+  /// The modules, as directories with main sources.
   static List<Path> modules() {
     var modules = new ArrayList<Path>();
     for (var parent : LAYERS) {
-      for (var folder : list(ROOT.resolve(parent))) {
-        if (Files.isDirectory(sources(folder))) {
-          modules.add(folder.normalize());
+      for (var directory : list(ROOT.resolve(parent))) {
+        if (Files.isDirectory(sources(directory))) {
+          modules.add(directory.normalize());
         }
       }
     }
@@ -70,16 +70,16 @@ final class Production {
     return module.resolve("src/main/java");
   }
 
-  private static List<Path> list(Path folder) {
-    try (var entries = Files.list(folder)) {
+  private static List<Path> list(Path directory) {
+    try (var entries = Files.list(directory)) {
       return entries.sorted().toList();
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
   }
 
-  private static List<Path> walk(Path folder, Predicate<Path> wanted) {
-    try (var files = Files.walk(folder)) {
+  private static List<Path> walk(Path directory, Predicate<Path> wanted) {
+    try (var files = Files.walk(directory)) {
       return files.filter(wanted).sorted().toList();
     } catch (IOException e) {
       throw new UncheckedIOException(e);

@@ -160,13 +160,13 @@ class RepositoryTest {
 
   /// By its module, or where there is none by its package.
   private static boolean isNullMarked(Path source) {
-    for (var folder = source.getParent(); ; folder = folder.getParent()) {
-      var marks = folder.endsWith("java") ? "module-info.java" : "package-info.java";
-      var file = folder.resolve(marks);
+    for (var directory = source.getParent(); ; directory = directory.getParent()) {
+      var marks = directory.endsWith("java") ? "module-info.java" : "package-info.java";
+      var file = directory.resolve(marks);
       if (Files.exists(file) && NULL_MARKED.matcher(text(file)).find()) {
         return true;
       }
-      if (folder.endsWith("java")) {
+      if (directory.endsWith("java")) {
         return false;
       }
     }
@@ -174,8 +174,8 @@ class RepositoryTest {
 
   @Test
   void everyDecisionIsNumberedAndDated() throws IOException {
-    var folder = Production.ROOT.resolve("docs/decisions");
-    var decisions = files().stream().filter(file -> file.startsWith(folder)).toList();
+    var directory = Production.ROOT.resolve("docs/decisions");
+    var decisions = files().stream().filter(file -> file.startsWith(directory)).toList();
     assertThat(decisions).isNotEmpty();
     for (var decision : decisions) {
       if (decision.endsWith("README.md")) {

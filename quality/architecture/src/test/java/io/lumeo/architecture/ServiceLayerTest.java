@@ -37,7 +37,7 @@ class ServiceLayerTest {
   void frontEndsNeverOpenAStore() {
     assertOnlyServicesCall(
         classes(
-            "\\w+Store|\\w+History|Database|AuditLog|Samples|AgentState|PolicyEditor|Configuration(File|Folder)"));
+            "\\w+Store|\\w+History|Database|AuditLog|Samples|AgentState|PolicyEditor|Configuration(File|Directory)"));
   }
 
   @Test

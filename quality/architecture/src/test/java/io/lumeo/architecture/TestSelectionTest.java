@@ -111,11 +111,11 @@ class TestSelectionTest {
   }
 
   private static List<Path> testsOf(String module) throws IOException {
-    var folder = Production.ROOT.resolve(module).resolve("src/test/java");
-    if (Files.notExists(folder)) {
+    var directory = Production.ROOT.resolve(module).resolve("src/test/java");
+    if (Files.notExists(directory)) {
       return List.of();
     }
-    try (var files = Files.walk(folder)) {
+    try (var files = Files.walk(directory)) {
       return files.filter(file -> file.toString().matches(".*(Test|IT)\\.java")).toList();
     }
   }

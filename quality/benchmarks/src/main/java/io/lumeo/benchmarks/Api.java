@@ -31,15 +31,15 @@ final class Api {
     this.token = token;
   }
 
-  /// That of the server of a folder, which is there.
-  static Api of(Path folder) throws IOException {
-    var port = PORT.matcher(Files.readString(folder.resolve("server.json")));
+  /// That of the server of a directory, which is there.
+  static Api of(Path directory) throws IOException {
+    var port = PORT.matcher(Files.readString(directory.resolve("server.json")));
     if (!port.find()) {
-      throw new IOException(folder + "/server.json names no port");
+      throw new IOException(directory + "/server.json names no port");
     }
     return new Api(
         URI.create("http://127.0.0.1:" + port.group(1)),
-        Files.readString(folder.resolve("token")).strip());
+        Files.readString(directory.resolve("token")).strip());
   }
 
   /// @throws IOException unless it is answered with success

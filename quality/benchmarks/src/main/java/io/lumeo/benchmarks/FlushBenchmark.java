@@ -21,10 +21,10 @@ final class FlushBenchmark {
   private FlushBenchmark() {}
 
   static List<Figure> run(Path lumeo, Path scratch) throws IOException, InterruptedException {
-    var folder = scratch.resolve("flushes");
-    try (var ours = LumeoServer.start(lumeo, folder.resolve("lumeo"));
-        var file = new RawFile(folder.resolve("raw"));
-        var qcow2 = ImageServer.qemuQcow2(folder)) {
+    var directory = scratch.resolve("flushes");
+    try (var ours = LumeoServer.start(lumeo, directory.resolve("lumeo"));
+        var file = new RawFile(directory.resolve("raw"));
+        var qcow2 = ImageServer.qemuQcow2(directory)) {
       var turns = new Turns(ours, List.of(file, qcow2), ROUNDS);
       var figures = new ArrayList<Figure>();
       for (var ground : List.of(Ground.MAPPED, Ground.EMPTY)) {

@@ -9,29 +9,30 @@ import org.jspecify.annotations.Nullable;
 /// A peer that serves one image file per process: qemu-nbd or nbdkit.
 final class ImageServer implements Contestant {
   private final String name;
-  private final Path folder;
+  private final Path directory;
   private final String format;
   private final boolean nbdkit;
   private @Nullable Program program;
   private boolean mapped;
 
-  private ImageServer(String name, Path folder, String format, boolean nbdkit) throws IOException {
+  private ImageServer(String name, Path directory, String format, boolean nbdkit)
+      throws IOException {
     this.name = name;
-    this.folder = Files.createDirectories(folder);
+    this.directory = Files.createDirectories(directory);
     this.format = format;
     this.nbdkit = nbdkit;
   }
 
-  static ImageServer qemuRaw(Path folder) throws IOException {
-    return new ImageServer("qemu-nbd raw", folder.resolve("qemu-raw"), "raw", false);
+  static ImageServer qemuRaw(Path directory) throws IOException {
+    return new ImageServer("qemu-nbd raw", directory.resolve("qemu-raw"), "raw", false);
   }
 
-  static ImageServer qemuQcow2(Path folder) throws IOException {
-    return new ImageServer("qemu-nbd qcow2", folder.resolve("qemu-qcow2"), "qcow2", false);
+  static ImageServer qemuQcow2(Path directory) throws IOException {
+    return new ImageServer("qemu-nbd qcow2", directory.resolve("qemu-qcow2"), "qcow2", false);
   }
 
-  static ImageServer nbdkitFile(Path folder) throws IOException {
-    return new ImageServer("nbdkit file", folder.resolve("nbdkit"), "raw", true);
+  static ImageServer nbdkitFile(Path directory) throws IOException {
+    return new ImageServer("nbdkit file", directory.resolve("nbdkit"), "raw", true);
   }
 
   @Override
@@ -83,15 +84,15 @@ final class ImageServer implements Contestant {
                 "-k",
                 socket().toString(),
                 image().toString());
-    program = Program.start(socket(), folder.resolve("log"), command);
+    program = Program.start(socket(), directory.resolve("log"), command);
   }
 
   private Path image() {
-    return folder.resolve("image");
+    return directory.resolve("image");
   }
 
   private Path socket() {
-    return folder.resolve("socket");
+    return directory.resolve("socket");
   }
 
   private String uri() {

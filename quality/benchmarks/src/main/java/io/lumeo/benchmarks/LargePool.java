@@ -16,11 +16,11 @@ final class LargePool {
 
   private LargePool() {}
 
-  /// Makes the pool in `folder`, with as much data free as the device has mapped.
-  static PoolFiles make(Path folder, long mappedBytes) throws IOException, InterruptedException {
-    var files = PoolFiles.in(Files.createDirectories(folder));
+  /// Makes the pool in `directory`, with as much data free as the device has mapped.
+  static PoolFiles make(Path directory, long mappedBytes) throws IOException, InterruptedException {
+    var files = PoolFiles.in(Files.createDirectories(directory));
     var mapped = mappedBytes / BLOCK_BYTES;
-    var xml = folder.resolve("metadata.xml");
+    var xml = directory.resolve("metadata.xml");
     Files.writeString(
         xml,
         """

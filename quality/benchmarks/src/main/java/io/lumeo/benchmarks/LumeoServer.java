@@ -10,27 +10,27 @@ import org.jspecify.annotations.Nullable;
 /// `lumeo up`, as a user starts it, with its defaults.
 final class LumeoServer implements Contestant {
   private final Path command;
-  private final Path folder;
+  private final Path directory;
   private final Program program;
   private @Nullable String mapped;
   private @Nullable String spent;
   private int made;
 
-  private LumeoServer(Path command, Path folder, Program program) {
+  private LumeoServer(Path command, Path directory, Program program) {
     this.command = command;
-    this.folder = folder;
+    this.directory = directory;
     this.program = program;
   }
 
-  /// Serves the pool in `folder`, making one if there is none.
-  static LumeoServer start(Path command, Path folder) throws IOException, InterruptedException {
-    Files.createDirectories(folder);
+  /// Serves the pool in `directory`, making one if there is none.
+  static LumeoServer start(Path command, Path directory) throws IOException, InterruptedException {
+    Files.createDirectories(directory);
     var program =
         Program.start(
-            folder.resolve("server.json"),
-            folder.resolveSibling(folder.getFileName() + ".log"),
-            List.of(command.toString(), "up", folder.toString(), "--rest", "0"));
-    return new LumeoServer(command, folder, program);
+            directory.resolve("server.json"),
+            directory.resolveSibling(directory.getFileName() + ".log"),
+            List.of(command.toString(), "up", directory.toString(), "--rest", "0"));
+    return new LumeoServer(command, directory, program);
   }
 
   @Override
@@ -82,12 +82,12 @@ final class LumeoServer implements Contestant {
     var words = new String[arguments.length + 2];
     words[0] = command.toString();
     System.arraycopy(arguments, 0, words, 1, arguments.length);
-    words[words.length - 1] = "--dir=" + folder;
+    words[words.length - 1] = "--dir=" + directory;
     return Program.run(words);
   }
 
   String uri(String volume) {
-    return "nbd+unix:///%s?socket=%s".formatted(volume, folder.resolve("nbd.sock"));
+    return "nbd+unix:///%s?socket=%s".formatted(volume, directory.resolve("nbd.sock"));
   }
 
   long pid() {
@@ -96,7 +96,7 @@ final class LumeoServer implements Contestant {
 
   /// What it answers over HTTP.
   Api api() throws IOException {
-    return Api.of(folder);
+    return Api.of(directory);
   }
 
   /// Leaves it alone for a while.

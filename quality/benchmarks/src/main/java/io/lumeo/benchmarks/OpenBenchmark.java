@@ -27,21 +27,21 @@ final class OpenBenchmark {
 
   static List<Figure> run(Path scratch) throws IOException {
     var shared = Path.of("/dev/shm");
-    var folder =
+    var directory =
         Files.createTempDirectory(Files.isWritable(shared) ? shared : scratch, "lumeo-open");
     try {
-      var files = make(folder);
+      var files = make(directory);
       return List.of(
           openingTime("100,000 devices open, by number", files, OpenBenchmark::openPool),
           openingTime("100,000 volumes open, by name", files, OpenBenchmark::openVolumes),
           heapOfAnIdleDevice(files));
     } finally {
-      Trees.delete(folder);
+      Trees.delete(directory);
     }
   }
 
-  private static PoolFiles make(Path folder) throws IOException {
-    var files = PoolFiles.in(folder);
+  private static PoolFiles make(Path directory) throws IOException {
+    var files = PoolFiles.in(directory);
     var format = new Volumes.Format(64 << 10, 1L << 30, 256L << 20, PoolOptions.DEFAULT);
     try (var volumes = Volumes.create(files, format)) {
       var origin = volumes.createVolume("origin", 256L << 20, Set.of(), null, null);

@@ -33,9 +33,9 @@ final class ProcessBenchmark {
   }
 
   private static Figure memory(Path lumeo, Path scratch) throws IOException, InterruptedException {
-    var folder = scratch.resolve("large");
-    LargePool.make(folder, MAPPED_BYTES);
-    try (var server = LumeoServer.start(lumeo, folder)) {
+    var directory = scratch.resolve("large");
+    LargePool.make(directory, MAPPED_BYTES);
+    try (var server = LumeoServer.start(lumeo, directory)) {
       Program.run(
           "fio",
           "--name=load",
@@ -57,7 +57,7 @@ final class ProcessBenchmark {
           " MiB",
           new Target.AtMost(400));
     } finally {
-      Trees.delete(folder);
+      Trees.delete(directory);
     }
   }
 }

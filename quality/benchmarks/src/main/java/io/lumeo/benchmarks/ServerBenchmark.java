@@ -25,24 +25,24 @@ final class ServerBenchmark {
   private ServerBenchmark() {}
 
   static List<Figure> run(Path lumeo, Path scratch) throws IOException, InterruptedException {
-    var folder = scratch.resolve("server");
-    var figures = new ArrayList<>(starts(lumeo, folder));
-    try (var server = LumeoServer.start(lumeo, folder)) {
+    var directory = scratch.resolve("server");
+    var figures = new ArrayList<>(starts(lumeo, directory));
+    try (var server = LumeoServer.start(lumeo, directory)) {
       figures.add(atRest(server));
       figures.addAll(load(server));
     }
-    Trees.delete(folder);
+    Trees.delete(directory);
     return figures;
   }
 
   /// The first start makes the pool, and is not counted.
-  private static List<Figure> starts(Path lumeo, Path folder)
+  private static List<Figure> starts(Path lumeo, Path directory)
       throws IOException, InterruptedException {
     var wall = new ArrayList<Double>();
     var processor = new ArrayList<Double>();
     for (int start = 0; start <= STARTS; start++) {
       var began = System.nanoTime();
-      try (var server = LumeoServer.start(lumeo, folder)) {
+      try (var server = LumeoServer.start(lumeo, directory)) {
         server.api().get("/health/ready");
         wall.add((System.nanoTime() - began) / 1e6);
         processor.add((double) Processes.times(server.pid()).own().toMillis());

@@ -58,9 +58,9 @@ final class SnapshotBenchmark {
   private static Figure measure(Path scratch, long mappedBytes, int behind, Measurement measurement)
       throws IOException, InterruptedException {
     var shared = Path.of("/dev/shm");
-    var folder =
+    var directory =
         Files.createTempDirectory(Files.isWritable(shared) ? shared : scratch, "lumeo-snapshot");
-    try (var volumes = Volumes.open(LargePool.make(folder, mappedBytes), null)) {
+    try (var volumes = Volumes.open(LargePool.make(directory, mappedBytes), null)) {
       if (behind > 0) {
         var origin = volumes.get(LargePool.VOLUME).id();
         volumes.createSnapshots(
@@ -72,7 +72,7 @@ final class SnapshotBenchmark {
     } catch (StorageFailure e) {
       throw new IOException(e.getMessage(), e);
     } finally {
-      Trees.delete(folder);
+      Trees.delete(directory);
     }
   }
 

@@ -48,15 +48,15 @@ public class ThinReadBenchmark {
   private final SplittableRandom random = new SplittableRandom(1);
   private final MemorySegment segment = Arena.ofAuto().allocate(READ_BYTES, READ_BYTES);
   private final ByteBuffer buffer = segment.asByteBuffer();
-  private @Nullable Path folder;
+  private @Nullable Path directory;
   private @Nullable Volumes volumes;
   private @Nullable BlockDevice device;
   private @Nullable FileChannel file;
 
   @Setup
   public void fill() throws IOException {
-    folder = Files.createTempDirectory("lumeo-read");
-    var files = PoolFiles.in(folder);
+    directory = Files.createTempDirectory("lumeo-read");
+    var files = PoolFiles.in(directory);
     volumes =
         Volumes.create(files, new Volumes.Format(64 << 10, 2 * SIZE_BYTES, 0, PoolOptions.DEFAULT));
     volumes.createVolume("volume", SIZE_BYTES, Set.of(), null, null);
@@ -83,11 +83,11 @@ public class ThinReadBenchmark {
 
   @TearDown
   public void delete() throws IOException {
-    if (device != null && volumes != null && file != null && folder != null) {
+    if (device != null && volumes != null && file != null && directory != null) {
       device.close();
       volumes.close();
       file.close();
-      Trees.delete(folder);
+      Trees.delete(directory);
     }
   }
 

@@ -5,12 +5,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Comparator;
 
-/// Folders with all that is in them.
+/// Directories with all that is in them.
 public final class Trees {
   private Trees() {}
 
-  public static void delete(Path folder) throws IOException {
-    try (var files = Files.walk(folder)) {
+  public static void delete(Path directory) throws IOException {
+    try (var files = Files.walk(directory)) {
       for (var file : files.sorted(Comparator.reverseOrder()).toList()) {
         Files.delete(file);
       }

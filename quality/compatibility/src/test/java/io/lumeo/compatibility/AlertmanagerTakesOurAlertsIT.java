@@ -31,13 +31,13 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("alerts")
 class AlertmanagerTakesOurAlertsIT {
 
-  @TempDir Path folder;
+  @TempDir Path directory;
   private final List<Delivery> log = new ArrayList<>();
 
   @Test
   void anAlertStandsThereUntilItIsOver() throws IOException {
     try (var alertmanager = start();
-        var database = Database.open(folder.resolve("state.db"))) {
+        var database = Database.open(directory.resolve("state.db"))) {
       var channel =
           new AlertmanagerChannel(
               "am", alertmanager.address(), Optional.empty(), Duration.ofSeconds(20), 0);
@@ -73,14 +73,14 @@ class AlertmanagerTakesOurAlertsIT {
   }
 
   private WebProgram start() throws IOException {
-    var configuration = folder.resolve("alertmanager.yml");
+    var configuration = directory.resolve("alertmanager.yml");
     Files.writeString(configuration, "route: {receiver: none}\nreceivers: [{name: none}]\n");
     var port = WebProgram.freePort();
     return WebProgram.ready(
         Tool.named("prometheus-alertmanager")
             .start(
                 "--config.file=" + configuration,
-                "--storage.path=" + folder.resolve("alertmanager"),
+                "--storage.path=" + directory.resolve("alertmanager"),
                 "--cluster.listen-address=",
                 "--web.listen-address=127.0.0.1:" + port),
         port);

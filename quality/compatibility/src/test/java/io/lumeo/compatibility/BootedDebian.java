@@ -14,8 +14,8 @@ import java.util.UUID;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 
-/// A folder with a Debian in it, whose systemd runs as the first process of namespaces of its own:
-/// services are started there as on a machine, and end with it. Needs root.
+/// A directory with a Debian in it, whose systemd runs as the first process of namespaces of its
+/// own: services are started there as on a machine, and end with it. Needs root.
 public final class BootedDebian implements AutoCloseable {
   private static final Duration LONG = Duration.ofMinutes(10);
 
@@ -52,7 +52,7 @@ public final class BootedDebian implements AutoCloseable {
     this.cgroup = cgroup;
   }
 
-  /// Puts a new Debian of this machine's release into a folder.
+  /// Puts a new Debian of this machine's release into a directory.
   ///
   /// @param packages those beyond the essential ones, with commas
   public static void install(Path tree, String packages) throws IOException {
@@ -68,7 +68,7 @@ public final class BootedDebian implements AutoCloseable {
         .expectSuccess();
   }
 
-  /// Boots what is in a folder, without a network, and returns when it takes commands.
+  /// Boots what is in a directory, without a network, and returns when it takes commands.
   static BootedDebian boot(Path tree) throws IOException {
     return boot(tree, List.of("unshare", "--net"));
   }

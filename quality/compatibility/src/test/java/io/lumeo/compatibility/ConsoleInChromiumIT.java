@@ -47,16 +47,16 @@ class ConsoleInChromiumIT {
 
   @Test
   void everyPageCanBeReadAndEveryJobBeDone(
-      @TempDir Path folder, @TempDir Path archive, @TempDir Path drivers) throws IOException {
-    makePool(folder, "760M");
+      @TempDir Path directory, @TempDir Path archive, @TempDir Path drivers) throws IOException {
+    makePool(directory, "760M");
     makePool(archive, "1G"); // which nobody serves
-    fill(folder);
-    rememberTheLastMonth(folder);
+    fill(directory);
+    rememberTheLastMonth(directory);
     try (var provider = OpenIdProvider.start();
-        var _ = LumeoUp.in(vouchedBy(provider, folder), withFakeDrivers(drivers))) {
+        var _ = LumeoUp.in(vouchedBy(provider, directory), withFakeDrivers(drivers))) {
       var browser =
           Tool.of(List.of(ROOT.resolve("app/console/build").toString()))
-              .with("LUMEO_DIR", folder.toString())
+              .with("LUMEO_DIR", directory.toString())
               .with("LUMEO_ARCHIVE", archive.toString())
               .with("NO_COLOR", "1")
               .within(Timeouts.LONG_JOB);
@@ -68,14 +68,14 @@ class ConsoleInChromiumIT {
     }
   }
 
-  /// `lumeo` with [FakeDriver] and [TroubledDriver] registered in `folder`.
-  private static Tool withFakeDrivers(Path folder) throws IOException {
-    var services = Files.createDirectories(folder.resolve("META-INF/services"));
+  /// `lumeo` with [FakeDriver] and [TroubledDriver] registered in `directory`.
+  private static Tool withFakeDrivers(Path directory) throws IOException {
+    var services = Files.createDirectories(directory.resolve("META-INF/services"));
     var drivers = List.of(FakeDriver.class, TroubledDriver.class);
     Files.write(
         services.resolve(StorageDriver.class.getName()),
         drivers.stream().map(Class::getName).toList());
-    var classPath = new StringBuilder(folder.toString());
+    var classPath = new StringBuilder(directory.toString());
     for (var driver : drivers) {
       var classes = driver.getProtectionDomain().getCodeSource().getLocation();
       classPath.append(':').append(Path.of(URI.create(classes.toString())));
@@ -84,39 +84,40 @@ class ConsoleInChromiumIT {
   }
 
   /// With much room for metadata, or the few blocks of one change could count as filling fast.
-  private static void makePool(Path folder, String size) {
-    WholeCommand.run("pool", "create", "--data-size", size, "--meta-size", "64M", "--dir", folder)
+  private static void makePool(Path directory, String size) {
+    WholeCommand.run(
+            "pool", "create", "--data-size", size, "--meta-size", "64M", "--dir", directory)
         .expectSuccess();
   }
 
   /// Volumes and a family of snapshots, which fill the pool enough for an alert. They are written
   /// before the server starts, whose agent would take them for a runaway writer.
-  private static void fill(Path folder) throws IOException {
+  private static void fill(Path directory) throws IOException {
     for (var volume : List.of("db 200G", "mail 80G", "builds 40G", "wiki 20G")) {
-      lumeo(folder, "volume create %s --tag production".formatted(volume));
+      lumeo(directory, "volume create %s --tag production".formatted(volume));
     }
-    write(folder, "db", 0, 300);
-    write(folder, "mail", 0, 120);
-    write(folder, "builds", 0, 60);
-    lumeo(folder, "snapshot create db db-monday");
-    write(folder, "db", 40, 90);
-    lumeo(folder, "snapshot create db db-tuesday");
-    lumeo(folder, "snapshot create mail mail-tuesday");
-    write(folder, "db", 100, 50);
-    lumeo(folder, "volume clone db-monday db-trial");
-    write(folder, "db-trial", 0, 20);
-    lumeo(folder, "snapshot create db-trial db-trial-done");
+    write(directory, "db", 0, 300);
+    write(directory, "mail", 0, 120);
+    write(directory, "builds", 0, 60);
+    lumeo(directory, "snapshot create db db-monday");
+    write(directory, "db", 40, 90);
+    lumeo(directory, "snapshot create db db-tuesday");
+    lumeo(directory, "snapshot create mail mail-tuesday");
+    write(directory, "db", 100, 50);
+    lumeo(directory, "volume clone db-monday db-trial");
+    write(directory, "db-trial", 0, 20);
+    lumeo(directory, "snapshot create db-trial db-trial-done");
   }
 
-  private static void lumeo(Path folder, String words) {
+  private static void lumeo(Path directory, String words) {
     WholeCommand.run(
-            Stream.concat(Stream.of(words.split(" ")), Stream.of("--dir", folder)).toArray())
+            Stream.concat(Stream.of(words.split(" ")), Stream.of("--dir", directory)).toArray())
         .expectSuccess();
   }
 
-  private static void write(Path folder, String volume, long fromMebibytes, long mebibytes)
+  private static void write(Path directory, String volume, long fromMebibytes, long mebibytes)
       throws IOException {
-    try (var volumes = Volumes.open(PoolFiles.in(folder), null);
+    try (var volumes = Volumes.open(PoolFiles.in(directory), null);
         var device = volumes.open(volume);
         var arena = Arena.ofConfined()) {
       var data = arena.allocate(1 << 20).fill((byte) 7);
@@ -128,14 +129,14 @@ class ConsoleInChromiumIT {
   }
 
   /// For a month the pool has been filling, up to about what it holds when the visitors come.
-  private static void rememberTheLastMonth(Path folder) throws IOException {
-    var shown = WholeCommand.run("pool", "show", "--output", "json", "--dir", folder);
+  private static void rememberTheLastMonth(Path directory) throws IOException {
+    var shown = WholeCommand.run("pool", "show", "--output", "json", "--dir", directory);
     var uuid = UUID.matcher(shown.expectSuccess().stdout());
     assertThat(uuid.find()).as("%s", shown).isTrue();
     var key = new SeriesKey("local", uuid.group(1), Measure.DATA_USED);
     var now = Instant.now();
     try (var database =
-        Database.open(Files.createDirectories(folder.resolve("state")).resolve("state.db"))) {
+        Database.open(Files.createDirectories(directory.resolve("state")).resolve("state.db"))) {
       var samples = Samples.open(database);
       samples.addAll(
           IntStream.rangeClosed(1, HOURS)
@@ -150,19 +151,19 @@ class ConsoleInChromiumIT {
     }
   }
 
-  /// The folder, whose server is told of the provider.
-  private static Path vouchedBy(OpenIdProvider provider, Path folder) throws IOException {
+  /// The directory, whose server is told of the provider.
+  private static Path vouchedBy(OpenIdProvider provider, Path directory) throws IOException {
     var secret =
         Files.createFile(
-            folder.resolve("oidc.secret"),
+            directory.resolve("oidc.secret"),
             PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
     Files.writeString(secret, OpenIdProvider.SECRET);
     Files.writeString(
-        folder.resolve("lumeo.yaml"),
+        directory.resolve("lumeo.yaml"),
         """
         state: %1$s/state
         audit: {file: %1$s/state/audit.jsonl}
-        hosts: [{name: local, kind: pool, folder: %1$s}]
+        hosts: [{name: local, kind: pool, directory: %1$s}]
         metrics: {port: 0}
         server:
           oidc:
@@ -172,7 +173,7 @@ class ConsoleInChromiumIT {
             secretFile: %4$s
             roles: {operator: [staff]}
         """
-            .formatted(folder, provider.issuer(), OpenIdProvider.CLIENT, secret));
-    return folder;
+            .formatted(directory, provider.issuer(), OpenIdProvider.CLIENT, secret));
+    return directory;
   }
 }

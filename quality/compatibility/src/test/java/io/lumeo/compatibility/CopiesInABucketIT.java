@@ -42,19 +42,19 @@ class CopiesInABucketIT {
   private final Map<String, String> variables = new HashMap<>();
   private final Random random = new Random(1);
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @Test
   void aSnapshotGoesThereAndComesBack() throws IOException, StorageFailure {
-    try (var cluster = S3Cluster.start(folder)) {
-      var about = Files.writeString(folder.resolve("about"), "makes the bucket");
+    try (var cluster = S3Cluster.start(directory)) {
+      var about = Files.writeString(directory.resolve("about"), "makes the bucket");
       cluster.lumeo("client upload " + about + " backups/").expectSuccess();
       var key = cluster.key("host1 --for backups/host+1/");
-      variables.put("LUMEO_DIR", folder.resolve("home").toString());
+      variables.put("LUMEO_DIR", directory.resolve("home").toString());
       variables.put("AWS_ENDPOINT_URL", cluster.https());
       variables.put("AWS_ACCESS_KEY_ID", key.id());
       variables.put("AWS_SECRET_ACCESS_KEY", "wrong");
-      ok("pool create --data-size 64M --dir " + folder.resolve("home"));
+      ok("pool create --data-size 64M --dir " + directory.resolve("home"));
       ok("volume create v " + (9 * MIB + 4096));
 
       assertThat(lumeo("bucket list " + URL).stderr()).contains("AWS_CA_BUNDLE");
@@ -77,12 +77,12 @@ class CopiesInABucketIT {
     var address = LocalCluster.randomLoopback();
     try (var minio = startMinio(address + ":9000", key)) {
       minio.await(() -> makesBucket("http://" + address + ":9000/backups", key));
-      variables.put("LUMEO_DIR", folder.resolve("home").toString());
+      variables.put("LUMEO_DIR", directory.resolve("home").toString());
       variables.put("AWS_ENDPOINT_URL", "http://" + address + ":9000");
       variables.put("AWS_REGION", REGION);
       variables.put("AWS_ACCESS_KEY_ID", key.id());
       variables.put("AWS_SECRET_ACCESS_KEY", "wrong");
-      ok("pool create --data-size 64M --dir " + folder.resolve("home"));
+      ok("pool create --data-size 64M --dir " + directory.resolve("home"));
       ok("volume create v " + (9 * MIB + 4096));
 
       assertThat(lumeo("volume copy v " + URL).stderr()).contains("check AWS_SECRET_ACCESS_KEY");
@@ -112,8 +112,8 @@ class CopiesInABucketIT {
             "--address",
             address,
             "--certs-dir",
-            folder.resolve("certs"),
-            folder.resolve("minio"));
+            directory.resolve("certs"),
+            directory.resolve("minio"));
   }
 
   private static boolean makesBucket(String url, S3Cluster.Key key) {
@@ -171,8 +171,8 @@ class CopiesInABucketIT {
   }
 
   private void bringBack() throws IOException {
-    var back = folder.resolve("back");
-    assertThat(ok("snapshot copy " + URL + ":v@monday " + folder.resolve("home")))
+    var back = directory.resolve("back");
+    assertThat(ok("snapshot copy " + URL + ":v@monday " + directory.resolve("home")))
         .contains("already");
     assertThat(lumeo("snapshot copy " + URL + ":v@monday " + back + " -n").stdout())
         .contains("would");
@@ -230,7 +230,7 @@ class CopiesInABucketIT {
   }
 
   private void write(long offset, byte[] bytes) throws IOException {
-    try (var volumes = Volumes.open(PoolFiles.in(folder.resolve("home")), null);
+    try (var volumes = Volumes.open(PoolFiles.in(directory.resolve("home")), null);
         var device = volumes.open("v")) {
       device.write(offset, MemorySegment.ofArray(bytes));
       device.flush();
@@ -238,7 +238,7 @@ class CopiesInABucketIT {
   }
 
   private byte[] content(String pool, String name) throws IOException {
-    try (var volumes = Volumes.open(PoolFiles.in(folder.resolve(pool)), null);
+    try (var volumes = Volumes.open(PoolFiles.in(directory.resolve(pool)), null);
         var device = volumes.open(name)) {
       var bytes = new byte[(int) device.sizeBytes()];
       device.read(0, MemorySegment.ofArray(bytes));

@@ -25,7 +25,7 @@ class EveryCommandAboutHostsIT {
 
   private static final long MIB = 1 << 20;
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @ParameterizedTest
   @ValueSource(strings = {"lvm.md", "agent.md"})
@@ -34,7 +34,7 @@ class EveryCommandAboutHostsIT {
     assertThat(document.steps()).hasSizeGreaterThan(8);
     writeConfiguration(Files.readString(document.file()));
     try (var rig = KernelRig.boot(List.of(disk("sdb", 1500), disk("sdc", 200)))) {
-      var host = new HostShell(rig, folder);
+      var host = new HostShell(rig, directory);
       for (var step : document.steps()) {
         if (step.commands().contains("--auto-extend-at")) {
           rig.letDmeventdWatch(); // before, it would only make each command slower
@@ -57,14 +57,14 @@ class EveryCommandAboutHostsIT {
     if (begin >= 0) {
       var text = page.substring(begin + 8, page.indexOf("```", begin + 8));
       Files.writeString(
-          folder.resolve("lumeo.yaml"),
-          text.replace("/var/lib/lumeo", folder.resolve("state").toString())
-              .replace("/var/log/lumeo", folder.resolve("log").toString()));
+          directory.resolve("lumeo.yaml"),
+          text.replace("/var/lib/lumeo", directory.resolve("state").toString())
+              .replace("/var/log/lumeo", directory.resolve("log").toString()));
     }
   }
 
   private Path disk(String name, long mib) throws IOException {
-    var file = folder.resolve(name);
+    var file = directory.resolve(name);
     FileDevice.create(file, mib * MIB).close();
     return file;
   }

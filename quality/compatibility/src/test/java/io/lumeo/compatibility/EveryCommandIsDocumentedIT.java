@@ -162,17 +162,17 @@ class EveryCommandIsDocumentedIT {
     return pages;
   }
 
-  /// The texts of the files whose path from `folder` matches `pattern`. The folders above it do not
-  /// count, as a checkout may be called anything.
-  private static List<String> texts(Path folder, String pattern) throws IOException {
+  /// The texts of the files whose path from `directory` matches `pattern`. The directories above it
+  /// do not count, as a checkout may be called anything.
+  private static List<String> texts(Path directory, String pattern) throws IOException {
     var texts = new ArrayList<String>();
-    try (var files = Files.walk(folder)) {
-      var matching = files.filter(path -> folder.relativize(path).toString().matches(pattern));
+    try (var files = Files.walk(directory)) {
+      var matching = files.filter(path -> directory.relativize(path).toString().matches(pattern));
       for (var file : matching.sorted().toList()) {
         texts.add(Files.readString(file));
       }
     }
-    assertThat(texts).as("files below " + folder).isNotEmpty();
+    assertThat(texts).as("files below " + directory).isNotEmpty();
     return texts;
   }
 }

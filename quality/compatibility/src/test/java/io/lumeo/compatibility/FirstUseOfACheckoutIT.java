@@ -40,7 +40,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class FirstUseOfACheckoutIT {
   private static final Path ROOT = Path.of(System.getProperty("lumeo.root")).toAbsolutePath();
   private static final Path BUILT = ROOT.resolve("app/server/target/lumeo");
-  private static final List<String> FOLDERS =
+  private static final List<String> DIRECTORIES =
       List.of(
           "base", "engine", "net", "storage", "cluster", "drivers", "operations", "app", "quality");
 
@@ -198,16 +198,16 @@ class FirstUseOfACheckoutIT {
 
   /// Whatever the server comes to use one day.
   @Test
-  void everyFolderOfModulesButTheTestsIsLookedAt() throws IOException {
+  void everyDirectoryOfModulesButTheTestsIsLookedAt() throws IOException {
     buildWithoutTraining();
     touch(checkout.resolve("app/server"), "src/main");
     counting().run("--version").expectSuccess();
     int builds = 1;
-    for (var folder : FOLDERS.subList(0, FOLDERS.size() - 1)) {
-      touch(checkout.resolve(folder), "src/main");
+    for (var directory : DIRECTORIES.subList(0, DIRECTORIES.size() - 1)) {
+      touch(checkout.resolve(directory), "src/main");
       counting().run("--version").expectSuccess();
       builds++;
-      assertThat(builds()).as("builds after a change in " + folder).isEqualTo(builds);
+      assertThat(builds()).as("builds after a change in " + directory).isEqualTo(builds);
     }
     var page = checkout.resolve("app/console/src/main/web/console.tsx");
     Files.setLastModifiedTime(page, FileTime.from(Instant.now()));
@@ -296,12 +296,12 @@ class FirstUseOfACheckoutIT {
     }
   }
 
-  /// Changes a source somewhere under `folder`.
-  private static void touch(Path folder, String kind) throws IOException {
-    try (var files = Files.walk(folder)) {
+  /// Changes a source somewhere under `directory`.
+  private static void touch(Path directory, String kind) throws IOException {
+    try (var files = Files.walk(directory)) {
       var source =
           files
-              .filter(file -> ("/" + folder.relativize(file)).contains("/" + kind + "/"))
+              .filter(file -> ("/" + directory.relativize(file)).contains("/" + kind + "/"))
               .filter(file -> file.toString().endsWith(".java"))
               .findFirst()
               .orElseThrow();
@@ -309,11 +309,11 @@ class FirstUseOfACheckoutIT {
     }
   }
 
-  /// Our modules' folders by their names.
+  /// Our modules' directories by their names.
   private static Map<String, Path> modules() throws IOException {
     var modules = new TreeMap<String, Path>();
-    for (var folder : FOLDERS) {
-      try (Stream<Path> files = Files.walk(ROOT.resolve(folder))) {
+    for (var directory : DIRECTORIES) {
+      try (Stream<Path> files = Files.walk(ROOT.resolve(directory))) {
         for (var file : files.filter(file -> file.endsWith("pom.xml")).toList()) {
           var artifact = ARTIFACT.matcher(Files.readString(file));
           assertThat(artifact.find()).as("the name of " + file).isTrue();

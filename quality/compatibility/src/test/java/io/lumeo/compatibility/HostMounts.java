@@ -11,16 +11,16 @@ import java.util.Deque;
 /// NBD exports as block devices of this machine, by nbdfuse and a loop device, and file systems
 /// mounted from them. Closing undoes everything, last first. Needs root and `/dev/fuse`.
 public final class HostMounts implements AutoCloseable {
-  private final Path folder;
+  private final Path directory;
   private final Deque<Runnable> undo = new ArrayDeque<>();
 
-  public HostMounts(Path folder) {
-    this.folder = folder;
+  public HostMounts(Path directory) {
+    this.directory = directory;
   }
 
   /// Makes the export a block device and answers its name, such as `/dev/loop3`.
   public String attach(String uri) throws IOException {
-    var point = Files.createTempDirectory(folder, "nbdfuse");
+    var point = Files.createTempDirectory(directory, "nbdfuse");
     var pidFile = Path.of(point + ".pid");
     var server =
         Tool.named("nbdfuse")
@@ -44,7 +44,7 @@ public final class HostMounts implements AutoCloseable {
 
   /// Mounts the file system on the device and answers where.
   public Path mount(String device, String options) throws IOException {
-    var point = Files.createTempDirectory(folder, "mount");
+    var point = Files.createTempDirectory(directory, "mount");
     Tool.named("mount").run("-o", options, device, point).expectSuccess();
     undo.push(() -> Mounts.unmount(point));
     return point;

@@ -32,17 +32,17 @@ public final class HostShell {
   private static final Pattern ASSIGNMENT = Pattern.compile("([a-z]+)=\\$\\((.*)\\)");
 
   private final KernelRig rig;
-  private final Path folder;
+  private final Path directory;
   private final TimeSource time;
   private final Monitoring.Factory monitoring;
   private final Map<String, String> variables = new TreeMap<>();
   private Commands commands;
 
   /// A shell in which no agent is started.
-  public HostShell(KernelRig rig, Path folder) {
+  public HostShell(KernelRig rig, Path directory) {
     this(
         rig,
-        folder,
+        directory,
         TimeSource.system(),
         _ -> {
           throw new AssertionError("a page starts no agent");
@@ -51,10 +51,10 @@ public final class HostShell {
 
   /// @param time by which `lumeo` goes
   /// @param monitoring watches for the agent
-  public HostShell(KernelRig rig, Path folder, TimeSource time, Monitoring.Factory monitoring) {
+  public HostShell(KernelRig rig, Path directory, TimeSource time, Monitoring.Factory monitoring) {
     this.rig = rig;
     this.commands = rig.commands();
-    this.folder = folder;
+    this.directory = directory;
     this.time = time;
     this.monitoring = monitoring;
   }
@@ -146,8 +146,8 @@ public final class HostShell {
   public ProcessEnvironment surroundings() {
     return new ProcessEnvironment(
         _ -> Optional.empty(),
-        folder.resolve("lumeo.yaml"),
-        folder.resolve("state"),
+        directory.resolve("lumeo.yaml"),
+        directory.resolve("state"),
         new Connections() {
           @Override
           public Commands local(boolean sudo) {

@@ -64,7 +64,7 @@ public final class KilledProcess {
                 "-cp",
                 System.getProperty("java.class.path"),
                 KilledProcess.class.getName(),
-                guest.folder().toString()));
+                guest.directory().toString()));
     line.addAll(List.of(what));
     var process = new ProcessBuilder(line).redirectError(ProcessBuilder.Redirect.INHERIT).start();
     try (var from = new DataInputStream(process.getInputStream());
@@ -113,8 +113,8 @@ public final class KilledProcess {
     to.flush();
   }
 
-  /// The process: applies the change, in JSON, to the guest whose folder it is given, or looks into
-  /// one of its snapshots.
+  /// The process: applies the change, in JSON, to the guest whose directory it is given, or looks
+  /// into one of its snapshots.
   public static void main(String[] arguments) throws InvalidJson, StorageFailure {
     var system = LvmGuest.system(new Relayed(System.in, System.out), Path.of(arguments[0]), 0);
     if (arguments[1].equals("inspect")) {

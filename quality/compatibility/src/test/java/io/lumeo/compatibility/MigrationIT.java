@@ -58,7 +58,7 @@ class MigrationIT {
 
   private static CephRig ceph;
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private final Random random = new Random(1);
 
@@ -78,8 +78,8 @@ class MigrationIT {
   @Test
   void fromLvmToCephAndBackWhileItIsWrittenTo() throws Exception {
     configure("{name: host, kind: lvm}");
-    try (var guest = LvmGuest.boot(folder, 300)) {
-      var shell = new HostShell(guest.rig, folder);
+    try (var guest = LvmGuest.boot(directory, 300)) {
+      var shell = new HostShell(guest.rig, directory);
       guest.shell("lvcreate -q -T -L 200M --poolmetadatasize 4M -V 48M -n data vg/pool");
       guest.mountNew("ext4", "data");
       guest.shell("dd if=/dev/urandom of=/mnt/data/much bs=1M count=12 conv=fsync");
@@ -90,7 +90,7 @@ class MigrationIT {
       shell.run("lumeo migration start host:data ceph", "to Ceph");
       assertThat(shell.run("! lumeo migration finish host:data", "too early"))
           .contains("is mounted at /mnt/data");
-      var stop = Files.writeString(folder.resolve("stop.sh"), STOP);
+      var stop = Files.writeString(directory.resolve("stop.sh"), STOP);
       assertThat(shell.run("lumeo migration finish host:data -- sh " + stop, "to Ceph"))
           .contains("is now ceph:data");
       guest.expectWritten("data");
@@ -112,7 +112,7 @@ class MigrationIT {
   }
 
   private void moveBackWhileQemuWrites(HostShell shell) throws Exception {
-    var socket = folder.resolve("qemu.sock");
+    var socket = directory.resolve("qemu.sock");
     var stopped = new CountDownLatch(1);
     var writer = new FutureTask<>(() -> keepWriting(socket, stopped));
     try (var _ =
@@ -149,16 +149,16 @@ class MigrationIT {
 
   @Test
   void thereAndBackBetweenCephAndAPoolAndACluster() throws Exception {
-    var pool = folder.resolve("pool");
+    var pool = directory.resolve("pool");
     WholeCommand.run("pool", "create", "--dir", pool, "--data-size", "256M").expectSuccess();
-    try (var cluster = InProcessCluster.start(folder.resolve("c"), 1, 3, 1)) {
+    try (var cluster = InProcessCluster.start(directory.resolve("c"), 1, 3, 1)) {
       configure(
-          "{name: own, kind: pool, folder: %s}".formatted(pool),
+          "{name: own, kind: pool, directory: %s}".formatted(pool),
           "{name: fs, kind: lumeofs, credentials: %s}".formatted(cluster.credentials()));
       model = new byte[8 * MIB];
       random.nextBytes(model);
       Arrays.fill(model, 2 * MIB, model.length, (byte) 0);
-      ceph.rbd("import", Files.write(folder.resolve("image"), model), "disk");
+      ceph.rbd("import", Files.write(directory.resolve("image"), model), "disk");
 
       move("ceph", "own");
       try (var volumes = Volumes.open(PoolFiles.in(pool), null);
@@ -180,7 +180,7 @@ class MigrationIT {
 
   /// Returns what the start has said.
   private String move(String from, String to) {
-    var config = folder.resolve("lumeo.yaml");
+    var config = directory.resolve("lumeo.yaml");
     var started =
         WholeCommand.run("migration", "start", from + ":disk", to, "--config", config)
             .expectSuccess();
@@ -211,18 +211,18 @@ class MigrationIT {
             .map(option -> option.getKey() + ": " + option.getValue())
             .collect(Collectors.joining(", "));
     Files.writeString(
-        folder.resolve("lumeo.yaml"),
+        directory.resolve("lumeo.yaml"),
         """
         state: %1$s/state
         audit: {file: %1$s/audit.jsonl}
         hosts: [{name: ceph, kind: ceph, %2$s}, %3$s]
         """
-            .formatted(folder, options, String.join(", ", hosts)));
+            .formatted(directory, options, String.join(", ", hosts)));
   }
 
   /// What Ceph's own program reads.
   private byte[] export(String image) throws IOException {
-    var file = folder.resolve("exported");
+    var file = directory.resolve("exported");
     Files.deleteIfExists(file);
     ceph.rbd("export", "--no-progress", image, file);
     return Files.readAllBytes(file);

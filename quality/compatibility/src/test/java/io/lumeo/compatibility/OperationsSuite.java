@@ -103,15 +103,15 @@ public abstract class OperationsSuite {
     void close() throws IOException;
   }
 
-  private Path folder;
+  private Path directory;
   private Place place;
   private @Nullable Inventory seen;
 
-  public abstract Place open(Path folder) throws Exception;
+  public abstract Place open(Path directory) throws Exception;
 
   @BeforeAll
   void begin(@TempDir Path own) throws Exception {
-    folder = own;
+    directory = own;
     place = open(own);
   }
 
@@ -425,7 +425,7 @@ public abstract class OperationsSuite {
     place.write("sentinel");
     snapshot("quiet", "looked-into", tags());
     place.write("later");
-    var restored = Files.createDirectory(folder.resolve("restored"));
+    var restored = Files.createDirectory(directory.resolve("restored"));
     var request =
         new InspectionRequest(
             uuid("looked-into"),

@@ -36,22 +36,22 @@ class PackagesIT {
 
   @TempDir private static Path scratch;
 
-  /// The folder of the packages. Their caches take minutes to make, so only the nightly check and
-  /// nightly tests have them.
+  /// The directory of the packages. Their caches take minutes to make, so only the nightly check
+  /// and nightly tests have them.
   private static Path dist(boolean withCaches) {
-    var folder = scratch.resolve(withCaches ? "dist" : "quick");
-    if (Files.notExists(folder)) {
+    var dir = scratch.resolve(withCaches ? "dist" : "quick");
+    if (Files.notExists(dir)) {
       var dist = ROOT.resolve("packaging/dist").toString();
       Tool.of(withCaches ? List.of(dist) : List.of(dist, "--quick"))
           .with("JAVA_HOME", System.getProperty("java.home"))
           .within(Timeouts.LONG_JOB)
-          .run(folder)
+          .run(dir)
           .expectSuccess();
     }
-    return folder;
+    return dir;
   }
 
-  /// Runs what follows in another root folder, with mounts that end with it.
+  /// Runs what follows in another root directory, with mounts that end with it.
   private static Tool in(Path root, String user, String... words) {
     var command = new ArrayList<>(OwnMounts.with());
     command.addAll(
@@ -70,8 +70,8 @@ class PackagesIT {
     return find(dist(Boolean.getBoolean("nightly")), glob);
   }
 
-  private static Path find(Path folder, String glob) throws IOException {
-    try (var files = Files.newDirectoryStream(folder, glob)) {
+  private static Path find(Path dir, String glob) throws IOException {
+    try (var files = Files.newDirectoryStream(dir, glob)) {
       return files.iterator().next();
     }
   }
@@ -241,7 +241,7 @@ class PackagesIT {
           - name: this-host
             kind: lvm
         server:
-          pool: {folder: /srv/pool}
+          pool: {directory: /srv/pool}
         """);
     var more = tree.resolve("etc/systemd/system/lumeo-server.service.d");
     Files.writeString(

@@ -16,8 +16,8 @@ import java.util.ArrayList;
 import java.util.List;
 import org.assertj.core.api.SoftAssertions;
 
-/// Runs the commands of a page as a reader would, and compares what they print: in an empty folder,
-/// with `lumeo` on the path, mounts and all.
+/// Runs the commands of a page as a reader would, and compares what they print: in an empty
+/// directory, with `lumeo` on the path, mounts and all.
 ///
 /// Each page has a network, a mount table and process numbers of its own, so that it meets neither
 /// another page's server nor the machine's, and leaves nothing behind.
@@ -67,9 +67,9 @@ public record PageRunner(Path scratch) {
 
   private void run(Document document, String setUp, List<String> namespaces)
       throws IOException, InterruptedException {
-    var folder = Files.createTempDirectory(scratch, "page");
-    var errors = folder.resolveSibling(folder.getFileName() + ".err").toFile();
-    var output = runScript(folder, PRELUDE + setUp + document.script(), errors, namespaces);
+    var directory = Files.createTempDirectory(scratch, "page");
+    var errors = directory.resolveSibling(directory.getFileName() + ".err").toFile();
+    var output = runScript(directory, PRELUDE + setUp + document.script(), errors, namespaces);
     var process = output.process();
     if (process.exitValue() != 0) {
       fail(
@@ -104,9 +104,9 @@ public record PageRunner(Path scratch) {
 
   private record Output(Process process, String text) {}
 
-  private Output runScript(Path folder, String text, File errors, List<String> namespaces)
+  private Output runScript(Path directory, String text, File errors, List<String> namespaces)
       throws IOException, InterruptedException {
-    var script = folder.resolveSibling(folder.getFileName() + ".sh");
+    var script = directory.resolveSibling(directory.getFileName() + ".sh");
     Files.writeString(script, text);
     var line =
         new ArrayList<>(List.of("timeout", "--kill-after=10", Timeouts.LONG_JOB.toSeconds() + "s"));
@@ -114,12 +114,12 @@ public record PageRunner(Path scratch) {
     options.addAll(namespaces);
     line.addAll(OwnMounts.with(options.toArray(String[]::new)));
     line.addAll(List.of("bash", script.toString()));
-    var builder = new ProcessBuilder(line).directory(folder.toFile()).redirectError(errors);
+    var builder = new ProcessBuilder(line).directory(directory.toFile()).redirectError(errors);
     builder
         .environment()
         .put(
             "PATH",
-            launcher(folder)
+            launcher(directory)
                 + ":"
                 + ROOT.resolve("bin")
                 + ":"
@@ -131,7 +131,7 @@ public record PageRunner(Path scratch) {
     builder.environment().remove("AWS_CA_BUNDLE"); // rclone fails with one
     var process = builder.start();
     process.getOutputStream().close();
-    var output = folder.resolveSibling(folder.getFileName() + ".out");
+    var output = directory.resolveSibling(directory.getFileName() + ".out");
     try (var stream = process.getInputStream()) {
       Files.copy(stream, output);
     }
@@ -139,7 +139,7 @@ public record PageRunner(Path scratch) {
     return new Output(process, Files.readString(output, StandardCharsets.UTF_8));
   }
 
-  /// A folder with a `lumeo` that keeps what a server prints apart from what the page prints.
+  /// A directory with a `lumeo` that keeps what a server prints apart from what the page prints.
   private Path launcher(Path page) throws IOException {
     var bin = Files.createDirectory(page.resolveSibling(page.getFileName() + ".bin"));
     var lumeo = bin.resolve("lumeo");

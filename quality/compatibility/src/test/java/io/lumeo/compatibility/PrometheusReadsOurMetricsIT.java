@@ -50,7 +50,7 @@ class PrometheusReadsOurMetricsIT {
   private static final Pattern ALERT =
       Pattern.compile("\"alertname\":\"(\\w+)\"[^}]*?\"severity\":\"(\\w+)\"");
 
-  @TempDir Path folder;
+  @TempDir Path directory;
   private final MetricsPage page = new MetricsPage();
 
   @Test
@@ -73,7 +73,7 @@ class PrometheusReadsOurMetricsIT {
     }
     assertThat(rules.size()).isGreaterThan(30);
     // JSON is YAML.
-    var panels = Files.writeString(folder.resolve("panels.yaml"), file.toString());
+    var panels = Files.writeString(directory.resolve("panels.yaml"), file.toString());
     Tool.named("promtool").run("check", "rules", panels).expectSuccess();
   }
 
@@ -108,7 +108,7 @@ class PrometheusReadsOurMetricsIT {
   @Test
   void theLinterHasNothingToSayAboutTheMetrics() throws IOException {
     page.update(everything(), Instant.now());
-    var text = folder.resolve("metrics");
+    var text = directory.resolve("metrics");
     Files.write(text, page.text(Instant.now()));
     var result = Tool.named("sh").run("-c", "exec promtool check metrics < \"$1\"", "sh", text);
     assertThat(result.stdout() + result.stderr()).isEmpty();
@@ -147,7 +147,7 @@ class PrometheusReadsOurMetricsIT {
   /// What a running agent serves, by its own server: a real pool, and a policy for a volume in it.
   @Test
   void prometheusReadsTheAgentsOwnPage() throws Exception {
-    var pool = Files.createDirectory(folder.resolve("images"));
+    var pool = Files.createDirectory(directory.resolve("images"));
     var format = new Volumes.Format(64 << 10, 32L << 20, 4L << 20, PoolOptions.DEFAULT);
     try (var volumes = Volumes.create(PoolFiles.in(pool), format)) {
       volumes.createVolume("web", 64L << 20, Set.of(), null, null);
@@ -155,16 +155,16 @@ class PrometheusReadsOurMetricsIT {
     var port = WebProgram.freePort();
     var configuration =
         Files.writeString(
-            folder.resolve("lumeo.yaml"),
+            directory.resolve("lumeo.yaml"),
             """
             state: %1$s/state
             audit: {file: %1$s/audit.jsonl}
             metrics: {port: %2$d}
-            hosts: [{name: images, kind: pool, folder: %3$s}]
+            hosts: [{name: images, kind: pool, directory: %3$s}]
             policies: [{id: nightly, volumes: [{name: web}], schedule: "@daily"}]
             monitors: {pollInterval: 1s}
             """
-                .formatted(folder, port, pool));
+                .formatted(directory, port, pool));
     var parts =
         new Agent.Parts(
             TimeSource.system(),
@@ -230,7 +230,7 @@ class PrometheusReadsOurMetricsIT {
   }
 
   private WebProgram start(int metrics) throws IOException {
-    var configuration = folder.resolve("prometheus.yml");
+    var configuration = directory.resolve("prometheus.yml");
     Files.writeString(
         configuration,
         """
@@ -246,7 +246,7 @@ class PrometheusReadsOurMetricsIT {
         Tool.named("prometheus")
             .start(
                 "--config.file=" + configuration,
-                "--storage.tsdb.path=" + folder.resolve("data"),
+                "--storage.tsdb.path=" + directory.resolve("data"),
                 "--web.listen-address=127.0.0.1:" + port),
         port);
   }

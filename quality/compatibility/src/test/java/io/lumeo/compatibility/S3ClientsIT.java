@@ -40,8 +40,8 @@ class S3ClientsIT {
   private S3Cluster cluster;
 
   @BeforeAll
-  void start(@TempDir(factory = InMemory.class) Path folder) throws IOException {
-    cluster = S3Cluster.start(folder);
+  void start(@TempDir(factory = InMemory.class) Path directory) throws IOException {
+    cluster = S3Cluster.start(directory);
   }
 
   @AfterAll
@@ -80,11 +80,11 @@ class S3ClientsIT {
         var files = ClusterFiles.open(admin);
         var script = Objects.requireNonNull(getClass().getResourceAsStream("s3_sdk.py"))) {
       var body = new ByteArrayInputStream("a file".getBytes(UTF_8));
-      files.put("folder/file", body, 0, Map.of("owner", "anna"), Precondition.NONE);
+      files.put("directory/file", body, 0, Map.of("owner", "anna"), Precondition.NONE);
 
       python.run(new String(script.readAllBytes(), UTF_8)).expectSuccess();
 
-      var object = files.head("folder/object").orElseThrow();
+      var object = files.head("directory/object").orElseThrow();
       assertThat(object.metadata()).containsEntry("owner", "bo");
       assertThat(files.read(object, 0, object.sizeBytes())).hasContent("an object");
     }
@@ -116,7 +116,7 @@ class S3ClientsIT {
                 "gateway gateway-1,rpc,enable-versioning,own,done"),
             "master-1.access",
             List.of(
-                "admin admin,rpc,put,folder/file,done",
+                "admin admin,rpc,put,directory/file,done",
                 "gateway gateway-1,rpc,purge,own/k,done",
                 "gateway gateway-1,rpc,complete-upload,parts/k,done",
                 "gateway gateway-1,rpc,put,plain/k,stale"));
@@ -140,12 +140,12 @@ class S3ClientsIT {
   /// Over HTTP it signs each chunk.
   @Nightly
   @Test
-  void resticBacksUpPrunesChecksAndRestores(@TempDir Path folder) throws IOException {
+  void resticBacksUpPrunesChecksAndRestores(@TempDir Path directory) throws IOException {
     var restic =
         S3Cluster.client(cluster.key("restic --for restic/one/"), "restic", "--no-cache")
             .with("RESTIC_PASSWORD", "secret")
             .with("RESTIC_REPOSITORY", "s3:" + cluster.http() + "/restic/one");
-    var source = tree(folder);
+    var source = tree(directory);
     restic.run("init").expectSuccess();
     restic.run("backup", source).expectSuccess();
     Files.delete(source.resolve("half"));
@@ -154,13 +154,13 @@ class S3ClientsIT {
 
     var overTls = restic.with("RESTIC_REPOSITORY", "s3:" + cluster.https() + "/restic/one");
     overTls.run("--cacert", cluster.certificate(), "check", "--read-data").expectSuccess();
-    restic.run("restore", "latest", "--target", folder.resolve("back")).expectSuccess();
-    requireSame(source, folder.resolve("back" + source));
+    restic.run("restore", "latest", "--target", directory.resolve("back")).expectSuccess();
+    requireSame(source, directory.resolve("back" + source));
   }
 
   @Nightly
   @Test
-  void rcloneSyncsCopiesInPartsAndPurges(@TempDir Path folder) throws IOException {
+  void rcloneSyncsCopiesInPartsAndPurges(@TempDir Path directory) throws IOException {
     var rclone =
         S3Cluster.client(
                 cluster.key("rclone --role administrator"),
@@ -175,21 +175,21 @@ class S3ClientsIT {
             .with("RCLONE_S3_UPLOAD_CUTOFF", "5M")
             .with("RCLONE_S3_COPY_CUTOFF", "5M")
             .with("RCLONE_S3_LIST_CHUNK", "2");
-    var source = tree(folder);
+    var source = tree(directory);
     rclone.run("sync", source, ":s3:rclone/a").expectSuccess();
     Files.delete(source.resolve("half"));
     rclone.run("sync", source, ":s3:rclone/a").expectSuccess();
     rclone.run("move", ":s3:rclone/a", ":s3:rclone/b").expectSuccess();
     rclone.run("check", source, ":s3:rclone/b").expectSuccess();
-    rclone.run("copy", ":s3:rclone/b", folder.resolve("back")).expectSuccess();
-    requireSame(source, folder.resolve("back"));
+    rclone.run("copy", ":s3:rclone/b", directory.resolve("back")).expectSuccess();
+    requireSame(source, directory.resolve("back"));
     rclone.run("purge", ":s3:rclone").expectSuccess();
     assertThat(rclone.run("lsd", ":s3:").expectSuccess().stdout()).doesNotContain("rclone");
   }
 
   @Nightly
   @Test
-  void s3cmdSyncsCopiesAndRemoves(@TempDir Path folder) throws IOException {
+  void s3cmdSyncsCopiesAndRemoves(@TempDir Path directory) throws IOException {
     var host = cluster.https().substring("https://".length());
     var s3cmd =
         S3Cluster.client(
@@ -201,19 +201,19 @@ class S3ClientsIT {
             "--ca-certs=" + cluster.certificate(),
             "--multipart-chunk-size-mb=5",
             "--stop-on-error");
-    var source = tree(folder);
+    var source = tree(directory);
     s3cmd.run("mb", "s3://s3cmd").expectSuccess();
     s3cmd.run("sync", source + "/", "s3://s3cmd/a/").expectSuccess();
     s3cmd.run("cp", "--recursive", "s3://s3cmd/a/", "s3://s3cmd/b/").expectSuccess();
     assertThat(s3cmd.run("info", "s3://s3cmd/b/half").expectSuccess().stdout()).contains("3145728");
-    s3cmd.run("sync", "s3://s3cmd/b/", folder + "/back/").expectSuccess();
-    requireSame(source, folder.resolve("back"));
+    s3cmd.run("sync", "s3://s3cmd/b/", directory + "/back/").expectSuccess();
+    requireSame(source, directory.resolve("back"));
     s3cmd.run("rb", "--recursive", "--force", "s3://s3cmd").expectSuccess();
     assertThat(s3cmd.run("ls").expectSuccess().stdout()).doesNotContain("s3cmd");
   }
 
-  private static Path tree(Path folder) throws IOException {
-    var tree = Files.createDirectories(folder.resolve("tree/a b+c")).getParent();
+  private static Path tree(Path directory) throws IOException {
+    var tree = Files.createDirectories(directory.resolve("tree/a b+c")).getParent();
     var random = new Random(1);
     var sizes =
         Map.of(

@@ -42,9 +42,9 @@ class S3ConformanceIT {
 
   @Test
   @Nightly
-  void eachTestEndsAsIsListed(@TempDir Path folder) throws Exception {
+  void eachTestEndsAsIsListed(@TempDir Path directory) throws Exception {
     var only = System.getProperty("only", "");
-    var ended = read(run(folder, only));
+    var ended = read(run(directory, only));
 
     var expected = new TreeMap<String, String>();
     groups().forEach(group -> group.tests().forEach(test -> expected.put(test, group.outcome())));
@@ -81,12 +81,12 @@ class S3ConformanceIT {
     }
   }
 
-  private static Path run(Path folder, String only) throws IOException {
+  private static Path run(Path directory, String only) throws IOException {
     var home = S3Cluster.fetched("s3-tests");
     var report = Files.createDirectories(Path.of("target")).resolve("s3-tests.xml");
     Files.deleteIfExists(report);
-    try (var cluster = S3Cluster.start(folder)) {
-      var settings = Files.writeString(folder.resolve("s3tests.conf"), settings(cluster));
+    try (var cluster = S3Cluster.start(directory)) {
+      var settings = Files.writeString(directory.resolve("s3tests.conf"), settings(cluster));
       // Pytest's own tracebacks parse the 20,000 lines of the suite anew at each failure. And with
       // one attempt the SDK hides no error of ours.
       var result =

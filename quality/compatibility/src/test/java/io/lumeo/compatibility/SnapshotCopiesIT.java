@@ -45,11 +45,11 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("lvm")
 @Tag("pools")
 class SnapshotCopiesIT {
-  @TempDir Path folder;
+  @TempDir Path dir;
 
   @Test
   void whatIsThereAlreadyIsNotCarriedAgain() throws IOException, StorageFailure {
-    try (var guest = LvmGuest.boot(folder, 300, 300)) {
+    try (var guest = LvmGuest.boot(dir, 300, 300)) {
       guest.shell(
           """
           lvcreate -q -T -L 200M --poolmetadatasize 4M -V 96M -n data vg/pool
@@ -105,7 +105,7 @@ class SnapshotCopiesIT {
 
   @Test
   void anInactivePoolAndAMountedBaseCanBeVerified() throws IOException, StorageFailure {
-    try (var guest = LvmGuest.boot(folder, 200)) {
+    try (var guest = LvmGuest.boot(dir, 200)) {
       guest.rig.loadLoop();
       guest.shell(
           """
@@ -138,7 +138,7 @@ class SnapshotCopiesIT {
   /// The target's disk has 4 KiB sectors, on which an ext4 with 1 KiB blocks cannot be mounted.
   @Test
   void modifiedCopiesAreNotUsedAndAnotherSectorSizeIsInspected() throws Exception {
-    try (var guest = LvmGuest.boot(folder, 100, 100)) {
+    try (var guest = LvmGuest.boot(dir, 100, 100)) {
       guest.rig.loadLoop();
       guest.shell(
           """
@@ -186,13 +186,12 @@ class SnapshotCopiesIT {
   /// From LVM into a pool of Lumeo's own, and from there to LVM: what the one tells the other
   /// understands.
   private void expectSameInAPoolOfOurOwn(LvmGuest guest) throws IOException, StorageFailure {
-    var directory = Files.createDirectory(folder.resolve("own"));
+    var directory = Files.createDirectory(dir.resolve("own"));
     var format = new Volumes.Format(64 << 10, 256 * MIB, 0, PoolOptions.DEFAULT);
     Volumes.create(PoolFiles.in(directory), format).close();
     var access = DirectoryPool.files(directory);
     var own =
-        new PoolSystem(
-            "own", access, folder.resolve("state"), InstantSource.system(), new Random(1));
+        new PoolSystem("own", access, dir.resolve("state"), InstantSource.system(), new Random(1));
     var pool = own.outline().pools().getFirst().uuid();
     copy(guest.system, guest.uuid("two"), own, pool, "two");
     assertThat(sum(access, "two")).isEqualTo(sum(guest, "vg/two", Long.MAX_VALUE));

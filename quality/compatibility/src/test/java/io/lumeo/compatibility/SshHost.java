@@ -12,20 +12,20 @@ import java.util.Optional;
 /// This machine as another host behind a real sshd, in a mount namespace of its own. It lets in a
 /// user without rights, whom the real `sudo` allows `env` and nothing else.
 public final class SshHost implements AutoCloseable {
-  private final Path folder;
+  private final Path directory;
 
   /// Nothing runs before somebody connects.
   ///
-  /// @param folder made here
+  /// @param directory made here
   /// @param setUp a script for root there, before sshd starts
-  public SshHost(Path folder, String setUp) throws IOException {
-    this.folder = Files.createDirectories(folder);
+  public SshHost(Path directory, String setUp) throws IOException {
+    this.directory = Files.createDirectories(directory);
     for (var key : List.of("key", "host_key")) {
       Tool.named("ssh-keygen")
-          .run("-q", "-t", "ed25519", "-N", "", "-f", folder.resolve(key))
+          .run("-q", "-t", "ed25519", "-N", "", "-f", directory.resolve(key))
           .expectSuccess();
     }
-    write("known_hosts", "* " + Files.readString(folder.resolve("host_key.pub")));
+    write("known_hosts", "* " + Files.readString(directory.resolve("host_key.pub")));
     write(
         "passwd", Files.readString(Path.of("/etc/passwd")) + "anna:*:54321:65534::/home:/bin/sh\n");
     write(
@@ -34,7 +34,7 @@ public final class SshHost implements AutoCloseable {
         Defaults !fqdn, !syslog, use_pty, loglinelen=0, logfile=%s/sudo.log
         anna ALL = (root) NOPASSWD: %s
         """
-            .formatted(folder, Tool.find("env")));
+            .formatted(directory, Tool.find("env")));
     write(
         "sshd",
         """
@@ -47,7 +47,7 @@ public final class SshHost implements AutoCloseable {
         %2$s
         exec %3$s -i -f /dev/null -h %1$s/host_key -o StrictModes=no
         """
-            .formatted(folder, setUp, Tool.find("sshd")));
+            .formatted(directory, setUp, Tool.find("sshd")));
     write(
         "ssh_config",
         """
@@ -56,14 +56,15 @@ public final class SshHost implements AutoCloseable {
         IdentityFile %1$s/key
         UserKnownHostsFile %1$s/known_hosts
         """
-            .formatted(folder));
+            .formatted(directory));
     write(
-        "ssh", "#!/bin/sh\nexec %s -F %s/ssh_config \"$@\"\n".formatted(Tool.find("ssh"), folder));
+        "ssh",
+        "#!/bin/sh\nexec %s -F %s/ssh_config \"$@\"\n".formatted(Tool.find("ssh"), directory));
   }
 
   private void write(String name, String text) throws IOException {
     Files.setPosixFilePermissions(
-        Files.writeString(folder.resolve(name), text),
+        Files.writeString(directory.resolve(name), text),
         PosixFilePermissions.fromString(
             text.startsWith("#!")
                 ? "rwx------"
@@ -72,25 +73,25 @@ public final class SshHost implements AutoCloseable {
 
   /// Unlike that of any other, since `ssh` shares connections by it.
   public String name() {
-    return "far%08x".formatted(folder.hashCode());
+    return "far%08x".formatted(directory.hashCode());
   }
 
   /// The program with an `ssh` that knows this host.
   public Tool knownTo(Tool program) {
-    return program.with("PATH", folder + ":" + System.getenv("PATH"));
+    return program.with("PATH", directory + ":" + System.getenv("PATH"));
   }
 
   /// Every command that ran as root, with all its arguments.
   public String sudoLog() throws IOException {
-    return Files.readString(folder.resolve("sudo.log"));
+    return Files.readString(directory.resolve("sudo.log"));
   }
 
   /// Ends the connection that `ssh` keeps, and sshd with it.
   @Override
   public void close() {
     SshCommands.to(
-            name(), SshCommands.usualFolder(name -> Optional.ofNullable(System.getenv(name))))
-        .withOptions(List.of("-F", folder.resolve("ssh_config").toString()))
+            name(), SshCommands.usualDirectory(name -> Optional.ofNullable(System.getenv(name))))
+        .withOptions(List.of("-F", directory.resolve("ssh_config").toString()))
         .close();
   }
 }

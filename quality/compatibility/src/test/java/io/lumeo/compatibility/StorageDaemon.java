@@ -24,9 +24,9 @@ public final class StorageDaemon implements AutoCloseable {
   private final BufferedReader messages;
   private final Queue<JsonNode> events = new ArrayDeque<>();
 
-  public StorageDaemon(Path folder) throws IOException {
-    var socket = folder.resolve("qmp.sock");
-    var ready = folder.resolve("qmp.pid"); // written once it listens
+  public StorageDaemon(Path directory) throws IOException {
+    var socket = directory.resolve("qmp.sock");
+    var ready = directory.resolve("qmp.pid"); // written once it listens
     process =
         Tool.named("qemu-storage-daemon")
             .start(

@@ -24,7 +24,7 @@ holds() { # file; text
   [ "$(cat "$1")" = "$2" ]
 }
 
-described() { # folder
+described() { # directory
   (cd "$1" && find . -type d -printf '%p %m %Ts\n' -o -printf '%p %m %Ts %s\n' | sort)
 }
 
@@ -69,7 +69,7 @@ failures() {
   [ ! -e m/killed ]
 }
 
-reads() { # folder with the copies
+reads() { # directory with the copies
   for copy in rsync moved; do
     diff -r tree "$1/$copy"
     diff <(described tree) <(described "$1/$copy")

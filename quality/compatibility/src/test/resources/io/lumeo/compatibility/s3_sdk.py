@@ -94,12 +94,12 @@ class S3(unittest.TestCase):
         self.assertEqual(403, send("GET", path, headers={"Host": f"other.{domain}"})[0])
         self.assertEqual(400, send("GET", path, headers={"Host": f"a..b.{domain}"})[0])
 
-    def test_a_folder_is_a_bucket(self):
-        self.assertIn("folder", [each["Name"] for each in s3.list_buckets()["Buckets"]])
-        file = s3.get_object(Bucket="folder", Key="file")
+    def test_a_directory_is_a_bucket(self):
+        self.assertIn("directory", [each["Name"] for each in s3.list_buckets()["Buckets"]])
+        file = s3.get_object(Bucket="directory", Key="file")
         self.assertEqual((b"a file", {"owner": "anna"}), (file["Body"].read(), file["Metadata"]))
-        s3.delete_object(Bucket="folder", Key="file")
-        s3.put_object(Bucket="folder", Key="object", Body=b"an object", Metadata={"owner": "bo"})
+        s3.delete_object(Bucket="directory", Key="file")
+        s3.put_object(Bucket="directory", Key="object", Body=b"an object", Metadata={"owner": "bo"})
 
     def test_objects_have_any_name_and_are_listed_in_pages(self):
         s3.create_bucket(Bucket="names")

@@ -330,7 +330,7 @@ class DatanodeFailuresTest {
   }
 
   @SeededTest(seeds = 3, nightly = 100)
-  void aDiskThatIsPutBackFromABackupIsRecognisedAndBroughtUpToDate(Random random)
+  void aDiskThatIsPutBackFromABackupIsRecognizedAndBroughtUpToDate(Random random)
       throws IOException {
     var it = new Scenario(random, Shape.SMALL.withNodes(3, 3, 1), 1, thin(3));
     var backup = new Datanode.Disk("disk-1", false, it.store("datanode-1"));

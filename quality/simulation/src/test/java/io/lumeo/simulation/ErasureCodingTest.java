@@ -13,10 +13,10 @@ import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.FileRequest;
 import io.lumeo.cluster.protocol.NodeMode;
+import io.lumeo.cluster.protocol.files.DirectoryRule;
 import io.lumeo.cluster.protocol.files.FileChange;
 import io.lumeo.cluster.protocol.files.FileHealth;
 import io.lumeo.cluster.protocol.files.FileHealth.State;
-import io.lumeo.cluster.protocol.files.FolderRule;
 import io.lumeo.cluster.protocol.files.Redundancy;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
 import io.lumeo.cluster.protocol.status.CodingStatus;
@@ -314,6 +314,7 @@ class ErasureCodingTest {
 
   private static FileChange rule(int data, int parity) {
     var redundancy = new Redundancy(3, new Redundancy.Coding(data, parity, Duration.ZERO, 0));
-    return new FileChange.SetRule(new FolderRule("a/", Duration.ZERO, Duration.ZERO, redundancy));
+    return new FileChange.SetRule(
+        new DirectoryRule("a/", Duration.ZERO, Duration.ZERO, redundancy));
   }
 }

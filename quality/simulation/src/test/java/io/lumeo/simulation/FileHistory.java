@@ -15,10 +15,10 @@ import io.lumeo.cluster.protocol.FileRequest;
 import io.lumeo.cluster.protocol.Geometry;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.Peer;
+import io.lumeo.cluster.protocol.files.DirectoryRule;
 import io.lumeo.cluster.protocol.files.FileChange;
 import io.lumeo.cluster.protocol.files.FileQuery;
 import io.lumeo.cluster.protocol.files.FileVersion;
-import io.lumeo.cluster.protocol.files.FolderRule;
 import io.lumeo.cluster.protocol.files.Precondition;
 import io.lumeo.cluster.protocol.files.Redundancy;
 import io.lumeo.cluster.protocol.files.Segment;
@@ -76,7 +76,7 @@ final class FileHistory {
   private final Inspector inspector;
   private final Nemesis nemesis;
   private final Upgrade upgrade;
-  private final FolderRule rule;
+  private final DirectoryRule rule;
 
   /// The volumes of the segments that have become stripes.
   private final Set<String> coded = new HashSet<>();
@@ -180,7 +180,7 @@ final class FileHistory {
   }
 
   /// Mostly a coded one, with two fragments of parity, and often one that leaves small files alone.
-  private FolderRule anyRule(int datanodes) {
+  private DirectoryRule anyRule(int datanodes) {
     var brief = Duration.ofSeconds(random.nextInt(3));
     var coding =
         new Redundancy.Coding(
@@ -188,7 +188,7 @@ final class FileHistory {
             2,
             Duration.ofSeconds(random.nextInt(2)),
             10L * random.nextInt(3));
-    return new FolderRule(
+    return new DirectoryRule(
         "", brief, brief, new Redundancy(3, random.nextInt(4) == 0 ? null : coding));
   }
 

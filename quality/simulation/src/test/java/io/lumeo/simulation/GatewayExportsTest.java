@@ -50,10 +50,10 @@ class GatewayExportsTest {
   }
 
   @BeforeEach
-  void serve(@TempDir Path folder) throws IOException {
+  void serve(@TempDir Path directory) throws IOException {
     cluster.create("data", 3, thin(3));
     for (var name : List.of("gateway-1", "gateway-2")) {
-      var address = UnixDomainSocketAddress.of(folder.resolve(name));
+      var address = UnixDomainSocketAddress.of(directory.resolve(name));
       servers.add(
           NbdServer.builder(new GatewayExports(cluster.gateway(name))).listen(address).start());
       addresses.add(address);

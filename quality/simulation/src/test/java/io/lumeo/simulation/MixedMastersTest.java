@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.FileRequest;
 import io.lumeo.cluster.protocol.ProtocolVersion;
+import io.lumeo.cluster.protocol.files.DirectoryRule;
 import io.lumeo.cluster.protocol.files.FileChange;
-import io.lumeo.cluster.protocol.files.FolderRule;
 import io.lumeo.cluster.protocol.files.Redundancy;
 import java.io.IOException;
 import java.time.Duration;
@@ -20,7 +20,7 @@ class MixedMastersTest {
   void onlyWhatTheOlderMasterCouldNotReadIsRefusedUntilItIsUpgraded() throws IOException {
     var it = new Scenario(new Random(1));
     var rule =
-        new FolderRule("", Duration.ofHours(1), Duration.ofHours(1), new Redundancy(3, null));
+        new DirectoryRule("", Duration.ofHours(1), Duration.ofHours(1), new Redundancy(3, null));
     var newer = new FileRequest.Change(1, new FileChange.SetRule(rule));
     it.cluster.oldestMaster = () -> ProtocolVersion.CURRENT;
 

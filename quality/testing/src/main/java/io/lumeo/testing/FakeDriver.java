@@ -44,7 +44,7 @@ public final class FakeDriver implements StorageDriver {
               Remedy.look("shelfctl check"),
               Remedy.manual("Screw another board to {name}.")));
 
-  /// By state folder and name, so that the commands and the server of one JVM see the same.
+  /// By state directory and name, so that the commands and the server of one JVM see the same.
   private static final Map<Path, MemorySystem> SYSTEMS = new ConcurrentHashMap<>();
 
   /// For the [java.util.ServiceLoader].

@@ -7,7 +7,7 @@ import org.junit.jupiter.api.extension.AnnotatedElementContext;
 import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.io.TempDirFactory;
 
-/// Temporary folders on the memory file system where there is one, for tests that make much
+/// Temporary directories on the memory file system where there is one, for tests that make much
 /// durable: a disk takes milliseconds for each time. A module whose tests are all of that sort says
 /// so in its POM (`tempdir.factory`).
 public final class InMemory implements TempDirFactory {

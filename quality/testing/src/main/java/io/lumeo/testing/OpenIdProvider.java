@@ -107,17 +107,17 @@ public final class OpenIdProvider implements AutoCloseable {
         HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0));
   }
 
-  /// One that proves who it is by a certificate that nobody knows; it is put into the folder.
-  public static OpenIdProvider startWithTls(Path folder)
+  /// One that proves who it is by a certificate that nobody knows; it is put into the directory.
+  public static OpenIdProvider startWithTls(Path directory)
       throws IOException, GeneralSecurityException {
-    var store = folder.resolve("provider.p12");
+    var store = directory.resolve("provider.p12");
     var password = "changeit";
     var keytool = Path.of(System.getProperty("java.home"), "bin", "keytool").toString();
     Tool.of(List.of(keytool, "-keystore", store.toString(), "-storepass", password, "-alias", "it"))
         .run("-genkeypair", "-keyalg", "EC", "-dname", "CN=localhost", "-ext", "san=dns:localhost")
         .expectSuccess();
     Tool.of(List.of(keytool, "-keystore", store.toString(), "-storepass", password, "-alias", "it"))
-        .run("-exportcert", "-rfc", "-file", folder.resolve(CERTIFICATE))
+        .run("-exportcert", "-rfc", "-file", directory.resolve(CERTIFICATE))
         .expectSuccess();
     var keys = KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
     keys.init(KeyStore.getInstance(store.toFile(), password.toCharArray()), password.toCharArray());

@@ -98,8 +98,8 @@ public final class SimulatedLog {
     return confirmations;
   }
 
-  /// Loses all that was committed and saved, as when every master's folder is emptied. The masters
-  /// must be dead.
+  /// Loses all that was committed and saved, as when every master's directory is emptied. The
+  /// masters must be dead.
   public void wipe() {
     truncate(0);
   }

@@ -29,7 +29,8 @@ public final class Tool {
   private static final Path PACKAGES = Path.of("quality", "rig", "packages.txt");
 
   /// Debian keeps the administrator's programs out of an ordinary user's path.
-  private static final List<String> MORE_FOLDERS = List.of("/usr/local/sbin", "/usr/sbin", "/sbin");
+  private static final List<String> MORE_DIRECTORIES =
+      List.of("/usr/local/sbin", "/usr/sbin", "/sbin");
 
   private final List<String> command;
   private final Map<String, String> environment;
@@ -207,12 +208,13 @@ public final class Tool {
 
   /// Where the program is.
   public static Path find(String program) {
-    var folders =
+    var directories =
         Stream.concat(
-            Stream.of(System.getenv("PATH").split(":", -1)).filter(folder -> !folder.isEmpty()),
-            MORE_FOLDERS.stream());
-    return folders
-        .map(folder -> Path.of(folder, program))
+            Stream.of(System.getenv("PATH").split(":", -1))
+                .filter(directory -> !directory.isEmpty()),
+            MORE_DIRECTORIES.stream());
+    return directories
+        .map(directory -> Path.of(directory, program))
         .filter(Files::isExecutable)
         .findFirst()
         .orElseThrow(() ->

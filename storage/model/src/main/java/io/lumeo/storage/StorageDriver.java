@@ -31,9 +31,9 @@ public interface StorageDriver {
     return true;
   }
 
-  /// The folder on this machine through which its volumes are mounted, if it has one. Must cost no
-  /// more than a look at a file.
-  default Optional<Path> mountFolder(Map<String, String> options) {
+  /// The directory on this machine through which its volumes are mounted, if it has one. Must cost
+  /// no more than a look at a file.
+  default Optional<Path> mountDirectory(Map<String, String> options) {
     return Optional.empty();
   }
 
@@ -41,7 +41,7 @@ public interface StorageDriver {
   ///
   /// @param name what the configuration calls it
   /// @param options the values of those [#options] that are given
-  /// @param state the folder of journals and locks
+  /// @param state the directory of journals and locks
   /// @throws StorageFailure if the options are wrong
   StorageSystem open(String name, Map<String, String> options, Path state, InstantSource clock)
       throws StorageFailure;

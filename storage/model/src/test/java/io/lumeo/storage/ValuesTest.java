@@ -63,7 +63,7 @@ class ValuesTest {
     assertThat(change.apply("a")).isEqualTo(change.apply("a")).isNotEqualTo(change.apply("b"));
   }
 
-  /// Small parts take whole units, and neighbours share one.
+  /// Small parts take whole units, and neighbors share one.
   @Test
   void partsOfAVolumeTakeWholeUnits() {
     assertThat(Extent.coveredBytes(List.of(), 100)).isZero();

@@ -65,7 +65,7 @@ public final class ClientCommands {
               paramLabel = "PATH",
               defaultValue = "",
               description =
-                  "Its path in the cluster, or a folder; a new one ends in / (default: its name).")
+                  "Its path in the cluster, or a directory; a new one ends in / (default: its name).")
           String target,
       @Option(names = "--meta", paramLabel = "KEY=VALUE", description = "Metadata to keep with it.")
           @Nullable Map<String, String> metadata,
@@ -96,7 +96,8 @@ public final class ClientCommands {
               paramLabel = "TARGET",
               defaultValue = ".",
               converter = LocalTarget.class,
-              description = "A file or folder here, or - for the output (default: this folder).")
+              description =
+                  "A file or directory here, or - for the output (default: this directory).")
           Path target,
       @Option(
               names = {"-y", "--yes"},
@@ -111,7 +112,7 @@ public final class ClientCommands {
     session.printer(options).done("downloaded " + FileDescriptions.of(file), file);
   }
 
-  @Command(name = "list", description = "Lists the files and folders whose paths begin alike.")
+  @Command(name = "list", description = "Lists the files and directories whose paths begin alike.")
   void list(@Mixin FileListOptions options) throws StorageFailure, IOException {
     var rows = files(options, false).list(options.listing());
     session.printer(options).list(rows, FileText.ROWS);
@@ -130,7 +131,7 @@ public final class ClientCommands {
           boolean now,
       @Option(
               names = {"-r", "--recursive"},
-              description = "FILE may be a folder: all files in it. Asks first.")
+              description = "FILE may be a directory: all files in it. Asks first.")
           boolean recursive,
       @Option(
               names = {"-y", "--yes"},
@@ -148,7 +149,7 @@ public final class ClientCommands {
       @Parameters(paramLabel = "FILE", description = FILE) String name,
       @Option(
               names = {"-r", "--recursive"},
-              description = "FILE may be a folder: all that the trash has of it.")
+              description = "FILE may be a directory: all that the trash has of it.")
           boolean recursive,
       @Option(
               names = {"-y", "--yes"},
@@ -188,38 +189,38 @@ public final class ClientCommands {
   @Command(
       name = "mount",
       description = {
-        "Shows the files as a folder here (FUSE), until Ctrl-C or 'fusermount3 -u'.",
+        "Shows the files as a directory here (FUSE), until Ctrl-C or 'fusermount3 -u'.",
         "Files are read anywhere and written from start to end; there is no writing in place, no link and no owner."
       })
   void mount(
       @Mixin ClusterOptions options,
-      @Parameters(index = "0", paramLabel = "DIR", description = "An empty folder here.")
-          Path folder,
+      @Parameters(index = "0", paramLabel = "DIR", description = "An empty directory here.")
+          Path directory,
       @Parameters(
               index = "1",
               arity = "0..1",
-              paramLabel = "FOLDER",
+              paramLabel = "DIRECTORY",
               defaultValue = "",
-              description = "The folder of the cluster to show (default: all files).")
+              description = "The directory of the cluster to show (default: all files).")
           String shown,
       @Option(names = "--read-only", description = "Let nothing be changed through it.")
           boolean readOnly)
       throws StorageFailure, IOException {
     files(options, false)
         .mount(
-            folder,
+            directory,
             shown,
             readOnly,
             prefix -> {
-              var sentence = "mounted /%s at %s; Ctrl-C unmounts it".formatted(prefix, folder);
-              session.printer(options).done(sentence, new Mounted(prefix, folder.toString()));
+              var sentence = "mounted /%s at %s; Ctrl-C unmounts it".formatted(prefix, directory);
+              session.printer(options).done(sentence, new Mounted(prefix, directory.toString()));
             });
   }
 
   /// What `mount` prints for programs.
   record Mounted(String prefix, String mountPoint) {}
 
-  @Command(name = "rules", description = "Lists how the files of each folder are kept.")
+  @Command(name = "rules", description = "Lists how the files of each directory are kept.")
   void rules(@Mixin ClusterOptions options) throws StorageFailure, IOException {
     var rules = files(options, false).rules();
     session.printer(options).list(rules, FileText.RULES);
@@ -228,7 +229,7 @@ public final class ClientCommands {
   @Command(
       name = "rule",
       description = {
-        "Says how the files of a folder are kept. What is not given stays as it is there.",
+        "Says how the files of a directory are kept. What is not given stays as it is there.",
         "It asks before it shortens a time. Replicas and coding apply to what is uploaded from now on."
       })
   void rule(
@@ -249,14 +250,14 @@ public final class ClientCommands {
     session.printer(options).done(FileText.segments(totals), totals);
   }
 
-  /// The target of a download. A [Path] forgets the slash at its end, which says that a folder is
-  /// meant.
+  /// The target of a download. A [Path] forgets the slash at its end, which says that a directory
+  /// is meant.
   static final class LocalTarget implements ITypeConverter<Path> {
     @Override
     public Path convert(String text) {
       var target = Path.of(text);
       if (text.endsWith("/") && !Files.isDirectory(target)) {
-        throw new TypeConversionException("there is no folder " + text + " here; make it first");
+        throw new TypeConversionException("there is no directory " + text + " here; make it first");
       }
       return target;
     }

@@ -244,7 +244,7 @@ public final class ClusterCommands {
       name = "add-disks",
       description = {
         "Has a datanode use the disks that are new in its configuration file, without a restart.",
-        "First mount each on an empty folder, and name it under 'disks' in that file.",
+        "First mount each on an empty directory, and name it under 'disks' in that file.",
         "A disk whose 'capacity' is raised there grows."
       })
   void addDisks(
@@ -341,14 +341,15 @@ public final class ClusterCommands {
       name = "backup",
       description = {
         "Saves the masters' state of one moment as a tar.gz file in PLACE, and prints its path.",
-        "With --data it saves all volumes and files too, as a folder that shares with the one before what has not changed.",
+        "With --data it saves all volumes and files too, as a directory that shares with the one before what has not changed.",
         "A backup is not encrypted, and has the secrets of the cluster's S3 access keys."
       })
   void backup(
       @Mixin ClusterOptions options,
       @Parameters(
               paramLabel = "PLACE",
-              description = "A folder, or s3://BUCKET/PREFIX with the key in the AWS_* variables.")
+              description =
+                  "A directory, or s3://BUCKET/PREFIX with the key in the AWS_* variables.")
           String where,
       @Option(names = "--data", description = "The data too.") boolean data,
       @Option(
@@ -434,10 +435,10 @@ public final class ClusterCommands {
       @Mixin ClusterOptions options,
       @Option(
               names = "--into",
-              paramLabel = "FOLDER",
+              paramLabel = "DIRECTORY",
               defaultValue = "lost+found",
-              description = "The folder of the cluster that gets them (default: lost+found).")
-          String folder,
+              description = "The directory of the cluster that gets them (default: lost+found).")
+          String directory,
       @Option(
               names = "--in-place",
               description = "Put each at its own path, unless a later file is there; asks first.")
@@ -457,7 +458,7 @@ public final class ClusterCommands {
       throws StorageFailure, IOException {
     var context = session.context(options.selector(), options.output(), dryRun, yes);
     var cluster = new ClusterRecoveryService(ChosenCluster.of(context, options.credentials));
-    var result = cluster.recoverFiles(folder, inPlace);
+    var result = cluster.recoverFiles(directory, inPlace);
     var printer = printer(options);
     printer.document(result, () -> RecoveryText.print(result, dryRun, printer));
     if (!result.isComplete()) {

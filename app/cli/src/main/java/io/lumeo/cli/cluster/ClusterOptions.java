@@ -19,7 +19,7 @@ class ClusterOptions extends HostOptions {
   @Option(
       names = "--credentials",
       paramLabel = "DIR",
-      description = "An administrator's folder, for a cluster that no configuration names.")
+      description = "An administrator's directory, for a cluster that no configuration names.")
   @Nullable Path credentials;
 
   /// A command line for people to paste, with the options by which this one has found the cluster.
@@ -28,7 +28,9 @@ class ClusterOptions extends HostOptions {
   String command(String... words) {
     var all = new ArrayList<>(List.of(words));
     all.addAll(selector().hostWords(""));
-    selector().directory().ifPresent(folder -> all.addAll(List.of("--dir", folder.toString())));
+    selector()
+        .directory()
+        .ifPresent(directory -> all.addAll(List.of("--dir", directory.toString())));
     if (credentials != null) {
       all.addAll(List.of("--credentials", credentials.toString()));
     }

@@ -9,12 +9,12 @@ final class FileListOptions extends ClusterOptions {
   @Parameters(
       arity = "0..1",
       paramLabel = "PREFIX",
-      description = "How the paths begin; a folder ends in /.")
+      description = "How the paths begin; a directory ends in /.")
   String prefix = "";
 
   @Option(
       names = {"-r", "--recursive"},
-      description = "What is in the folders too.")
+      description = "What is in the directories too.")
   boolean recursive;
 
   @Option(names = "--versions", description = "All versions that are kept.")

@@ -4,8 +4,8 @@ import io.lumeo.cli.Printer;
 import io.lumeo.cli.Printer.Column;
 import io.lumeo.cli.Size;
 import io.lumeo.cluster.files.Flaw;
+import io.lumeo.cluster.protocol.files.DirectoryRule;
 import io.lumeo.cluster.protocol.files.FileTotals;
-import io.lumeo.cluster.protocol.files.FolderRule;
 import io.lumeo.common.json.Records;
 import io.lumeo.service.cluster.FileDescriptions;
 import io.lumeo.service.cluster.FileListing.Row;
@@ -34,9 +34,9 @@ final class FileText {
           Column.<Row>text("METADATA", row -> row.metadata().isEmpty() ? null : row.metadata())
               .ifWide());
 
-  static final List<Column<FolderRule>> RULES =
+  static final List<Column<DirectoryRule>> RULES =
       List.of(
-          Column.text("FOLDER", rule -> "/" + rule.prefix()),
+          Column.text("DIRECTORY", rule -> "/" + rule.prefix()),
           Column.text("VERSIONS", rule -> FileDescriptions.time(rule.keepVersions())),
           Column.text("TRASH", rule -> FileDescriptions.time(rule.keepDeleted())),
           Column.text("REDUNDANCY", rule -> FileDescriptions.of(rule.redundancy())));

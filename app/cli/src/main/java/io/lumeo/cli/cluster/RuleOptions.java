@@ -2,7 +2,7 @@ package io.lumeo.cli.cluster;
 
 import io.lumeo.cli.DurationOption;
 import io.lumeo.cli.Size;
-import io.lumeo.cluster.protocol.files.FolderRule;
+import io.lumeo.cluster.protocol.files.DirectoryRule;
 import io.lumeo.cluster.protocol.files.RuleEdit;
 import io.lumeo.service.cluster.RuleRequest;
 import java.time.Duration;
@@ -17,12 +17,12 @@ final class RuleOptions extends ClusterOptions {
   static final class Keep implements ITypeConverter<Duration> {
     @Override
     public Duration convert(String text) {
-      return text.equals("forever") ? FolderRule.FOREVER : new DurationOption().convert(text);
+      return text.equals("forever") ? DirectoryRule.FOREVER : new DurationOption().convert(text);
     }
   }
 
-  @Parameters(paramLabel = "FOLDER", description = "With its slash, as logs/; / for all files.")
-  String folder = "";
+  @Parameters(paramLabel = "DIRECTORY", description = "With its slash, as logs/; / for all files.")
+  String directory = "";
 
   @Option(
       names = "--keep-versions",
@@ -59,16 +59,16 @@ final class RuleOptions extends ClusterOptions {
       description = "Smaller files stay replicated (at first: 0).")
   @Nullable Size codingMinSize;
 
-  @Option(names = "--remove", description = "Let the rule of the folder above hold again.")
+  @Option(names = "--remove", description = "Let the rule of the directory above hold again.")
   boolean remove;
 
-  @Option(names = "--prefix", description = "FOLDER is any beginning of paths, as logs/2026-.")
+  @Option(names = "--prefix", description = "DIRECTORY is any beginning of paths, as logs/2026-.")
   boolean anyPrefix;
 
   RuleRequest request() {
     var minBytes = codingMinSize == null ? null : codingMinSize.bytes();
     return new RuleRequest(
-        folder,
+        directory,
         anyPrefix,
         remove,
         new RuleEdit(keepVersions, keepTrash, replicas, coding, codingAfter, minBytes));

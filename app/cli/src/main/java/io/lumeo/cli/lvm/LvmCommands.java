@@ -10,7 +10,7 @@ import picocli.CommandLine.Model.CommandSpec;
 public final class LvmCommands {
   private LvmCommands() {}
 
-  /// Its entry. Where no system is named it means this host's LVM, also in a pool's folder.
+  /// Its entry. Where no system is named it means this host's LVM, also in a pool's directory.
   public static Entry entry(CliSession session) {
     return new Entry(
         "lvm",

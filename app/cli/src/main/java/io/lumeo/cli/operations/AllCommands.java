@@ -85,7 +85,7 @@ public final class AllCommands {
             () -> new SnapshotRestore(session)),
         new Entry(
             "snapshot copy",
-            "Copies a snapshot to a folder, a machine or S3; later copies carry only the difference.",
+            "Copies a snapshot to a directory, a machine or S3; later copies carry only the difference.",
             () -> new SnapshotCopy(session)),
         new Entry(
             "snapshot compare",
@@ -93,7 +93,7 @@ public final class AllCommands {
             () -> new SnapshotCompare(session)),
         new Entry(
             "volume copy",
-            "Takes a snapshot of a volume and copies it to a folder, a machine or S3.",
+            "Takes a snapshot of a volume and copies it to a directory, a machine or S3.",
             () -> new SnapshotCopy(session)),
         new Entry(
             "migration",

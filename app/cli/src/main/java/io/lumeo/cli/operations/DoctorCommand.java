@@ -44,7 +44,7 @@ final class DoctorCommand implements Callable<Integer> {
   @Parameters(
       arity = "0..1",
       paramLabel = "SYSTEM",
-      description = "A configured name, an ssh host, 'local', or a pool's folder with a slash.")
+      description = "A configured name, an ssh host, 'local', or a pool's directory with a slash.")
   private String system = "";
 
   @Mixin private SystemOptions options = new SystemOptions();

@@ -62,7 +62,7 @@ record MigrationCommands(CliSession session) {
               index = "1",
               paramLabel = "TARGET",
               description =
-                  "A configured host, a folder (which gets a pool if it has none), or HOST:[POOL]"
+                  "A configured host, a directory (which gets a pool if it has none), or HOST:[POOL]"
                       + " of any host that your ssh reaches.")
           String target,
       @Option(
@@ -220,7 +220,7 @@ record MigrationCommands(CliSession session) {
     options
         .selector()
         .directory()
-        .ifPresent(folder -> all.addAll(List.of("--dir", folder.toString())));
+        .ifPresent(directory -> all.addAll(List.of("--dir", directory.toString())));
     return all.stream().map(Words::quoted).collect(Collectors.joining(" ", "lumeo ", ""));
   }
 }

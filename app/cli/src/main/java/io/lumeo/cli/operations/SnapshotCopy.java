@@ -33,7 +33,7 @@ final class SnapshotCopy extends SnapshotCommand {
       index = "1",
       paramLabel = "TARGET",
       description =
-          "A folder such as ./backup or /mnt/disk/backup, where a pool is made if there is none; a"
+          "A directory such as ./backup or /mnt/disk/backup, where a pool is made if there is none; a"
               + " configured name; s3://BUCKET/PREFIX; or HOST:GROUP/POOL, a thin pool that ssh reaches (HOST: if it has"
               + " only one).")
   private String target = "";

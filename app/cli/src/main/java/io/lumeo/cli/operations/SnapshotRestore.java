@@ -26,14 +26,14 @@ final class SnapshotRestore extends SnapshotCommand {
       names = "--file",
       paramLabel = "PATH",
       description =
-          "Copy this out, a file or folder from its root; 2:/PATH names a partition. May be repeated.")
+          "Copy this out, a file or directory from its root; 2:/PATH names a partition. May be repeated.")
   private List<String> files = new ArrayList<>();
 
   @Option(
       names = "--to",
       paramLabel = "DIR|NAME",
       description =
-          "With --file, the folder to copy to, on the machine that has the snapshot (default:"
+          "With --file, the directory to copy to, on the machine that has the snapshot (default:"
               + " restored-SNAPSHOT). Without, the name of a new volume.")
   private @Nullable String to;
 
@@ -72,7 +72,7 @@ final class SnapshotRestore extends SnapshotCommand {
     }
     if (files.isEmpty() && to != null && to.contains("/")) {
       throw new StorageException.InvalidArgument(
-          "%s is not the name of a volume; to copy into a folder, say what with --file PATH"
+          "%s is not the name of a volume; to copy into a directory, say what with --file PATH"
               .formatted(to));
     }
   }

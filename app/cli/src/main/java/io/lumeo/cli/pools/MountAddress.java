@@ -14,7 +14,7 @@ final class MountAddress {
       index = "0",
       paramLabel = "NAME",
       description =
-          "The volume or snapshot: [SYSTEM:]VOLUME[@SNAPSHOT]. SYSTEM is a folder, or a configured pool or cluster.")
+          "The volume or snapshot: [SYSTEM:]VOLUME[@SNAPSHOT]. SYSTEM is a directory, or a configured pool or cluster.")
   Address address = new Address("", "");
 
   @Option(names = "--config", paramLabel = "FILE", description = ConfigurationOptions.FILE)

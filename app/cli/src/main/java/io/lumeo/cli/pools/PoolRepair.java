@@ -30,7 +30,7 @@ final class PoolRepair implements Callable<Integer> {
   @Option(
       names = "--block-size",
       paramLabel = "SIZE",
-      description = "Size of a data block, if neither superblock nor catalogue tells it.")
+      description = "Size of a data block, if neither superblock nor catalog tells it.")
   private @Nullable Size blockSize;
 
   PoolRepair(CliSession session) {
@@ -41,7 +41,7 @@ final class PoolRepair implements Callable<Integer> {
   @Override
   public Integer call() throws IOException {
 
-    return new RecoveryDialogue(session, options)
+    return new RecoveryDialog(session, options)
         .repair(root, blockSize == null ? 0 : blockSize.bytes());
   }
 }

@@ -29,6 +29,6 @@ final class PoolRestore implements Callable<Integer> {
   @Override
   public Integer call() throws IOException {
 
-    return new RecoveryDialogue(session, options).restore(dump);
+    return new RecoveryDialog(session, options).restore(dump);
   }
 }

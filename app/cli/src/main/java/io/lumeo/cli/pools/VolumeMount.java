@@ -48,12 +48,12 @@ final class VolumeMount implements Callable<Integer> {
 
   @Option(
       names = "--suid",
-      description = "Honour setuid and setgid bits: whoever can write the volume can become root.")
+      description = "Honor setuid and setgid bits: whoever can write the volume can become root.")
   private boolean suid;
 
   @Option(
       names = "--dev",
-      description = "Honour device files: whoever can write the volume can open any disk.")
+      description = "Honor device files: whoever can write the volume can open any disk.")
   private boolean dev;
 
   VolumeMount(CliSession session) {

@@ -63,7 +63,7 @@ final class HostCommands {
       @Parameters(
               arity = "0..1",
               paramLabel = "SYSTEM",
-              description = "A configured name, an ssh host, 'local', or a pool's folder.")
+              description = "A configured name, an ssh host, 'local', or a pool's directory.")
           @Nullable String system,
       @Option(
               names = {"-d", "--devices"},

@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
 public final class HostFixture {
   public static final Instant NOW = Instant.parse("2026-03-01T12:00:00Z");
 
-  private final Path folder;
+  private final Path directory;
   private final Commands host;
   private final Random random = new Random(42);
 
@@ -60,8 +60,8 @@ public final class HostFixture {
 
   public boolean hasLvm = true;
 
-  public HostFixture(Path folder, Commands host) {
-    this.folder = folder;
+  public HostFixture(Path directory, Commands host) {
+    this.directory = directory;
     this.host = host;
   }
 
@@ -71,8 +71,8 @@ public final class HostFixture {
   public ProcessEnvironment surroundings() {
     return new ProcessEnvironment(
         name -> Optional.ofNullable(environment.get(name)),
-        folder.resolve("lumeo.yaml"),
-        folder.resolve("state"),
+        directory.resolve("lumeo.yaml"),
+        directory.resolve("state"),
         new Connections() {
           @Override
           public boolean hasLocalLvm() {
@@ -155,7 +155,7 @@ public final class HostFixture {
         ScriptedCommands.answering(_ -> {
           throw new CommandFailure.TimedOut("it does not answer");
         }));
-    var file = folder.resolve("lumeo.yaml");
+    var file = directory.resolve("lumeo.yaml");
     Files.writeString(
         file,
         Files.readString(file)

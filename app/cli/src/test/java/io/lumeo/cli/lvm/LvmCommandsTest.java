@@ -25,14 +25,14 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /// What each command about a host asks of its LVM, to the letter, and how it tells what came of it.
 class LvmCommandsTest {
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private final SimulatedHost host = HostFixture.example();
   private HostFixture lumeo;
 
   @BeforeEach
   void prepare() {
-    lumeo = new HostFixture(folder, host);
+    lumeo = new HostFixture(directory, host);
     host.thick("sealed", 10).with("crypto_LUKS", "");
     host.thick("open", 10).encrypted("", "");
   }
@@ -85,7 +85,7 @@ class LvmCommandsTest {
       assertThat(planned.get(i)).startsWith(expected.get(i));
     }
     assertThat(host.shape()).as("nothing is done").isEqualTo(before);
-    assertThat(folder.resolve("state")).doesNotExist();
+    assertThat(directory.resolve("state")).doesNotExist();
   }
 
   @Test
@@ -205,7 +205,7 @@ class LvmCommandsTest {
   private HostFixture lookingAt(IntConsumer happens) {
     var looks = new AtomicInteger();
     return new HostFixture(
-        folder,
+        directory,
         new Commands() {
           @Override
           public String host() {
@@ -242,7 +242,7 @@ class LvmCommandsTest {
 
   @Test
   void groupMetadataGoBackOnlyWhereThatIsSafe() {
-    host.withBackup(folder.resolve("state/vgcfg/b.vg").toString());
+    host.withBackup(directory.resolve("state/vgcfg/b.vg").toString());
     lumeo.fails(4, "thin pool", "lvm group restore vg --backup b.vg --yes");
     lumeo.fails(2, "--backup", "lvm group restore vg");
   }
@@ -333,7 +333,7 @@ class LvmCommandsTest {
     lumeo.ok("host show --host db2 --sudo");
     assertThat(lumeo.connections).containsExactly("root@db1", "sudo db2");
     Files.writeString(
-        folder.resolve("lumeo.yaml"),
+        directory.resolve("lumeo.yaml"),
         """
         state: %s
         audit:
@@ -348,16 +348,16 @@ class LvmCommandsTest {
             sudo: true
           - name: images
             kind: pool
-            folder: /srv/images
+            directory: /srv/images
         """
-            .formatted(folder.resolve("elsewhere"), folder.resolve("audit.jsonl")));
+            .formatted(directory.resolve("elsewhere"), directory.resolve("audit.jsonl")));
     lumeo.connections.clear();
     assertThat(lumeo.ok("volume rename vg/home house --dry-run")).contains(" for here\n");
     assertThat(lumeo.ok("volume rename vg/home house --dry-run --host root@db1"))
         .contains(" for database\n");
     lumeo.ok("volume rename vg/home house --host database");
     assertThat(lumeo.connections).containsExactly("local", "sudo root@db1", "sudo root@db1");
-    assertThat(folder.resolve("elsewhere/plans/database/ended")).isDirectory();
+    assertThat(directory.resolve("elsewhere/plans/database/ended")).isDirectory();
     lumeo.connections.clear();
     for (var destination : List.of("admin@db1", "admin@database", "db1")) {
       assertThat(lumeo.ok("volume rename vg/house home --dry-run --host " + destination))
@@ -369,12 +369,12 @@ class LvmCommandsTest {
     assertThat(lumeo.ok("volume rename vg/house home --dry-run --config none"))
         .contains(" for local\n");
 
-    Files.writeString(folder.resolve("lumeo.yaml"), "hots: []\n");
+    Files.writeString(directory.resolve("lumeo.yaml"), "hots: []\n");
     lumeo.fails(2, "lumeo.yaml:1:1", "host show");
     lumeo.environment.put("LUMEO_CONFIG", "none");
-    lumeo.environment.put("LUMEO_STATE", folder.resolve("mine").toString());
+    lumeo.environment.put("LUMEO_STATE", directory.resolve("mine").toString());
     lumeo.ok("volume rename vg/house home");
-    assertThat(folder.resolve("mine/plans/local/ended")).isDirectory();
+    assertThat(directory.resolve("mine/plans/local/ended")).isDirectory();
   }
 
   @Test
@@ -450,16 +450,16 @@ class LvmCommandsTest {
 
   @Test
   void aChangeIsPlannedAnewWhenAnAgentWasFaster() {
-    var once = new HostFixture(folder, besideAnAgent(1));
+    var once = new HostFixture(directory, besideAnAgent(1));
     assertThat(once.ok("volume set vg/data --add-tag mine")).contains("vg/data");
     assertThat(host.shape()).contains("mine");
-    new HostFixture(folder, besideAnAgent(99))
+    new HostFixture(directory, besideAnAgent(99))
         .fails(7, "plan again", "volume set vg/data --add-tag never");
   }
 
   @Test
   void whatAPersonHasAgreedToIsNotPlannedAnew() {
-    new HostFixture(folder, besideAnAgent(1))
+    new HostFixture(directory, besideAnAgent(1))
         .fails(7, "plan again", "volume delete vg/old --now --yes");
     assertThat(host.shape()).contains("old").doesNotContain("lumeo-trash");
   }
@@ -505,7 +505,7 @@ class LvmCommandsTest {
       })
   void whoIsNotRootIsToldSoByTheExitCodeToo(String complaint) {
     for (var line : List.of("host show", "volume create vg/new 1G")) {
-      new HostFixture(folder, new Closed(complaint)).fails(8, "be root", line);
+      new HostFixture(directory, new Closed(complaint)).fails(8, "be root", line);
     }
   }
 

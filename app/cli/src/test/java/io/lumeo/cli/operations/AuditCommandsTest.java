@@ -26,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// `lumeo audit …` on the record that an agent has left.
 class AuditCommandsTest {
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private HostFixture lumeo;
   private Path record;
@@ -35,16 +35,16 @@ class AuditCommandsTest {
   void prepare() throws IOException {
     lumeo =
         new HostFixture(
-            folder, ScriptedCommands.answering(command -> ScriptedCommands.success("")));
-    record = folder.resolve("audit.jsonl");
+            directory, ScriptedCommands.answering(command -> ScriptedCommands.success("")));
+    record = directory.resolve("audit.jsonl");
     Files.writeString(
-        folder.resolve("lumeo.yaml"),
-        "state: %s\naudit:\n  file: %s\n".formatted(folder.resolve("state"), record));
+        directory.resolve("lumeo.yaml"),
+        "state: %s\naudit:\n  file: %s\n".formatted(directory.resolve("state"), record));
   }
 
   private void write(AuditEntry... more) throws IOException {
-    Files.createDirectories(folder.resolve("state"));
-    try (var database = Database.open(folder.resolve("state/state.db"));
+    Files.createDirectories(directory.resolve("state"));
+    try (var database = Database.open(directory.resolve("state/state.db"));
         var log =
             AuditLog.open(
                 new AuditLocation(record, Optional.empty(), 1 << 20),

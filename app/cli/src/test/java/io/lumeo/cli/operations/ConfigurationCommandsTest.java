@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cli.lvm.HostFixture;
 import io.lumeo.commands.Commands;
-import io.lumeo.configuration.ConfigurationFolder;
+import io.lumeo.configuration.ConfigurationDirectory;
 import io.lumeo.configuration.ConfigurationHistory;
 import io.lumeo.configuration.ConfigurationReader;
 import io.lumeo.configuration.ConfigurationSource;
@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// `lumeo config …`, without an agent and beside one.
 class ConfigurationCommandsTest {
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private final List<String> ran = new ArrayList<>();
   private Runnable onSignal = () -> {};
@@ -37,8 +37,8 @@ class ConfigurationCommandsTest {
 
   @BeforeEach
   void write() throws IOException {
-    lumeo = new HostFixture(folder, host);
-    file = folder.resolve("lumeo.yaml");
+    lumeo = new HostFixture(directory, host);
+    file = directory.resolve("lumeo.yaml");
     write("7");
   }
 
@@ -62,7 +62,7 @@ class ConfigurationCommandsTest {
             kind: webhook
             url: https://chat.example.com/hook/very-secret
         """
-            .formatted(folder.resolve("state"), daily));
+            .formatted(directory.resolve("state"), daily));
   }
 
   @Test
@@ -85,14 +85,14 @@ class ConfigurationCommandsTest {
     assertThat(checked.err().lines()).hasSize(1);
     assertThat(checked.err()).contains("is refused for ").contains("the first is lumeo.yaml:1:1");
     lumeo.fails(2, "is refused", "config apply");
-    assertThat(folder.resolve("state")).doesNotExist();
+    assertThat(directory.resolve("state")).doesNotExist();
   }
 
   @Test
   void aFileThatIsNotThereIsNamed() {
     lumeo.fails(2, "(did you mean '--config other.yaml'?)", "config check other.yaml");
-    lumeo.fails(3, "there is no", "config check --config " + folder.resolve("other.yaml"));
-    lumeo.environment.put("LUMEO_CONFIG", folder.resolve("third.yaml").toString());
+    lumeo.fails(3, "there is no", "config check --config " + directory.resolve("other.yaml"));
+    lumeo.environment.put("LUMEO_CONFIG", directory.resolve("third.yaml").toString());
     lumeo.fails(3, "third.yaml", "config check");
   }
 
@@ -102,7 +102,7 @@ class ConfigurationCommandsTest {
     lumeo.fails(3, "there is no version yet", "config diff");
     lumeo.fails(3, "there is no version yet", "config rollback 1 --yes");
     assertThat(lumeo.ok("config apply --dry-run")).startsWith("would put ");
-    assertThat(folder.resolve("state")).doesNotExist();
+    assertThat(directory.resolve("state")).doesNotExist();
     assertThat(lumeo.ok("config apply --reason first")).isEqualTo("version 1 is in force\n");
     assertThat(lumeo.ok("config apply")).isEqualTo("version 1 is in force\n");
     write("14");
@@ -124,12 +124,12 @@ class ConfigurationCommandsTest {
 
   @Test
   void anAgentIsToldAndHeard() throws IOException {
-    var state = folder.resolve("state");
+    var state = directory.resolve("state");
     Files.createDirectories(state);
     try (var database = Database.open(state.resolve("state.db"))) {
       var agent =
           new ConfigurationSource(
-              new ConfigurationFolder(file),
+              new ConfigurationDirectory(file),
               new ConfigurationReader(),
               ConfigurationHistory.open(database, InstantSource.system()));
       agent.reload("agent", "start");
@@ -159,7 +159,7 @@ class ConfigurationCommandsTest {
 
   @Test
   void aFileOfAnAutoscalerBecomesOne() throws IOException {
-    var old = folder.resolve("old.json");
+    var old = directory.resolve("old.json");
     Files.writeString(
         old,
         """
@@ -167,14 +167,14 @@ class ConfigurationCommandsTest {
           "increment_gb": 5, "interval_seconds": 60}]
         """);
     var yaml = lumeo.ok("config import " + old);
-    Files.writeString(folder.resolve("new.yaml"), yaml);
-    assertThat(lumeo.ok("config check --config " + folder.resolve("new.yaml")))
+    Files.writeString(directory.resolve("new.yaml"), yaml);
+    assertThat(lumeo.ok("config check --config " + directory.resolve("new.yaml")))
         .contains("1 growth rules");
 
     Files.writeString(old, "[{\"lv_path\": \"nowhere\"}]");
     var half = lumeo.run("config", "import", old.toString());
     assertThat(half.exitCode()).isEqualTo(2);
     assertThat(half.err()).contains("old.json:1:");
-    lumeo.fails(3, "there is no", "config import " + folder.resolve("nothing"));
+    lumeo.fails(3, "there is no", "config import " + directory.resolve("nothing"));
   }
 }

@@ -28,27 +28,27 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// `lumeo volume list` and its siblings in a folder with a pool, on a host with LVM and a
+/// `lumeo volume list` and its siblings in a directory with a pool, on a host with LVM and a
 /// configuration that names a second pool and a host that does not answer.
 class EverydayListsTest {
-  @TempDir Path folder;
+  @TempDir Path directory;
   private HostFixture lumeo;
 
   @BeforeEach
   void haveSomethingEverywhere() throws IOException {
-    lumeo = new HostFixture(folder, HostFixture.example());
-    lumeo.environment.put("PWD", folder.toString());
-    lumeo.ok("pool create --data-size 64M --dir " + folder.resolve("lumeo-data"));
-    lumeo.ok("pool create --data-size 64M --dir " + folder.resolve("images"));
+    lumeo = new HostFixture(directory, HostFixture.example());
+    lumeo.environment.put("PWD", directory.toString());
+    lumeo.ok("pool create --data-size 64M --dir " + directory.resolve("lumeo-data"));
+    lumeo.ok("pool create --data-size 64M --dir " + directory.resolve("images"));
     Files.writeString(
-        folder.resolve("lumeo.yaml"),
+        directory.resolve("lumeo.yaml"),
         """
         state: %1$s/state
         audit: {file: %1$s/audit.jsonl}
         hosts:
-          - {name: images, kind: pool, folder: %1$s/images}
+          - {name: images, kind: pool, directory: %1$s/images}
         """
-            .formatted(folder));
+            .formatted(directory));
     lumeo.ok("volume create photos 1G");
     write(3);
     lumeo.ok("snapshot create photos@monday");
@@ -57,7 +57,7 @@ class EverydayListsTest {
   }
 
   private void write(int blocks) throws IOException {
-    try (var volumes = Volumes.open(PoolFiles.in(folder.resolve("lumeo-data")), null);
+    try (var volumes = Volumes.open(PoolFiles.in(directory.resolve("lumeo-data")), null);
         var device = volumes.open("photos");
         var arena = Arena.ofConfined()) {
       device.write(0, arena.allocate(blocks * 65536L).fill((byte) 7));
@@ -106,10 +106,11 @@ class EverydayListsTest {
 
     assertThat(lumeo.ok("host show"))
         .contains(
-            "'lumeo pool set --read-only false --dir %s'".formatted(folder.resolve("lumeo-data")));
+            "'lumeo pool set --read-only false --dir %s'"
+                .formatted(directory.resolve("lumeo-data")));
     assertThat(lumeo.ok("host show images"))
         .contains(
-            "'lumeo pool set --read-only false --dir %s'".formatted(folder.resolve("images")));
+            "'lumeo pool set --read-only false --dir %s'".formatted(directory.resolve("images")));
   }
 
   @Test
@@ -128,8 +129,8 @@ class EverydayListsTest {
         .startsWith("/dev/vg/home\n")
         .contains(
             "file=/dev/vg/home,format=raw", "<disk type='block'", "<source dev='/dev/vg/home'/>");
-    var images = folder.resolve("images");
-    lumeo.fails(15, "run: lumeo up " + folder.resolve("lumeo-data"), "volume export photos");
+    var images = directory.resolve("images");
+    lumeo.fails(15, "run: lumeo up " + directory.resolve("lumeo-data"), "volume export photos");
     lumeo.fails(15, "run: lumeo up " + images, "volume export images:base");
     lumeo.fails(15, "run: lumeo up " + images, "volume export %s:base".formatted(images));
     lumeo.ok("lvm volume deactivate vg/home");
@@ -140,13 +141,13 @@ class EverydayListsTest {
   void mountAndUmountTakeTheAddressesOfTheList() {
     lumeo.now = Instant.now(); // the pool dates its snapshots by the machine's clock
 
-    var images = folder.resolve("images");
-    lumeo.fails(15, "no server runs for " + images, "volume mount images:base " + folder);
+    var images = directory.resolve("images");
+    lumeo.fails(15, "no server runs for " + images, "volume mount images:base " + directory);
     lumeo.fails(3, "'base' is not mounted", "volume umount images:base");
     lumeo.ok("snapshot create images:base@monday");
     lumeo.fails(3, "'monday' is not mounted", "volume umount images:base@latest");
     lumeo.fails(3, "there is no snapshot web@monday", "volume umount images:web@monday");
-    assertThat(lumeo.run("volume", "umount", "local:vg/home").err()).contains("only a folder");
+    assertThat(lumeo.run("volume", "umount", "local:vg/home").err()).contains("only a directory");
   }
 
   @Test
@@ -176,19 +177,19 @@ class EverydayListsTest {
 
   @Test
   void theRecordIsSearchedByAnAddressAsListsPrintIt() throws IOException {
-    lumeo.ok("pool create --data-size 64M --dir " + folder.resolve("spare"));
+    lumeo.ok("pool create --data-size 64M --dir " + directory.resolve("spare"));
     Files.writeString(
-        folder.resolve("lumeo.yaml"),
-        "  - {name: spare, kind: pool, folder: %s/spare}\n".formatted(folder),
+        directory.resolve("lumeo.yaml"),
+        "  - {name: spare, kind: pool, directory: %s/spare}\n".formatted(directory),
         StandardOpenOption.APPEND);
     lumeo.ok("volume create spare:base 1G");
 
-    for (var address : List.of("images:base", "images:pool/base", folder + "/images:base")) {
+    for (var address : List.of("images:base", "images:pool/base", directory + "/images:base")) {
       assertThat(lumeo.ok("audit list --target " + address))
           .containsPattern(" volume.create +base +done +images: ")
           .doesNotContain("spare");
     }
-    assertThat(lumeo.ok("audit list --target %s/lumeo-data:photos@monday".formatted(folder)))
+    assertThat(lumeo.ok("audit list --target %s/lumeo-data:photos@monday".formatted(directory)))
         .isEqualTo(lumeo.ok("audit list --target monday"));
     lumeo.fails(3, "no configuration has the system far", "audit list --target far:base");
     lumeo.fails(2, "names only a system", "audit list --target images:");
@@ -197,7 +198,7 @@ class EverydayListsTest {
   @Test
   void aReportIsOfAllSystemsOrOfOneAndSaysWhenNoAgentKeepsItCurrent()
       throws IOException, InterruptedException {
-    var file = folder.resolve("lumeo.yaml");
+    var file = directory.resolve("lumeo.yaml");
     Files.writeString(file, Files.readString(file).replace("images", "lumeo-data"));
     var parts = new ConfiguredHosts(lumeo.surroundings()).agentParts(Watch.factory("1"));
     Agent.open(file, parts).close();
@@ -207,9 +208,10 @@ class EverydayListsTest {
     assertThat(report.out()).contains("### lumeo-data");
     assertThat(report.err()).contains("no agent runs");
 
-    var pool = "hosts:\n  - {name: images, kind: pool, folder: %s/images}\n".formatted(folder);
+    var pool =
+        "hosts:\n  - {name: images, kind: pool, directory: %s/images}\n".formatted(directory);
     Files.writeString(file, Files.readString(file).replace("hosts:\n", pool));
-    for (var system : List.of("images:", folder + "/images:")) {
+    for (var system : List.of("images:", directory + "/images:")) {
       assertThat(lumeo.run("report", system, "--config", file.toString()).out())
           .contains("### images", "hosts answer: 1 of 1")
           .doesNotContain("### lumeo-data");
@@ -219,7 +221,7 @@ class EverydayListsTest {
 
   @Test
   void alertsThatNoAgentKeepsCurrentSaySo() throws IOException {
-    var command = "alerts list --config " + folder.resolve("lumeo.yaml");
+    var command = "alerts list --config " + directory.resolve("lumeo.yaml");
     var settings =
         new AlertSettings(
             Rules.defaults(),
@@ -237,8 +239,8 @@ class EverydayListsTest {
             },
             () -> HostFixture.NOW);
     var labels = Map.of("host", "images", "vg", "vg", "pool", "", "lv", "full");
-    Files.createDirectories(folder.resolve("state"));
-    try (var database = Database.open(folder.resolve("state/state.db"))) {
+    Files.createDirectories(directory.resolve("state"));
+    try (var database = Database.open(directory.resolve("state/state.db"))) {
       new Alerting(database, new Alerting.Setup(settings, List.of(), Map.of()), context, _ -> {})
           .look(List.of(Metric.SNAPSHOT_COW_USED_RATIO.of(labels, 0.95)), _ -> Optional.empty());
       assertThat(lumeo.ok(command)).contains("95 %");
@@ -248,8 +250,8 @@ class EverydayListsTest {
     assertThat(stopped.err()).hasLineCount(1).contains("no agent runs", HostFixture.NOW.toString());
 
     Files.writeString(
-        folder.resolve("lumeo.yaml"),
-        "  - {name: own, kind: pool, folder: %s/lumeo-data}\n".formatted(folder),
+        directory.resolve("lumeo.yaml"),
+        "  - {name: own, kind: pool, directory: %s/lumeo-data}\n".formatted(directory),
         StandardOpenOption.APPEND);
     assertThat(lumeo.run((command + " images:").split(" ", -1)).out()).contains("95 %");
     assertThat(lumeo.ok(command + " own:")).doesNotContain("95 %");

@@ -36,7 +36,7 @@ import org.junit.jupiter.api.io.TempDir;
 class EverydayTest {
   private static final int MIB = 1 << 20;
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private final SimulatedHost host = HostFixture.example();
   private final List<String> copiedOut = new ArrayList<>();
@@ -45,10 +45,10 @@ class EverydayTest {
   private Path pool;
 
   @BeforeEach
-  void standInTheFolderOfAPool() throws IOException {
-    lumeo = new HostFixture(folder, ScriptedCommands.answering(this::answer));
+  void standInTheDirectoryOfAPool() throws IOException {
+    lumeo = new HostFixture(directory, ScriptedCommands.answering(this::answer));
     lumeo.now = Instant.now(); // the pool dates its snapshots by the machine's clock
-    pool = Files.createDirectory(folder.resolve("demo"));
+    pool = Files.createDirectory(directory.resolve("demo"));
     var format = new Volumes.Format(64 << 10, 4L * MIB, 4L * MIB, PoolOptions.DEFAULT);
     try (var volumes = Volumes.create(PoolFiles.in(pool), format)) {
       volumes.createVolume("photos", 4L * MIB, Set.of(), null, null);
@@ -58,7 +58,7 @@ class EverydayTest {
     lumeo.ok("snapshot create photos monday --dir " + pool);
   }
 
-  /// Each file system has a file `note`, and every folder to copy to is there and empty.
+  /// Each file system has a file `note`, and every directory to copy to is there and empty.
   private CommandResult answer(Command command) throws CommandFailure, InterruptedException {
     var line = String.join(" ", command.arguments());
     if (line.startsWith("nbdfuse")) {
@@ -156,8 +156,8 @@ class EverydayTest {
   }
 
   @Test
-  void aCopyToAFolderMakesAPoolAndTheNextCarriesTheDifference() throws IOException {
-    var backup = folder.resolve("backup");
+  void aCopyToADirectoryMakesAPoolAndTheNextCarriesTheDifference() throws IOException {
+    var backup = directory.resolve("backup");
     assertThat(lumeo.ok("snapshot copy photos@monday " + backup + " --dry-run"))
         .contains("would make a pool");
     assertThat(backup).doesNotExist();
@@ -204,7 +204,7 @@ class EverydayTest {
   @Test
   void aCopyOverSshNeedsNoConfiguration() throws IOException {
     var db1 = HostFixture.example();
-    var device = folder.resolve("device");
+    var device = directory.resolve("device");
     lumeo.addHost("db1", ScriptedCommands.answering(command -> onFile(device, command, db1)));
     assertThat(lumeo.ok("snapshot copy photos@monday db1:vg/pool --dry-run"))
         .contains("would carry 1 MiB");

@@ -12,19 +12,19 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// What a newcomer types first does what was meant, or names the command that does.
 class FirstGuessesTest {
-  @TempDir Path folder;
+  @TempDir Path directory;
   private HostFixture lumeo;
 
   @BeforeEach
-  void standInAnEmptyFolder() {
-    lumeo = new HostFixture(folder, HostFixture.example());
+  void standInAnEmptyDirectory() {
+    lumeo = new HostFixture(directory, HostFixture.example());
     lumeo.now = Instant.now(); // the pool dates its snapshots by the machine's clock
     lumeo.hasLvm = false;
-    lumeo.environment.put("PWD", folder.toString());
+    lumeo.environment.put("PWD", directory.toString());
   }
 
   private void makePhotos() {
-    lumeo.ok("pool create --data-size 64M --dir " + folder.resolve("lumeo-data"));
+    lumeo.ok("pool create --data-size 64M --dir " + directory.resolve("lumeo-data"));
     lumeo.ok("create photos 4M");
   }
 
@@ -141,7 +141,7 @@ class FirstGuessesTest {
   @Test
   void copiesAreListedByTheirVolumeAndAreNoImageFiles() {
     makePhotos();
-    var backup = folder.resolve("bk");
+    var backup = directory.resolve("bk");
     lumeo.ok("pool create --data-size 64M --dir " + backup);
     lumeo.ok("create mail 4M");
     lumeo.ok("volume copy photos " + backup);
@@ -150,7 +150,7 @@ class FirstGuessesTest {
         .hasLineCount(2)
         .contains(backup + ":photos@photos-");
 
-    var image = folder.resolve("photos.qcow2");
+    var image = directory.resolve("photos.qcow2");
     lumeo.fails(
         2,
         "qemu-img convert -f raw -O qcow2 \"$(lumeo volume export photos | head -n 1)\" " + image,

@@ -33,16 +33,16 @@ import org.junit.jupiter.api.io.TempDir;
 class ForecastCommandTest {
   private static final int MIB = 1 << 20;
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private final SimulatedHost host = HostFixture.example();
   private HostFixture lumeo;
 
   @BeforeEach
   void measure() throws IOException {
-    lumeo = new HostFixture(folder, host);
+    lumeo = new HostFixture(directory, host);
     Files.writeString(
-        folder.resolve("lumeo.yaml"),
+        directory.resolve("lumeo.yaml"),
         """
         state: %1$s/state
         audit:
@@ -51,9 +51,9 @@ class ForecastCommandTest {
           - name: here
             kind: lvm
         """
-            .formatted(folder));
+            .formatted(directory));
     host.fill("pool", "50.00");
-    Files.createDirectories(folder.resolve("state"));
+    Files.createDirectories(directory.resolve("state"));
     var key = new SeriesKey("here", uuid("pool"), Measure.DATA_USED);
     var polls = new ArrayList<Poll>();
     for (var hour = 40 * 24; hour >= 0; hour--) {
@@ -62,10 +62,10 @@ class ForecastCommandTest {
               lumeo.now.minus(Duration.ofHours(hour)),
               Map.of(key, (400 - hour * 10 / 24.0) * MIB)));
     }
-    try (var database = Database.open(folder.resolve("state/state.db"));
+    try (var database = Database.open(directory.resolve("state/state.db"));
         var _ =
             AuditLog.open(
-                new AuditLocation(folder.resolve("audit.jsonl"), Optional.empty(), 64 << 20),
+                new AuditLocation(directory.resolve("audit.jsonl"), Optional.empty(), 64 << 20),
                 database,
                 () -> lumeo.now,
                 new Random(1),
@@ -175,7 +175,7 @@ class ForecastCommandTest {
               lumeo.now.minus(Duration.ofMinutes(15L * quarter)),
               Map.of(writes, 800 - daysAgo * 30.0)));
     }
-    try (var database = Database.open(folder.resolve("state/state.db"))) {
+    try (var database = Database.open(directory.resolve("state/state.db"))) {
       var samples = Samples.open(database);
       samples.addAll(polls);
       samples.flush();

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 class FoundSystemTest {
   private static final String FULL = "Data of shelf upper on rack";
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private final SimulatedHost host = new SimulatedHost();
   private HostFixture lumeo;
@@ -65,20 +65,20 @@ class FoundSystemTest {
 
   @BeforeEach
   void make() {
-    lumeo = new HostFixture(folder, host);
+    lumeo = new HostFixture(directory, host);
     lumeo.found.add(
         new HostSettings("rack", new HostSettings.Provided(new RackDriver(), Map.of())));
   }
 
   private void configure(String hosts) throws IOException {
     Files.writeString(
-        folder.resolve("lumeo.yaml"),
-        "state: %1$s/state\naudit: {file: %1$s/audit.jsonl}\n%2$s\n".formatted(folder, hosts));
+        directory.resolve("lumeo.yaml"),
+        "state: %1$s/state\naudit: {file: %1$s/audit.jsonl}\n%2$s\n".formatted(directory, hosts));
   }
 
   private void fill() {
     lumeo.ok("volume create rack:upper/huge 2G");
-    var rack = FakeDriver.opened("rack", folder.resolve("state"));
+    var rack = FakeDriver.opened("rack", directory.resolve("state"));
     rack.write(rack.contents().volume("upper/huge").orElseThrow().uuid(), 1000L << 20);
   }
 
@@ -131,7 +131,7 @@ class FoundSystemTest {
   }
 
   private void followAdvice(String volume) throws IOException {
-    Files.deleteIfExists(folder.resolve("lumeo.yaml"));
+    Files.deleteIfExists(directory.resolve("lumeo.yaml"));
     var said = lumeo.run("policy", "add", volume, "--hourly").err();
     configure(said.replaceFirst("(?s).*'(hosts: .*)' is enough.*", "$1"));
     assertThat(lumeo.ok("policy add %s --hourly --dry-run".formatted(volume))).contains("policy");
@@ -153,7 +153,7 @@ class FoundSystemTest {
     var others = "{name: here, kind: lvm}, {name: far, kind: rack, room: cellar}";
     configure("hosts: [%s]".formatted(others));
     lumeo.fails(
-        3, "add '{name: rack, kind: rack}' to 'hosts' in " + folder.resolve("lumeo.yaml"), add);
+        3, "add '{name: rack, kind: rack}' to 'hosts' in " + directory.resolve("lumeo.yaml"), add);
 
     configure("hosts: [%s, {name: rack, kind: rack}]".formatted(others));
     assertThat(lumeo.ok(add)).startsWith("would add policy");

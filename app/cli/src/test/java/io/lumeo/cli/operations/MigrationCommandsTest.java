@@ -32,35 +32,35 @@ import org.junit.jupiter.api.io.TempDir;
 class MigrationCommandsTest {
   private static final int MIB = 1 << 20;
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private final SimulatedHost host = HostFixture.example();
   private HostFixture lumeo;
 
   @BeforeEach
   void configure() throws IOException {
-    lumeo = new HostFixture(folder, ScriptedCommands.answering(this::answer));
+    lumeo = new HostFixture(directory, ScriptedCommands.answering(this::answer));
     lumeo.now = Instant.now(); // a pool dates its snapshots by the machine's clock
     var format = new Volumes.Format(64 << 10, 16L * MIB, 4L * MIB, PoolOptions.DEFAULT);
     for (var pool : List.of("old", "new")) {
-      Volumes.create(PoolFiles.in(Files.createDirectory(folder.resolve(pool))), format).close();
+      Volumes.create(PoolFiles.in(Files.createDirectory(directory.resolve(pool))), format).close();
     }
     try (var volumes = open("old")) {
       volumes.createVolume("photos", 4L * MIB, Set.of("family"), null, null);
     }
     Files.writeString(
-        folder.resolve("lumeo.yaml"),
+        directory.resolve("lumeo.yaml"),
         """
         state: %1$s/state
         audit: {file: %1$s/audit.jsonl}
         hosts:
           - {name: here, kind: lvm}
-          - {name: old, kind: pool, folder: %1$s/old}
-          - {name: new, kind: pool, folder: %1$s/new}
+          - {name: old, kind: pool, directory: %1$s/old}
+          - {name: new, kind: pool, directory: %1$s/new}
         policies:
           - {id: daily, volumes: [{host: old}], schedule: "@daily"}
         """
-            .formatted(folder));
+            .formatted(directory));
   }
 
   /// The simulated volumes hold nothing.
@@ -89,7 +89,7 @@ class MigrationCommandsTest {
   }
 
   private Volumes open(String pool) throws IOException {
-    return Volumes.open(PoolFiles.in(folder.resolve(pool)), null);
+    return Volumes.open(PoolFiles.in(directory.resolve(pool)), null);
   }
 
   private void write(String pool, int mebibyte, int value) throws IOException {
@@ -126,7 +126,7 @@ class MigrationCommandsTest {
     write("old", 2, 3);
 
     assertThat(stepwise("migration finish old:photos"))
-        .contains("is now %s/new:photos; 1 MiB carried".formatted(folder))
+        .contains("is now %s/new:photos; 1 MiB carried".formatted(directory))
         .contains("policy 'daily' took snapshots of the old volume");
     assertThat(content("new")).containsExactly(1, 2, 3, 0);
     assertThat(lumeo.ok("volume show new:photos")).contains("family");
@@ -134,7 +134,7 @@ class MigrationCommandsTest {
     assertThat(lumeo.ok("audit list --verb migration.finish")).contains("done");
 
     write("new", 0, 4);
-    assertThat(stepwise("migration start new:photos " + folder.resolve("old")))
+    assertThat(stepwise("migration start new:photos " + directory.resolve("old")))
         .contains("1 MiB carried");
     var back = stepwise("migration finish new:photos");
     assertThat(content("old")).containsExactly(4, 2, 3, 0);
@@ -153,43 +153,44 @@ class MigrationCommandsTest {
   }
 
   @Test
-  void aVolumeMovesBetweenFoldersThatNoConfigurationNames() throws IOException {
-    Files.delete(folder.resolve("lumeo.yaml"));
+  void aVolumeMovesBetweenDirectoriesThatNoConfigurationNames() throws IOException {
+    Files.delete(directory.resolve("lumeo.yaml"));
     write("old", 0, 1);
-    var start = "migration start %1$s/old:photos %1$s/new".formatted(folder);
-    assertThat(stepwise(start)).contains("moves to %s/new:photos: 1 MiB".formatted(folder));
-    assertThat(lumeo.ok("snapshot list %s/new: --output json".formatted(folder)))
+    var start = "migration start %1$s/old:photos %1$s/new".formatted(directory);
+    assertThat(stepwise(start)).contains("moves to %s/new:photos: 1 MiB".formatted(directory));
+    assertThat(lumeo.ok("snapshot list %s/new: --output json".formatted(directory)))
         .as("what keeps an agent of the target from taking the copies for its own")
         .contains(OwnTags.installation(""));
     write("old", 1, 2);
     assertThat(stepwise(start)).contains("1 MiB carried");
 
-    assertThat(stepwise("migration finish %s/old:photos".formatted(folder)))
-        .contains("is now %s/new:photos".formatted(folder));
+    assertThat(stepwise("migration finish %s/old:photos".formatted(directory)))
+        .contains("is now %s/new:photos".formatted(directory));
     assertThat(content("new")).containsExactly(1, 2, 0, 0);
-    assertThat(stepwise("migration start %1$s/new:photos %1$s/old".formatted(folder)))
+    assertThat(stepwise("migration start %1$s/new:photos %1$s/old".formatted(directory)))
         .contains("0 B carried");
   }
 
   @Test
   void aVolumeDoesNotMoveBackBeforeItsArrivalIsFinished() throws IOException {
-    Files.delete(folder.resolve("lumeo.yaml"));
-    stepwise("migration start %1$s/old:photos %1$s/new".formatted(folder));
+    Files.delete(directory.resolve("lumeo.yaml"));
+    stepwise("migration start %1$s/old:photos %1$s/new".formatted(directory));
     Path policies;
-    try (var files = Files.walk(folder.resolve("old"))) {
+    try (var files = Files.walk(directory.resolve("old"))) {
       policies = files.filter(file -> file.endsWith("policies.yaml")).findFirst().orElseThrow();
     }
     var underWay = Files.readString(policies);
-    assertThat(lumeo.run("migration", "finish", folder + "/old:photos").err())
+    assertThat(lumeo.run("migration", "finish", directory + "/old:photos").err())
         .as("without a terminal too")
         .containsSubsequence("checking both pools", "carrying the last", "making the new volume");
     Files.writeString(policies, underWay); // as if it was killed before its last step
 
-    var refusal = lumeo.run("migration", "start", folder + "/new:photos", folder + "/old").err();
+    var refusal =
+        lumeo.run("migration", "start", directory + "/new:photos", directory + "/old").err();
 
     assertThat(refusal).contains("is not finished");
     stepwise(refusal.replaceAll("(?s).*first: lumeo ", "").strip());
-    stepwise("migration start %1$s/new:photos %1$s/old".formatted(folder));
+    stepwise("migration start %1$s/new:photos %1$s/old".formatted(directory));
   }
 
   @Test
@@ -198,23 +199,23 @@ class MigrationCommandsTest {
     stepwise("migration start here:mail root@far.example:vg/second --as post");
 
     assertThat(lumeo.ok("migration list")).contains("root@far.example:vg/second/post");
-    assertThat(new ConfigurationFile(folder.resolve("lumeo.yaml")).read().hosts()).hasSize(3);
+    assertThat(new ConfigurationFile(directory.resolve("lumeo.yaml")).read().hosts()).hasSize(3);
     assertThat(lumeo.run("migration", "finish", "here:mail", "--", "/bin/stop").out())
         .contains("is now root@far.example:vg/post");
   }
 
   @Test
   void whatCouldNotEndIsNotBegun() {
-    lumeo.fails(3, "write ./elsewhere for a folder", "migration start old:photos elsewhere");
-    lumeo.ok("migration start old:photos %s/elsewhere --dry-run".formatted(folder));
-    assertThat(folder.resolve("elsewhere")).doesNotExist();
+    lumeo.fails(3, "write ./elsewhere for a directory", "migration start old:photos elsewhere");
+    lumeo.ok("migration start old:photos %s/elsewhere --dry-run".formatted(directory));
+    assertThat(directory.resolve("elsewhere")).doesNotExist();
     lumeo.fails(4, "in that pool already", "migration start old:photos old");
     lumeo.fails(11, "vg/home", "migration start old:photos here --as home");
     assertThat(lumeo.run("migration", "start", "here:data", "new").err()).contains("is not thin");
     lumeo.fails(3, "no migration under way", "migration finish old:photos");
     assertThat(lumeo.ok("migration start old:photos new --dry-run")).startsWith("would");
 
-    assertThat(folder.resolve("conf.d/policies.yaml")).doesNotExist();
+    assertThat(directory.resolve("conf.d/policies.yaml")).doesNotExist();
     assertThat(lumeo.ok("snapshot list old:")).doesNotContain("photos");
   }
 

@@ -17,7 +17,7 @@ class OperationsCommandsInPostgresIT extends OperationsCommandsTest {
 
   @Override
   void breakDatabase() throws IOException {
-    var file = folder.resolve("lumeo.yaml");
+    var file = directory.resolve("lumeo.yaml");
     var closedPort = address.replaceFirst(":\\d+/", ":1/");
     Files.writeString(file, Files.readString(file).replace(address, closedPort));
   }

@@ -45,16 +45,16 @@ import org.junit.jupiter.api.io.TempDir;
 /// What the agent does by itself, done by hand: policies, retention, growth, trims, snapshots. What
 /// is decided is the agent's; here it is whether it is asked for, told and recorded.
 class OperationsCommandsTest {
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private final SimulatedHost host = HostFixture.example();
   private HostFixture lumeo;
 
   @BeforeEach
   void write() throws IOException {
-    lumeo = new HostFixture(folder, host);
+    lumeo = new HostFixture(directory, host);
     Files.writeString(
-        folder.resolve("lumeo.yaml"),
+        directory.resolve("lumeo.yaml"),
         """
         state: %1$s/state
         %2$s
@@ -103,7 +103,7 @@ class OperationsCommandsTest {
               - name: mail
             schedule: 0 3 * * 6
         """
-            .formatted(folder, database()));
+            .formatted(directory, database()));
     lumeo.environment.put("STATE", PostgresServer.PASSWORD);
   }
 
@@ -115,7 +115,7 @@ class OperationsCommandsTest {
   private StateLocation state() throws IOException {
     return lumeo
         .surroundings()
-        .statePlace(new ConfigurationFile(folder.resolve("lumeo.yaml")).read());
+        .statePlace(new ConfigurationFile(directory.resolve("lumeo.yaml")).read());
   }
 
   private List<String> verbs() throws IOException {
@@ -176,8 +176,8 @@ class OperationsCommandsTest {
         .tagged("lumeo.managed", "lumeo.policy=homes", "lumeo.of=x");
     assertThat(lumeo.run("policy", "run", "homes").out()).contains("quiesce");
     Files.writeString(
-        folder.resolve("lumeo.yaml"),
-        Files.readString(folder.resolve("lumeo.yaml"))
+        directory.resolve("lumeo.yaml"),
+        Files.readString(directory.resolve("lumeo.yaml"))
             .replaceAll("    before:\n +- command: .*\n", ""));
     assertThat(lumeo.ok("policy run homes")).containsPattern("here +vg/home +done ");
     assertThat(host.shape()).contains("home-homes-20260301T120000Z");
@@ -195,7 +195,7 @@ class OperationsCommandsTest {
   @Test
   void aPolicyThatSelectsNothingSaysSo() throws IOException {
     assertThat(lumeo.ok("policy list")).containsPattern("Europe/Berlin +- +2026");
-    var file = folder.resolve("lumeo.yaml");
+    var file = directory.resolve("lumeo.yaml");
     Files.writeString(file, Files.readString(file).replace("name: home\n", "name: hmoe\n"));
     lumeo.fails(3, "policy 'homes' selects no volume", "policy run homes --dry-run");
     lumeo.fails(3, "correct what 'lumeo policy show homes' lists", "policy run homes");
@@ -204,17 +204,17 @@ class OperationsCommandsTest {
 
   @Test
   void whatIsSecretInAHookIsNotRecorded() throws IOException {
-    var ping = folder.resolve("homes.ping");
+    var ping = directory.resolve("homes.ping");
     Files.writeString(ping, "https://ping.example/s3cret\n");
     Files.setPosixFilePermissions(ping, PosixFilePermissions.fromString("rw-------"));
-    var file = folder.resolve("lumeo.yaml");
+    var file = directory.resolve("lumeo.yaml");
     Files.writeString(
         file,
         Files.readString(file)
             .replace("quiesce, hush]", "quiesce, 'https://ping.example/s3cret']")
             .replace("    catchUp: 2h\n", "    catchUp: 2h\n    pingFile: " + ping + "\n"));
     assertThat(lumeo.run("policy", "run", "homes").out()).contains("quiesce");
-    assertThat(Files.readString(folder.resolve("audit.jsonl")))
+    assertThat(Files.readString(directory.resolve("audit.jsonl")))
         .contains("/usr/local/bin/quiesce")
         .contains("***")
         .doesNotContain("s3cret");
@@ -223,11 +223,11 @@ class OperationsCommandsTest {
   /// An agent has the state and the record open all the while, as one does that runs.
   @Test
   void besideAnAgentWhatIsDoneByHandIsInItsRecord() throws IOException {
-    Files.createDirectories(folder.resolve("state"));
+    Files.createDirectories(directory.resolve("state"));
     try (var agent = Database.open(state());
         var record =
             AuditLog.open(
-                new AuditLocation(folder.resolve("audit.jsonl"), Optional.empty(), 64 << 20),
+                new AuditLocation(directory.resolve("audit.jsonl"), Optional.empty(), 64 << 20),
                 agent,
                 () -> Instant.parse("2026-03-01T12:00:00Z"),
                 new Random(1),
@@ -262,7 +262,7 @@ class OperationsCommandsTest {
     lumeo.environment.put("SUDO_USER", "anna");
     lumeo.ok("volume rename vg/mail post");
     assertThat(verbs()).containsExactly("begin.volume.rename done", "volume.rename done");
-    assertThat(Files.readString(folder.resolve("audit.jsonl")))
+    assertThat(Files.readString(directory.resolve("audit.jsonl")))
         .contains("\"system\":\"here\"", "by hand, by anna: ")
         .contains("\"uid:")
         .contains("\"lvrename\"");
@@ -281,7 +281,7 @@ class OperationsCommandsTest {
             new ConfiguredHosts(around).ofAgent(),
             Watch.factory("test"),
             new Secrets(around.environment()));
-    Agent.open(folder.resolve("lumeo.yaml"), parts).close();
+    Agent.open(directory.resolve("lumeo.yaml"), parts).close();
     lumeo.ok("snapshot create vg/mail by-hand");
     assertThat(host.shape().lines().filter(line -> line.contains("by-hand")))
         .singleElement()
@@ -295,8 +295,8 @@ class OperationsCommandsTest {
     assertThat(lumeo.ok("volume create vg/pool/small 100M")).doesNotContain("warning");
     assertThat(lumeo.ok("volume create vg/pool/big 20G"))
         .contains("warning: the pool's volumes could grow to");
-    assertThat(Files.readString(folder.resolve("audit.jsonl"))).contains("warning: the pool's");
-    var file = folder.resolve("lumeo.yaml");
+    assertThat(Files.readString(directory.resolve("audit.jsonl"))).contains("warning: the pool's");
+    var file = directory.resolve("lumeo.yaml");
     Files.writeString(file, Files.readString(file) + "overProvisioning: {action: refuse}\n");
     lumeo.fails(4, "2.00 is the limit", "volume create vg/pool/bigger 20G");
     assertThat(verbs()).endsWith("volume.create refused");
@@ -325,7 +325,7 @@ class OperationsCommandsTest {
   }
 
   void breakDatabase() throws IOException {
-    var state = Files.createDirectories(folder.resolve("state"));
+    var state = Files.createDirectories(directory.resolve("state"));
     Files.writeString(state.resolve("state.db"), "not a database, and longer than its header");
   }
 
@@ -381,7 +381,7 @@ class OperationsCommandsTest {
 
   @Test
   void growthByHandForeseesWhatTheAgentHasMeasured() throws IOException {
-    var file = folder.resolve("lumeo.yaml");
+    var file = directory.resolve("lumeo.yaml");
     Files.writeString(
         file, Files.readString(file).replace("step: 20%", "step: 20%\n    leadTime: 1d"));
     host.fill("pool", "50.00");
@@ -448,7 +448,7 @@ class OperationsCommandsTest {
   @Test
   void aSnapshotIsRestoredInPlaceOrToANewVolume() throws IOException {
     lumeo.fails(2, "say one of --file", "snapshot restore vg/home-snap");
-    lumeo.fails(2, "say what with --file", "snapshot restore vg/home-snap --to ./folder");
+    lumeo.fails(2, "say what with --file", "snapshot restore vg/home-snap --to ./directory");
     lumeo.fails(2, "say --yes", "snapshot restore vg/home-snap --in-place");
     assertThat(lumeo.ok("snapshot restore vg/home-snap --in-place --dry-run"))
         .containsPattern("here +vg/home@home-snap +would +");
@@ -464,8 +464,8 @@ class OperationsCommandsTest {
     assertThat(
             lumeo.ok(
                 "snapshot restore vg/home-snap --file /etc/hosts --to %s --dry-run"
-                    .formatted(folder)))
-        .contains("would copy /etc/hosts to " + folder);
+                    .formatted(directory)))
+        .contains("would copy /etc/hosts to " + directory);
     assertThat(verbs()).containsExactly("snapshot.copy-out dry-run");
   }
 
@@ -499,7 +499,7 @@ class OperationsCommandsTest {
 
   @Test
   void howFarCopiesAreIsShown() throws IOException {
-    var file = folder.resolve("lumeo.yaml");
+    var file = directory.resolve("lumeo.yaml");
     Files.writeString(
         file,
         Files.readString(file)
@@ -530,12 +530,12 @@ class OperationsCommandsTest {
   void aTargetThatCannotHoldCopiesIsRefusedWithWhatToDo() {
     var copy = "snapshot copy home@home-snap";
     lumeo.fails(2, "TARGET", copy);
-    lumeo.fails(3, "write ./backup for a folder, or backup: for a machine", copy + " backup");
+    lumeo.fails(3, "write ./backup for a directory, or backup: for a machine", copy + " backup");
     lumeo.fails(3, "no thin pool vg/other to hold copies; it has vg/pool", copy + " here:vg/other");
     lumeo.fails(4, "is in that pool itself", copy + " here");
     lumeo.fails(2, "mkfs.ext4 /dev/sdc && ", copy + " /dev/sdc");
     lumeo.fails(2, "sshfs db1:/srv/backup remote && ", copy + " db1:/srv/backup");
-    lumeo.fails(3, "mount its disk", copy + " " + folder.resolve("unmounted/backup"));
+    lumeo.fails(3, "mount its disk", copy + " " + directory.resolve("unmounted/backup"));
   }
 
   @Test
@@ -570,7 +570,7 @@ class OperationsCommandsTest {
     try (var _ = Database.open(state())) {
       assertThat(lumeo.run("doctor").out()).doesNotContain("has promised", "lumeo-agent");
     }
-    var file = folder.resolve("lumeo.yaml");
+    var file = directory.resolve("lumeo.yaml");
     var elsewhere = "database: postgresql://lumeo@127.0.0.1:1/gone\n";
     Files.writeString(
         file, elsewhere + Files.readString(file).replaceAll("(?m)^database:.*\n", ""));
@@ -606,7 +606,7 @@ class OperationsCommandsTest {
     lumeo.fails(2, "say why", "alerts silence --for 2h --on here");
     assertThat(lumeo.ok("alerts silence --for 2h --on here --reason moving --dry-run"))
         .isEqualTo("would be silent until 2026-03-01T14:00:00Z\n");
-    var file = folder.resolve("conf.d/silences.yaml");
+    var file = directory.resolve("conf.d/silences.yaml");
     assertThat(file).doesNotExist();
     assertThat(lumeo.ok("alerts silence --for 2h --on here --object vg/* --reason it's-moving"))
         .isEqualTo("silent until 2026-03-01T14:00:00Z\n");
@@ -634,7 +634,7 @@ class OperationsCommandsTest {
     assertThat(lumeo.ok("alerts unsilence --on here --dry-run"))
         .isEqualTo("would end 2 silences\n");
     assertThat(lumeo.ok("alerts unsilence --on here")).isEqualTo("2 silences ended\n");
-    var file = folder.resolve("conf.d/silences.yaml");
+    var file = directory.resolve("conf.d/silences.yaml");
     assertThat(file).content().contains("rule: 'pool-data-full'").doesNotContain("moving");
     lumeo.ok("alerts unsilence --on here --rule pool-data-full");
     assertThat(file).doesNotExist();
@@ -643,17 +643,17 @@ class OperationsCommandsTest {
 
   @Test
   void anAgentOfThisStateIsNotStartedTwice() throws IOException {
-    Files.createDirectories(folder.resolve("state"));
+    Files.createDirectories(directory.resolve("state"));
     try (var _ = Database.open(state())) {
       lumeo.fails(7, "an agent looks after this already, process ", "agent");
       lumeo.fails(7, "would be measured too", "tune layout --group vg");
     }
-    lumeo.fails(3, "there is no configuration", "agent --config " + folder.resolve("no.yaml"));
+    lumeo.fails(3, "there is no configuration", "agent --config " + directory.resolve("no.yaml"));
   }
 
   @Test
   void whoHasNoConfigurationIsToldHowToBeginOne() throws IOException {
-    var first = folder.resolve("first.yaml");
+    var first = directory.resolve("first.yaml");
     var enough = "hosts: [{name: here, kind: lvm}]";
     lumeo.fails(3, "'%s' is enough".formatted(enough), "config check --config " + first);
     Files.writeString(first, enough);
@@ -664,7 +664,7 @@ class OperationsCommandsTest {
   void everyRunGetsANameThatLvmTakesAndProxmoxLeavesAlone() throws IOException {
     var volume = "vm-100-" + "x".repeat(80) + "-disk-0";
     host.thin(volume, "pool", 10);
-    var file = folder.resolve("lumeo.yaml");
+    var file = directory.resolve("lumeo.yaml");
     Files.writeString(
         file,
         Files.readString(file)

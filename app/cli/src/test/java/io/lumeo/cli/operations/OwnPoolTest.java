@@ -42,7 +42,7 @@ import org.junit.jupiter.api.io.TempDir;
 class OwnPoolTest {
   private static final int MIB = 1 << 20;
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private final List<List<String>> programs = new ArrayList<>();
   private HostFixture lumeo;
@@ -52,21 +52,21 @@ class OwnPoolTest {
   void make() throws IOException {
     lumeo =
         new HostFixture(
-            folder,
+            directory,
             ScriptedCommands.answering(command -> {
               programs.add(command.arguments());
               return ScriptedCommands.success("");
             }));
     // The pool writes down by the machine's clock when a snapshot was made.
     lumeo.now = Instant.now().truncatedTo(ChronoUnit.SECONDS);
-    pool = Files.createDirectory(folder.resolve("images"));
+    pool = Files.createDirectory(directory.resolve("images"));
     var format = new Volumes.Format(64 << 10, 32L * MIB, 4L * MIB, PoolOptions.DEFAULT);
     try (var volumes = Volumes.create(PoolFiles.in(pool), format)) {
       volumes.createVolume("web", 64L * MIB, Set.of(), null, null);
       volumes.createVolume("scratch", MIB, Set.of(), null, null);
     }
     Files.writeString(
-        folder.resolve("lumeo.yaml"),
+        directory.resolve("lumeo.yaml"),
         """
         state: %1$s/state
         audit:
@@ -76,7 +76,7 @@ class OwnPoolTest {
         hosts:
           - name: images
             kind: pool
-            folder: %2$s
+            directory: %2$s
         policies:
           - id: nightly
             volumes:
@@ -103,7 +103,7 @@ class OwnPoolTest {
               - name: web
             schedule: 0 3 * * 6
         """
-            .formatted(folder, pool));
+            .formatted(directory, pool));
   }
 
   private void write(int firstMib, int mib, int value) throws IOException {
@@ -197,8 +197,8 @@ class OwnPoolTest {
 
   @Test
   void whatCannotBeRecordedIsNotDone() throws IOException {
-    Files.deleteIfExists(folder.resolve("audit.jsonl"));
-    Files.createDirectory(folder.resolve("audit.jsonl"));
+    Files.deleteIfExists(directory.resolve("audit.jsonl"));
+    Files.createDirectory(directory.resolve("audit.jsonl"));
 
     assertThat(lumeo.run("volume", "delete", "scratch", "--yes", "--dir", pool.toString()).err())
         .contains("nothing was done, as it could not be recorded");
@@ -311,7 +311,7 @@ class OwnPoolTest {
   @Test
   void itsLocksAreWhereTheAgentHasThem() {
     lumeo.ok("volume rename pool/scratch spare --host images");
-    assertThat(folder.resolve("state/locks/images")).isDirectory();
+    assertThat(directory.resolve("state/locks/images")).isDirectory();
   }
 
   @Test
@@ -324,7 +324,7 @@ class OwnPoolTest {
             this::open,
             Watch.factory("test"),
             new Secrets(_ -> Optional.empty()));
-    try (var agent = Agent.open(folder.resolve("lumeo.yaml"), parts)) {
+    try (var agent = Agent.open(directory.resolve("lumeo.yaml"), parts)) {
       var running =
           Thread.ofPlatform()
               .start(() -> {
@@ -345,7 +345,7 @@ class OwnPoolTest {
   }
 
   private boolean hasGrown() throws IOException {
-    return Files.readString(folder.resolve("audit.jsonl")).contains("\"grow.pool-data\"");
+    return Files.readString(directory.resolve("audit.jsonl")).contains("\"grow.pool-data\"");
   }
 
   private HostSetup open(HostSettings settings, Path state) {

@@ -14,15 +14,15 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /// "Snapshot this hourly, keep 24; and pause, change, remove that", as it is typed.
 class PolicyEditingTest {
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private HostFixture lumeo;
   private Path pool;
 
   @BeforeEach
   void make() {
-    lumeo = new HostFixture(folder, HostFixture.example());
-    pool = folder.resolve("demo");
+    lumeo = new HostFixture(directory, HostFixture.example());
+    pool = directory.resolve("demo");
     lumeo.ok("pool create --data-size 32M --dir " + pool);
     lumeo.ok("volume create photos 8M --dir " + pool);
     lumeo.environment.put("LUMEO_DIR", pool.toString());
@@ -83,14 +83,14 @@ class PolicyEditingTest {
       })
   void aRenameOffersNoCommandThatWouldFailOrChangeMore(String selection) throws IOException {
     Files.writeString(
-        folder.resolve("lumeo.yaml"),
+        directory.resolve("lumeo.yaml"),
         """
         state: %s/state
         audit: {file: %<s/audit.jsonl}
         hosts: [{name: here, kind: lvm}]
         policies: [{id: mine, schedule: '@daily', %s}]
         """
-            .formatted(folder, selection));
+            .formatted(directory, selection));
 
     var said = lumeo.ok("volume rename here:vg/home house");
 
@@ -111,13 +111,13 @@ class PolicyEditingTest {
   @Test
   void anAddressLeadsToTheConfigurationOfItsSystem() throws IOException {
     Files.writeString(
-        folder.resolve("lumeo.yaml"),
-        "state: %s/state\nhosts: [{name: here, kind: lvm}]\n".formatted(folder));
+        directory.resolve("lumeo.yaml"),
+        "state: %s/state\nhosts: [{name: here, kind: lvm}]\n".formatted(directory));
 
     lumeo.fails(2, "another configuration", "policy add photos local:home --daily");
     lumeo.ok("policy add local:home here:vg/mail --daily");
 
-    assertThat(folder.resolve("conf.d/policies.yaml"))
+    assertThat(directory.resolve("conf.d/policies.yaml"))
         .content()
         .contains("[{host: here, pool: vg, name: home}, {host: here, pool: vg, name: mail}]");
   }

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// A driver that production code has never heard of is found as a service provider.
 class ProvidedDriverTest {
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   /// Registered in `META-INF/services`.
   public static final class MemoryDriver implements StorageDriver {
@@ -41,9 +41,9 @@ class ProvidedDriverTest {
   @Test
   void itsKindIsConfiguredAndOpenedLikeAnyOther() throws IOException {
     var lumeo =
-        new HostFixture(folder, ScriptedCommands.answering(_ -> ScriptedCommands.success("")));
+        new HostFixture(directory, ScriptedCommands.answering(_ -> ScriptedCommands.success("")));
     Files.writeString(
-        folder.resolve("lumeo.yaml"),
+        directory.resolve("lumeo.yaml"),
         """
         state: %1$s/state
         audit:
@@ -53,7 +53,7 @@ class ProvidedDriverTest {
             kind: memory
             group: shelf
         """
-            .formatted(folder));
+            .formatted(directory));
 
     assertThat(lumeo.ok("host show --host third")).containsPattern("shelf +volume-group +1 GiB");
   }

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// `lumeo state …`: what was backed up is there again, and what it replaces is not lost.
 class StateCommandsTest {
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private HostFixture lumeo;
   private Path archive;
@@ -36,17 +36,17 @@ class StateCommandsTest {
   void prepare() throws IOException {
     lumeo =
         new HostFixture(
-            folder, ScriptedCommands.answering(command -> ScriptedCommands.success("")));
-    archive = folder.resolve("backup.zip");
-    Files.createDirectories(folder.resolve("conf.d"));
-    Files.createDirectories(folder.resolve("state"));
+            directory, ScriptedCommands.answering(command -> ScriptedCommands.success("")));
+    archive = directory.resolve("backup.zip");
+    Files.createDirectories(directory.resolve("conf.d"));
+    Files.createDirectories(directory.resolve("state"));
     Files.writeString(
-        folder.resolve("lumeo.yaml"),
+        directory.resolve("lumeo.yaml"),
         "state: %1$s/state\n%2$s\naudit:\n  file: %1$s/log/audit.jsonl\n  anchor: %1$s/anchor\n"
-            .formatted(folder, database()));
+            .formatted(directory, database()));
     lumeo.environment.put("STATE", PostgresServer.PASSWORD);
     Files.writeString(
-        folder.resolve("conf.d/hosts.yaml"), "hosts:\n  - name: here\n    kind: lvm\n");
+        directory.resolve("conf.d/hosts.yaml"), "hosts:\n  - name: here\n    kind: lvm\n");
   }
 
   /// What the configuration says of a database.
@@ -57,7 +57,7 @@ class StateCommandsTest {
   private StateLocation state() throws IOException {
     return lumeo
         .surroundings()
-        .statePlace(new ConfigurationFile(folder.resolve("lumeo.yaml")).read());
+        .statePlace(new ConfigurationFile(directory.resolve("lumeo.yaml")).read());
   }
 
   private void note(String reason) throws IOException {
@@ -65,8 +65,8 @@ class StateCommandsTest {
         var log =
             AuditLog.open(
                 new AuditLocation(
-                    folder.resolve("log/audit.jsonl"),
-                    Optional.of(folder.resolve("anchor")),
+                    directory.resolve("log/audit.jsonl"),
+                    Optional.of(directory.resolve("anchor")),
                     1 << 20),
                 database,
                 () -> lumeo.now,
@@ -88,13 +88,13 @@ class StateCommandsTest {
     assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(archive)))
         .isEqualTo("rw-------");
     note("after");
-    Files.delete(folder.resolve("conf.d/hosts.yaml"));
+    Files.delete(directory.resolve("conf.d/hosts.yaml"));
 
     assertThat(lumeo.ok("state restore --yes " + archive)).contains("*.replaced-*");
     assertThat(reasons()).containsExactly("before");
     assertThat(lumeo.ok("audit verify")).contains("all 1 records are as they were written");
-    assertThat(folder.resolve("conf.d/hosts.yaml")).content().contains("name: here");
-    try (var files = Files.list(folder.resolve("log"))) {
+    assertThat(directory.resolve("conf.d/hosts.yaml")).content().contains("name: here");
+    try (var files = Files.list(directory.resolve("log"))) {
       assertThat(files.filter(file -> file.toString().contains(".replaced-")))
           .singleElement()
           .satisfies(file -> assertThat(file).content().contains("before").contains("after"));
@@ -109,10 +109,10 @@ class StateCommandsTest {
     note("before");
     lumeo.ok("state backup " + archive);
     for (var name : List.of("lumeo.yaml", "conf.d/hosts.yaml", "log/audit.jsonl")) {
-      Files.delete(folder.resolve(name));
+      Files.delete(directory.resolve(name));
     }
-    Files.deleteIfExists(folder.resolve("state/state.db"));
-    Files.delete(folder.resolve("anchor"));
+    Files.deleteIfExists(directory.resolve("state/state.db"));
+    Files.delete(directory.resolve("anchor"));
     lumeo.ok("state restore --yes " + archive);
     assertThat(reasons()).containsExactly("before");
   }
@@ -122,14 +122,14 @@ class StateCommandsTest {
     note("before");
     lumeo.ok("state backup " + archive);
     lumeo.fails(11, "there is a", "state backup " + archive);
-    lumeo.fails(3, "there is no", "state restore --yes " + folder.resolve("missing.zip"));
+    lumeo.fails(3, "there is no", "state restore --yes " + directory.resolve("missing.zip"));
 
     var bytes = Files.readAllBytes(archive);
     bytes[60] ^= 1;
-    Files.write(folder.resolve("damaged.zip"), bytes);
-    Files.writeString(folder.resolve("other.zip"), "no archive at all");
+    Files.write(directory.resolve("damaged.zip"), bytes);
+    Files.writeString(directory.resolve("other.zip"), "no archive at all");
     for (var bad : List.of("damaged.zip", "other.zip")) {
-      lumeo.fails(1, bad, "state restore --yes " + folder.resolve(bad));
+      lumeo.fails(1, bad, "state restore --yes " + directory.resolve(bad));
     }
     try (var _ = Database.open(state())) {
       lumeo.fails(7, "in use by process", "state restore --yes " + archive);
@@ -142,7 +142,7 @@ class StateCommandsTest {
   void aBackupIsRestoredToWhereTheConfigurationOfNowSays() throws IOException {
     note("before");
     lumeo.ok("state backup " + archive);
-    var main = folder.resolve("lumeo.yaml");
+    var main = directory.resolve("lumeo.yaml");
     Files.writeString(
         main,
         Files.readString(main)
@@ -154,6 +154,6 @@ class StateCommandsTest {
         .contains("files are back");
     assertThat(reasons()).containsExactly("before");
     assertThat(main).content().contains("/elsewhere").doesNotContain("database");
-    assertThat(folder.resolve("elsewhere/state.db")).exists();
+    assertThat(directory.resolve("elsewhere/state.db")).exists();
   }
 }

@@ -19,15 +19,15 @@ import picocli.CommandLine;
 
 /// Locating another user's pool. Needs root.
 class SystemLocatorIT {
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private HostFixture lumeo;
   private Path pool;
 
   @BeforeEach
   void make() {
-    lumeo = new HostFixture(folder, HostFixture.example());
-    pool = folder.resolve("lumeo-data");
+    lumeo = new HostFixture(directory, HostFixture.example());
+    pool = directory.resolve("lumeo-data");
     lumeo.ok("pool create --data-size 32M --dir " + pool);
     lumeo.ok("volume create photos 8M --dir " + pool);
   }
@@ -43,7 +43,7 @@ class SystemLocatorIT {
 
   @Test
   void aStrangersPoolIsUsedOnlyIfItIsNamed() throws StorageFailure, IOException {
-    lumeo.environment.put("PWD", folder.toString());
+    lumeo.environment.put("PWD", directory.toString());
     Files.setAttribute(pool, "unix:uid", 4711);
 
     assertThatThrownBy(() -> locator().locate("")).hasMessageContaining("only if it is named");

@@ -17,15 +17,15 @@ import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
 
 class SystemLocatorTest {
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private HostFixture lumeo;
   private Path pool;
 
   @BeforeEach
   void make() {
-    lumeo = new HostFixture(folder, HostFixture.example());
-    pool = folder.resolve("lumeo-data");
+    lumeo = new HostFixture(directory, HostFixture.example());
+    pool = directory.resolve("lumeo-data");
     lumeo.ok("pool create --data-size 32M --dir " + pool);
     lumeo.ok("volume create photos 8M --dir " + pool);
   }
@@ -41,25 +41,25 @@ class SystemLocatorTest {
 
   private void configure() throws IOException {
     Files.writeString(
-        folder.resolve("lumeo.yaml"),
+        directory.resolve("lumeo.yaml"),
         """
         state: %s/state
         hosts:
           - {name: here, kind: lvm}
           - {name: database, kind: lvm, ssh: db1}
-          - {name: images, kind: pool, folder: %s}
+          - {name: images, kind: pool, directory: %s}
         """
-            .formatted(folder, pool));
+            .formatted(directory, pool));
   }
 
   @Test
-  void aSystemIsANameAnSshHostLocalOrAFolder() throws StorageFailure, IOException {
+  void aSystemIsANameAnSshHostLocalOrADirectory() throws StorageFailure, IOException {
     configure();
     assertThat(nameOf("")).isEqualTo(nameOf("local")).isEqualTo("here");
     assertThat(nameOf("db1")).isEqualTo(nameOf("", "--host", "database")).isEqualTo("database");
     assertThat(nameOf("web9")).isEqualTo("ssh-web9");
     assertThat(nameOf(pool.toString())).isEqualTo("images");
-    lumeo.environment.put("PWD", folder.toString());
+    lumeo.environment.put("PWD", directory.toString());
     assertThat(nameOf("")).isEqualTo("images");
   }
 
@@ -85,13 +85,13 @@ class SystemLocatorTest {
     assertThat(locator("--host", "db1").all(warnings::add)).hasSize(1);
     assertThat(warnings).isEmpty();
 
-    Files.writeString(folder.resolve("lumeo.yaml"), "hots: []\n");
+    Files.writeString(directory.resolve("lumeo.yaml"), "hots: []\n");
     assertThat(locator().all(warnings::add)).hasSize(2);
     assertThat(warnings).singleElement().asString().contains("lumeo.yaml:1:1");
   }
 
   @Test
-  void aPoolWithoutAConfigurationKeepsItsPlansInItsFolder() throws StorageFailure, IOException {
+  void aPoolWithoutAConfigurationKeepsItsPlansInItsDirectory() throws StorageFailure, IOException {
     Files.delete(pool.resolve("state")); // the command that made the volume has left it empty
     var located = locator().locate(pool.toString());
     var names = located.names(located.reader().inventory());
@@ -105,7 +105,7 @@ class SystemLocatorTest {
   }
 
   @Test
-  void theFolderIsEnoughAndACopyNeverReachesTheOriginal() throws IOException {
+  void theDirectoryIsEnoughAndACopyNeverReachesTheOriginal() throws IOException {
     lumeo.environment.put("PWD", pool.toString());
     lumeo.ok("policy list");
     assertThat(pool.resolve("lumeo.yaml")).doesNotExist();
@@ -113,7 +113,7 @@ class SystemLocatorTest {
     lumeo.ok("config apply");
     lumeo.ok("snapshot create photos monday --dir " + pool);
 
-    var copy = folder.resolve("copy");
+    var copy = directory.resolve("copy");
     try (var files = Files.walk(pool)) {
       for (var file : files.toList()) {
         Files.copy(file, copy.resolve(pool.relativize(file)));

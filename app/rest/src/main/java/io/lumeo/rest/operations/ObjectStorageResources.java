@@ -136,7 +136,7 @@ record ObjectStorageResources(ServedSystems systems) implements ResourceGroup {
     var next = page.next();
     return Answer.ok(
         new DirectoryPage(
-            page.folders(),
+            page.directories(),
             page.files().stream().map(FileView::of).toList(),
             next == null ? null : next.after()));
   }

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 /// A summary of a system.
 ///
 /// @param kind as the configuration has it, for display: `lvm`, `pool`
-/// @param where its folder, or how `ssh` calls it; `this machine` for its own volume groups
+/// @param where its directory, or how `ssh` calls it; `this machine` for its own volume groups
 /// @param commandOptions the words that a command on the server needs to know it by its name
 /// @param status the worst of its pools, volumes and alerts; at least a warning while it does not
 ///   answer

@@ -69,7 +69,7 @@ class FalseServerTest {
   }
 
   @Test
-  void theServerOfAnotherFolderIsNotShownTheToken(@TempDir Path other) throws Exception {
+  void theServerOfAnotherDirectoryIsNotShownTheToken(@TempDir Path other) throws Exception {
     try (var server = start(Token.in(other))) {
       assertRefused(server.address().getPort());
     }

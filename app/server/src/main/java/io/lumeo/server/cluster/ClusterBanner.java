@@ -39,7 +39,7 @@ record ClusterBanner(
             nbd(volume.orElse("NAME")),
             s3(),
             web(),
-            directory.resolve(nodes.logFolder().getFileName()),
+            directory.resolve(nodes.logDirectory().getFileName()),
             directory,
             lumeo,
             volume.isPresent()
@@ -62,7 +62,7 @@ record ClusterBanner(
     var lines =
         new StringBuilder(
             "NBD    %s  (a gateway that runs)\n"
-                .formatted(LocalCluster.nbdUri(cluster.folder().nbdSocket(), volume)));
+                .formatted(LocalCluster.nbdUri(cluster.directory().nbdSocket(), volume)));
     for (var socket : cluster.nbdSockets().values()) {
       lines.append("       ").append(LocalCluster.nbdUri(socket, volume)).append('\n');
     }

@@ -38,7 +38,7 @@ public final class ClusterDrillCommand implements Callable<Integer> {
   @Parameters(
       paramLabel = "BACKUP",
       description =
-          "A backup of the data, or a folder or s3://BUCKET/PREFIX of which the latest is taken.")
+          "A backup of the data, or a directory or s3://BUCKET/PREFIX of which the latest is taken.")
   private String backup = "";
 
   @Option(
@@ -51,7 +51,7 @@ public final class ClusterDrillCommand implements Callable<Integer> {
       names = "--scratch",
       paramLabel = "DIR",
       description =
-          "A folder with room for one replica of everything (default: that of the report).")
+          "A directory with room for one replica of everything (default: that of the report).")
   private @Nullable Path scratch;
 
   public ClusterDrillCommand(ProcessEnvironment environment, Console console) {
@@ -67,13 +67,13 @@ public final class ClusterDrillCommand implements Callable<Integer> {
     var file = report.toAbsolutePath();
     say("drill:   " + Instant.now().truncatedTo(ChronoUnit.SECONDS));
     write(file, "result:  NOT FINISHED\n");
-    var folder = scratch != null ? scratch : requireNonNull(file.getParent());
-    try (var _ = LogFile.begin(folder);
+    var directory = scratch != null ? scratch : requireNonNull(file.getParent());
+    try (var _ = LogFile.begin(directory);
         var place = BackupPlace.of(backup, environment.environment());
         var bar = new ProgressBar(console.err(), console.interactive())) {
       var opened = place.data();
       say("backup:  " + opened.place());
-      Drill.run(opened, folder, step -> say(step, bar), bar);
+      Drill.run(opened, directory, step -> say(step, bar), bar);
     } catch (IOException e) {
       write(file, "result:  FAILED: %s\n".formatted(e.getMessage()));
       throw e;

@@ -2,7 +2,7 @@ package io.lumeo.server.cluster;
 
 import io.lumeo.cli.Console;
 import io.lumeo.cli.ExitCode;
-import io.lumeo.cluster.node.ClusterFolder;
+import io.lumeo.cluster.node.ClusterDirectory;
 import io.lumeo.cluster.node.NodeConfiguration;
 import io.lumeo.cluster.protocol.Peer;
 import java.io.IOException;
@@ -49,7 +49,7 @@ public final class ClusterInitCommand implements Callable<Integer> {
     for (var file : files) {
       masters.add(NodeConfiguration.read(file, Peer.Role.MASTER));
     }
-    var uuid = new ClusterFolder(directory).found(masters);
+    var uuid = new ClusterDirectory(directory).found(masters);
     var text = new StringBuilder("Founded the cluster %s. Next:\n".formatted(uuid));
     for (var file : files) {
       text.append("  %s cluster master -config %s\n".formatted(console.command(), file));

@@ -29,7 +29,7 @@ public final class ClusterRestoreDataCommand implements Callable<Integer> {
   @Parameters(
       paramLabel = "BACKUP",
       description =
-          "A backup of the data, or a folder or s3://BUCKET/PREFIX of which the latest is taken.")
+          "A backup of the data, or a directory or s3://BUCKET/PREFIX of which the latest is taken.")
   private String backup = "";
 
   @Option(

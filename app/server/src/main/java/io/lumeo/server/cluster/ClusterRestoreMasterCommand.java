@@ -18,7 +18,7 @@ import picocli.CommandLine.Parameters;
 @Command(
     footer = {
       "",
-      "Stop all masters, move the folder raft of each away, run this for each as its user, and"
+      "Stop all masters, move the directory raft of each away, run this for each as its user, and"
           + " start them. It deletes no state."
     })
 public final class ClusterRestoreMasterCommand implements Callable<Integer> {
@@ -28,7 +28,7 @@ public final class ClusterRestoreMasterCommand implements Callable<Integer> {
   @Parameters(
       paramLabel = "BACKUP",
       description =
-          "A backup of either kind, or a folder or s3://BUCKET/PREFIX of which the latest is taken.")
+          "A backup of either kind, or a directory or s3://BUCKET/PREFIX of which the latest is taken.")
   private String backup = "";
 
   @Option(

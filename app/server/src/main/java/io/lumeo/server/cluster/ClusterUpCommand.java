@@ -5,8 +5,8 @@ import io.lumeo.block.StorageException;
 import io.lumeo.cli.Console;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cluster.network.AdminClient;
-import io.lumeo.cluster.node.ClusterFolder;
-import io.lumeo.cluster.node.FolderLock;
+import io.lumeo.cluster.node.ClusterDirectory;
+import io.lumeo.cluster.node.DirectoryLock;
 import io.lumeo.cluster.node.LocalCluster;
 import io.lumeo.cluster.node.Ports;
 import io.lumeo.cluster.protocol.AdminRequest;
@@ -57,7 +57,7 @@ public final class ClusterUpCommand implements Callable<Integer> {
   @Parameters(
       paramLabel = "DIR",
       arity = "0..1",
-      description = "The cluster's folder (default: ./lumeo-cluster).")
+      description = "The cluster's directory (default: ./lumeo-cluster).")
   private Path directory = Path.of("lumeo-cluster");
 
   @Option(
@@ -86,14 +86,14 @@ public final class ClusterUpCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException {
-    var folder = new ClusterFolder(directory);
-    try (var _ = FolderLock.take(folder.path());
+    var dir = new ClusterDirectory(directory);
+    try (var _ = DirectoryLock.take(dir.path());
         var log = LogFile.begin(directory)) {
-      boolean isNew = !folder.isFounded();
+      boolean isNew = !dir.isFounded();
       var cluster =
           isNew
-              ? LocalCluster.create(folder, new LocalCluster.Shape(3, 4, 2, address)).withS3()
-              : LocalCluster.open(folder);
+              ? LocalCluster.create(dir, new LocalCluster.Shape(3, 4, 2, address)).withS3()
+              : LocalCluster.open(dir);
       log.open();
       stop.arm();
       try (var nodes = new NodeProcesses(cluster, console, restartAfter)) {
@@ -108,11 +108,11 @@ public final class ClusterUpCommand implements Callable<Integer> {
 
   /// Returns when it is asked to stop.
   private void serve(LocalCluster cluster, NodeProcesses nodes, boolean isNew) throws IOException {
-    var file = cluster.folder().configuration();
+    var file = cluster.directory().configuration();
     var configuration = new ConfigurationFile(file).read();
     Operations.Opening operations =
         pool -> Optional.of(Operations.open(file, configuration, environment, pool));
-    try (var server = Server.start(cluster.folder().path(), restAddress(cluster), operations);
+    try (var server = Server.start(cluster.directory().path(), restAddress(cluster), operations);
         var _ = HeapWatch.begin(Server.HEAP_WATCHED_EVERY)) {
       if (!awaitReady(cluster, nodes)) {
         return;
@@ -144,7 +144,7 @@ public final class ClusterUpCommand implements Callable<Integer> {
 
   /// The first volume has a replica beside the first gateway, which reads from that one.
   private static Optional<String> firstVolume(LocalCluster cluster) throws IOException {
-    try (var admin = AdminClient.open(cluster.folder().credentials())) {
+    try (var admin = AdminClient.open(cluster.directory().credentials())) {
       if (ask(admin, LIST).sequence() == 0) { // also if the first start was interrupted
         var uuid = UUID.randomUUID().toString();
         var options =

@@ -42,10 +42,12 @@ public final class NodeLog implements Closeable {
 
   /// Takes the log of this process until it is closed.
   static NodeLog begin(NodeConfiguration node) throws IOException {
-    var folder = node.logFolder();
+    var directory = node.logDirectory();
     var log =
         new NodeLog(
-            folder == null ? null : Files.createDirectories(folder).resolve(node.id() + ".log"));
+            directory == null
+                ? null
+                : Files.createDirectories(directory).resolve(node.id() + ".log"));
     log.open();
     CURRENT.set(Optional.of(log));
     return log;

@@ -24,7 +24,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /// The nodes of `lumeo cluster up` as child processes. It tells when one ends, starts it again
-/// after a while, and keeps the folder's NBD socket on a gateway that runs.
+/// after a while, and keeps the directory's NBD socket on a gateway that runs.
 ///
 /// Each child has a session of its own, so that Ctrl-C reaches only this process, which stops them
 /// in order. If this process is killed, their standard input ends, and they stop by themselves.
@@ -53,15 +53,15 @@ final class NodeProcesses implements Closeable {
     for (var node : cluster.nodes()) {
       Ports.requireFree(node);
     }
-    Files.createDirectories(logFolder());
+    Files.createDirectories(logDirectory());
     for (var node : cluster.nodes()) {
       start(node);
     }
     route();
   }
 
-  Path logFolder() {
-    return cluster.folder().path().resolve("logs");
+  Path logDirectory() {
+    return cluster.directory().path().resolve("logs");
   }
 
   synchronized long pid(NodeConfiguration node) {
@@ -106,7 +106,7 @@ final class NodeProcesses implements Closeable {
       stopping.forEach(node -> process(node).destroy());
       stopping.forEach(this::awaitEnd);
     }
-    Files.deleteIfExists(cluster.folder().nbdSocket());
+    Files.deleteIfExists(cluster.directory().nbdSocket());
   }
 
   private void start(NodeConfiguration node) throws IOException {
@@ -138,7 +138,7 @@ final class NodeProcesses implements Closeable {
     tell("%s %s; it is started again in %s".formatted(node.id(), how, Units.text(restartAfter)));
     try {
       // The number will be another process's.
-      Files.deleteIfExists(node.dataFolder().resolve("pid"));
+      Files.deleteIfExists(node.dataDirectory().resolve("pid"));
       route();
     } catch (IOException e) {
       console.warn("cannot tidy up after %s: %s".formatted(node.id(), e.getMessage()));
@@ -205,7 +205,7 @@ final class NodeProcesses implements Closeable {
   }
 
   private Path log(NodeConfiguration node) {
-    return logFolder().resolve(node.id() + ".log");
+    return logDirectory().resolve(node.id() + ".log");
   }
 
   private void tell(String event) {

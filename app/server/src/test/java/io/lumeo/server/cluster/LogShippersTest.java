@@ -28,7 +28,7 @@ import org.junit.jupiter.api.parallel.Isolated;
 class LogShippersTest {
   private static final Instant TIME = Instant.parse("2026-03-01T14:05:06.789Z");
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @Test
   void alloy() throws IOException {
@@ -69,7 +69,7 @@ class LogShippersTest {
   private Path logWithAStackTraceAndAForgedLine() throws IOException {
     var configuration =
         Files.writeString(
-            folder.resolve("node.yaml"), "{node_id: master-1, data_dir: data, log_dir: logs}");
+            directory.resolve("node.yaml"), "{node_id: master-1, data_dir: data, log_dir: logs}");
     var forged = "\n2026-01-01 00:00:00.000 error forged";
     var thrown = new IOException(forged);
     thrown.setStackTrace(Arrays.copyOf(thrown.getStackTrace(), 2));
@@ -79,7 +79,7 @@ class LogShippersTest {
     try (var log = NodeLog.begin(NodeConfiguration.read(configuration, Peer.Role.MASTER))) {
       log.write(event);
     }
-    return folder.resolve("logs/master-1.log");
+    return directory.resolve("logs/master-1.log");
   }
 
   private static Matcher match(String pattern, String text) {

@@ -65,15 +65,15 @@ public final class FuseDevice implements Closeable {
   /// @param options as for `mount -o`
   /// @throws StorageException.Unsupported without libfuse
   /// @throws StorageException.Failed if it is not mounted; libfuse has printed why
-  public static FuseDevice mount(Path folder, String options) throws IOException {
+  public static FuseDevice mount(Path directory, String options) throws IOException {
     var openChannel = library().findOrThrow("fuse_open_channel");
     try (var arena = Arena.ofConfined()) {
-      long path = arena.allocateFrom(folder.toString()).address();
+      long path = arena.allocateFrom(directory.toString()).address();
       int descriptor = Linux.call(openChannel, path, arena.allocateFrom(options).address(), 0, 0);
       if (descriptor < 0) {
         throw new StorageException.Failed(
-            "nothing could be mounted at %s; it takes the package fuse3, and the right to write that folder and /dev/fuse"
-                .formatted(folder));
+            "nothing could be mounted at %s; it takes the package fuse3, and the right to write that directory and /dev/fuse"
+                .formatted(directory));
       }
       return new FuseDevice(descriptor);
     }

@@ -13,8 +13,8 @@ import org.junit.jupiter.api.io.TempDir;
 /// With a named pipe in the place of the kernel; `MountedFilesIT` has the real one.
 class FuseDeviceTest {
   @Test
-  void aReaderGetsWhatIsWrittenUntilItIsWoken(@TempDir Path folder) throws Exception {
-    var pipe = folder.resolve("pipe").toString();
+  void aReaderGetsWhatIsWrittenUntilItIsWoken(@TempDir Path directory) throws Exception {
+    var pipe = directory.resolve("pipe").toString();
     assertThat(new ProcessBuilder("mkfifo", pipe).start().waitFor()).isZero();
     try (var arena = Arena.ofShared();
         var reader = Executors.newSingleThreadExecutor();
@@ -34,8 +34,8 @@ class FuseDeviceTest {
   }
 
   @Test
-  void aMountThatFailsSaysWhatItTakes(@TempDir Path folder) {
-    assertThatThrownBy(() -> FuseDevice.mount(folder.resolve("missing"), "ro"))
+  void aMountThatFailsSaysWhatItTakes(@TempDir Path directory) {
+    assertThatThrownBy(() -> FuseDevice.mount(directory.resolve("missing"), "ro"))
         .isInstanceOf(StorageException.class)
         .hasMessageContaining("package fuse3");
   }

@@ -13,7 +13,7 @@ import java.util.stream.Stream;
 /// The helper's command allowlist.
 ///
 /// A client can destroy volumes, as managing them requires, but cannot become root: it chooses no
-/// program and no LVM setting, files are written only in the helper's own folders, and no path
+/// program and no LVM setting, files are written only in the helper's own directories, and no path
 /// escapes its prefix.
 ///
 /// Clients control volume contents, symlinks included. So volumes are mounted only with

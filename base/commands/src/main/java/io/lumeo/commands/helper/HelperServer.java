@@ -53,8 +53,8 @@ public final class HelperServer implements AutoCloseable {
 
   /// Begins to listen.
   ///
-  /// @param socket to be made, readable and writable by the folder's group; one that is left of an
-  ///   earlier helper is replaced
+  /// @param socket to be made, readable and writable by the directory's group; one that is left of
+  ///   an earlier helper is replaced
   /// @param commands what runs them
   /// @param users who may ask, by name
   /// @throws IOException if it cannot listen there

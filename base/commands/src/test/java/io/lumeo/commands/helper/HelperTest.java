@@ -31,7 +31,7 @@ class HelperTest {
 
   private static final Set<String> ME = Set.of(System.getProperty("user.name"));
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private static Commands answering(CommandResult result) {
     return new Commands() {
@@ -50,7 +50,7 @@ class HelperTest {
   @Test
   void whatIsOnTheListIsRunAndAnswered() throws Exception {
     var result = new CommandResult(5, "é\n", "  no\n", Duration.ofMillis(3), true);
-    var socket = folder.resolve("socket");
+    var socket = directory.resolve("socket");
     try (var _ = HelperServer.start(socket, answering(result), ME)) {
       var helper = new HelperCommands(socket, LocalCommands.direct());
       assertThat(helper.run(Command.of("dmsetup", "status", "--noflush"))).isEqualTo(result);
@@ -64,7 +64,7 @@ class HelperTest {
 
   @Test
   void whatTheHelperDoesNotDoIsRunWithoutIt() throws Exception {
-    var socket = folder.resolve("socket");
+    var socket = directory.resolve("socket");
     try (var _ = HelperServer.start(socket, LocalCommands.direct(), ME)) {
       var commands =
           new HelperCommands(socket, answering(new CommandResult(7, "", "", Duration.ZERO, false)));
@@ -76,7 +76,7 @@ class HelperTest {
   /// Whoever can read a keyboard will know root's password.
   @Test
   void onlyDisksAreRead() throws Exception {
-    var socket = folder.resolve("socket");
+    var socket = directory.resolve("socket");
     var result = new CommandResult(0, "", "", Duration.ZERO, false);
     try (var _ = HelperServer.start(socket, answering(result), ME)) {
       var helper = new HelperCommands(socket, LocalCommands.direct());
@@ -91,7 +91,7 @@ class HelperTest {
 
   @Test
   void nobodyElseMayAsk() throws Exception {
-    var socket = folder.resolve("socket");
+    var socket = directory.resolve("socket");
     var result = new CommandResult(0, "", "", Duration.ZERO, false);
     try (var _ = HelperServer.start(socket, answering(result), Set.of("somebody-else"))) {
       assertThatThrownBy(() ->
@@ -122,7 +122,7 @@ class HelperTest {
             }
           }
         };
-    var socket = folder.resolve("socket");
+    var socket = directory.resolve("socket");
     try (var _ = HelperServer.start(socket, endless, ME)) {
       var client =
           Thread.ofVirtual()
@@ -232,9 +232,9 @@ class HelperTest {
         Command.of("cryptsetup", "open", "--type", "luks", "--key-file", key, "/dev/null", "a");
     var blank =
         new EncryptableVolumes(
-            answering(new CommandResult(2, "", "", Duration.ZERO, false)), folder);
+            answering(new CommandResult(2, "", "", Duration.ZERO, false)), directory);
     assertThat(blank.allow(unlock)).as("no device mapper has made it").isFalse();
-    var uuid = Files.createDirectories(folder.resolve("1:3/dm")).resolve("uuid");
+    var uuid = Files.createDirectories(directory.resolve("1:3/dm")).resolve("uuid");
     Files.writeString(uuid, "CRYPT-LUKS2-0-swap\n");
     assertThat(blank.allow(encrypt)).isFalse();
     Files.writeString(uuid, "LVM-0123\n");
@@ -242,7 +242,7 @@ class HelperTest {
     assertThat(blank.allow(unlock)).isTrue();
     var used =
         new EncryptableVolumes(
-            answering(new CommandResult(0, "TYPE=ext4\n", "", Duration.ZERO, false)), folder);
+            answering(new CommandResult(0, "TYPE=ext4\n", "", Duration.ZERO, false)), directory);
     assertThat(used.allow(encrypt)).isFalse();
     assertThat(used.allow(unlock)).isTrue();
   }

@@ -35,7 +35,7 @@ public final class FileRoutes {
   /// @param stale whether no master had a majority, so that this may be old
   record Listing(
       List<FileVersion> files,
-      List<String> folders,
+      List<String> directories,
       @Nullable String nextAfter,
       long nextAfterVersion,
       boolean stale) {}
@@ -68,7 +68,8 @@ public final class FileRoutes {
         ApiJson.route(
                 "GET", "/api/v1/files", "A page of files, by path.", Listing.class, this::list)
             .withQuery("prefix", "How their paths begin.")
-            .withQuery("delimiter", "What ends a folder, as /; without it folders are entered.")
+            .withQuery(
+                "delimiter", "What ends a directory, as /; without it directories are entered.")
             .withQuery("scope", "current, versions or trash.")
             .withQuery("after", "The next_after of the page before.")
             .withQuery("after_version", "The next_after_version of the page before.")
@@ -84,7 +85,7 @@ public final class FileRoutes {
         ApiJson.route(
                 "DELETE",
                 "/api/v1/files/{id}",
-                "Deletes a file as its folder's rule says, if this is its latest version.",
+                "Deletes a file as its directory's rule says, if this is its latest version.",
                 FileVersion.class,
                 this::delete)
             .withQuery("purge", "1 removes this version for good, whichever it is."));
@@ -131,9 +132,9 @@ public final class FileRoutes {
     var page = calls.leaderElseSelf(stale -> new FileRequest.ListFiles(query, stale));
     var next = page.next();
     return next == null
-        ? new Listing(page.files(), page.folders(), null, 0, page.stale())
+        ? new Listing(page.files(), page.directories(), null, 0, page.stale())
         : new Listing(
-            page.files(), page.folders(), next.after(), next.afterVersion(), page.stale());
+            page.files(), page.directories(), next.after(), next.afterVersion(), page.stale());
   }
 
   private Description describe(Call request) throws IOException {

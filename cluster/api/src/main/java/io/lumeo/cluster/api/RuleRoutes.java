@@ -3,8 +3,8 @@ package io.lumeo.cluster.api;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.FileRequest;
+import io.lumeo.cluster.protocol.files.DirectoryRule;
 import io.lumeo.cluster.protocol.files.FileChange;
-import io.lumeo.cluster.protocol.files.FolderRule;
 import io.lumeo.cluster.protocol.files.RuleEdit;
 import io.lumeo.common.text.Units;
 import io.lumeo.http.Call;
@@ -14,14 +14,14 @@ import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// The routes of a master that show and change the rules of folders.
+/// The routes of a master that show and change the rules of directories.
 public record RuleRoutes(ClusterCalls calls) {
   private static final String PATH = "/api/v1/rules";
   private static final String FOREVER = "forever";
   private static final String PREFIX = "How paths begin, as logs/; empty for all files. Required.";
   private static final String CONFIRM = "1 allows that versions or deleted files are lost sooner.";
 
-  /// A [FolderRule], in the words in which it is set.
+  /// A [DirectoryRule], in the words in which it is set.
   record Rule(
       String prefix,
       String keepVersions,
@@ -30,7 +30,7 @@ public record RuleRoutes(ClusterCalls calls) {
       String coding,
       @Nullable String codingAfter,
       @Nullable Long codingMinBytes) {
-    static Rule of(FolderRule rule) {
+    static Rule of(DirectoryRule rule) {
       var coding = rule.redundancy().coding();
       return new Rule(
           rule.prefix(),
@@ -50,13 +50,13 @@ public record RuleRoutes(ClusterCalls calls) {
         ApiJson.route(
             "GET",
             PATH,
-            "The rules of folders. For a file, that with the longest prefix holds.",
+            "The rules of directories. For a file, that with the longest prefix holds.",
             Rules.class,
             _ -> new Rules(rules().stream().map(Rule::of).toList())),
         ApiJson.route(
                 "PUT",
                 PATH,
-                "Sets the rule of a folder. What is not given stays as it has held there.",
+                "Sets the rule of a directory. What is not given stays as it has held there.",
                 Rule.class,
                 this::set)
             .withQuery("prefix", PREFIX)
@@ -70,7 +70,7 @@ public record RuleRoutes(ClusterCalls calls) {
         ApiJson.route(
                 "DELETE",
                 PATH,
-                "Removes the rule of a folder, and answers with the one that holds there now.",
+                "Removes the rule of a directory, and answers with the one that holds there now.",
                 Rule.class,
                 this::remove)
             .withQuery("prefix", PREFIX)
@@ -90,7 +90,7 @@ public record RuleRoutes(ClusterCalls calls) {
             request.query("coding").map(it -> it.replace(' ', '+')).orElse(null),
             time(request, "coding_after"),
             minBytes < 0 ? null : minBytes);
-    var old = FolderRule.of(prefix, rules());
+    var old = DirectoryRule.of(prefix, rules());
     var rule = edit.applyTo(prefix, old);
     requireConsent(request, old, rule);
     calls.change(new FileChange.SetRule(rule));
@@ -100,17 +100,17 @@ public record RuleRoutes(ClusterCalls calls) {
   private Rule remove(Call request) throws IOException {
     var prefix = prefix(request);
     var rules = rules();
-    var rule = FolderRule.inherited(prefix, rules);
-    requireConsent(request, FolderRule.of(prefix, rules), rule);
+    var rule = DirectoryRule.inherited(prefix, rules);
+    requireConsent(request, DirectoryRule.of(prefix, rules), rule);
     calls.change(new FileChange.RemoveRule(prefix));
     return Rule.of(rule);
   }
 
-  private List<FolderRule> rules() throws IOException {
+  private List<DirectoryRule> rules() throws IOException {
     return calls.leader(new FileRequest.ListRules()).rules();
   }
 
-  private static void requireConsent(Call request, FolderRule old, FolderRule rule)
+  private static void requireConsent(Call request, DirectoryRule old, DirectoryRule rule)
       throws IOException {
     if (request.number("confirm", 0, 1, 0) == 0 && rule.keepsLessThan(old)) {
       throw new ClusterException(
@@ -124,7 +124,8 @@ public record RuleRoutes(ClusterCalls calls) {
         .query("prefix")
         .map(it -> it.replaceFirst("^/+", ""))
         .orElseThrow(() ->
-            new ClusterException(Code.INVALID, "name the folder in 'prefix', empty for all files"));
+            new ClusterException(
+                Code.INVALID, "name the directory in 'prefix', empty for all files"));
   }
 
   private static @Nullable Duration time(Call request, String name) throws ClusterException {
@@ -136,10 +137,10 @@ public record RuleRoutes(ClusterCalls calls) {
       throw new ClusterException(
           Code.INVALID, "'%s' must be a time, as 0s, 90m, 30d or forever".formatted(name));
     }
-    return text.equals(FOREVER) ? FolderRule.FOREVER : Units.duration(text);
+    return text.equals(FOREVER) ? DirectoryRule.FOREVER : Units.duration(text);
   }
 
   private static String text(Duration time) {
-    return time.equals(FolderRule.FOREVER) ? FOREVER : Units.text(time);
+    return time.equals(DirectoryRule.FOREVER) ? FOREVER : Units.text(time);
   }
 }

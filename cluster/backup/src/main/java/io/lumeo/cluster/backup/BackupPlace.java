@@ -15,7 +15,7 @@ import java.util.Optional;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/// A folder or `s3://BUCKET/PREFIX` with backups, or one backup there. For one thread.
+/// A directory or `s3://BUCKET/PREFIX` with backups, or one backup there. For one thread.
 public final class BackupPlace implements Closeable {
   private record Named(BackupKind kind, String name) {}
 
@@ -48,10 +48,10 @@ public final class BackupPlace implements Closeable {
   private static BackupPlace of(Path path) {
     boolean isData = Files.exists(path.resolve(DataBackup.SUMS));
     if (!isData && !Files.isRegularFile(path)) {
-      return new BackupPlace(new FolderStore(path), null);
+      return new BackupPlace(new DirectoryStore(path), null);
     }
     return new BackupPlace(
-        new FolderStore(path.resolveSibling("")),
+        new DirectoryStore(path.resolveSibling("")),
         new Named(
             isData ? BackupKind.DATA : BackupKind.METADATA, String.valueOf(path.getFileName())));
   }

@@ -7,9 +7,9 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.util.List;
 
-/// Keeps backups by name: an archive is one file, a backup of the data a folder. Each appears whole
-/// and durable, or not at all. For one thread.
-sealed interface BackupStore extends Closeable permits FolderStore, BucketStore {
+/// Keeps backups by name: an archive is one file, a backup of the data a directory. Each appears
+/// whole and durable, or not at all. For one thread.
+sealed interface BackupStore extends Closeable permits DirectoryStore, BucketStore {
   /// The files of a backup of the data, by their paths in it.
   interface Contents {
     /// Fails with a `NoSuchFileException` if there is none.

@@ -2,10 +2,10 @@ package io.lumeo.cluster.backup;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.common.Progress;
-import io.lumeo.copies.buckets.BucketFolders;
+import io.lumeo.copies.buckets.BucketDirectories;
 import io.lumeo.copies.buckets.BucketUrl;
-import io.lumeo.copies.buckets.FolderIndex;
-import io.lumeo.copies.buckets.FolderIndex.Piece;
+import io.lumeo.copies.buckets.DirectoryIndex;
+import io.lumeo.copies.buckets.DirectoryIndex.Piece;
 import io.lumeo.copies.buckets.ObjectStore;
 import io.lumeo.copies.buckets.S3Store;
 import io.lumeo.storage.StorageFailure;
@@ -28,7 +28,7 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /// Backups in a bucket of any S3. An archive is one object, which any tool can fetch; a backup of
-/// the data is one of the [BucketFolders].
+/// the data is one of the [BucketDirectories].
 final class BucketStore implements BackupStore {
   private static final int MAX_ARCHIVE_BYTES = 1 << 30;
 
@@ -41,12 +41,13 @@ final class BucketStore implements BackupStore {
   }
 
   private final S3Store objects;
-  private final BucketFolders folders;
-  private final Map<String, FolderIndex> indexes = new HashMap<>();
+  private final BucketDirectories directories;
+  private final Map<String, DirectoryIndex> indexes = new HashMap<>();
 
   private BucketStore(S3Store objects) {
     this.objects = objects;
-    folders = new BucketFolders(objects, InstantSource.system(), RandomGenerator.getDefault());
+    directories =
+        new BucketDirectories(objects, InstantSource.system(), RandomGenerator.getDefault());
   }
 
   static BucketStore open(String url, Function<String, Optional<String>> environment)
@@ -69,7 +70,7 @@ final class BucketStore implements BackupStore {
     return switch (kind) {
       case METADATA ->
           call(() -> objects.list(kind.prefix())).stream().map(ObjectStore.Listed::key).toList();
-      case DATA -> call(folders::names);
+      case DATA -> call(directories::names);
     };
   }
 
@@ -86,14 +87,14 @@ final class BucketStore implements BackupStore {
 
   @Override
   public Contents contents(String name) throws IOException {
-    var index = call(() -> folders.index(name));
+    var index = call(() -> directories.index(name));
     indexes.put(name, index);
     return new Finished(name, index);
   }
 
   @Override
   public Draft begin(Progress progress) throws IOException {
-    return new Unfinished(call(() -> folders.begin(progress)));
+    return new Unfinished(call(() -> directories.begin(progress)));
   }
 
   @Override
@@ -104,7 +105,7 @@ final class BucketStore implements BackupStore {
           run(() -> objects.delete(name));
         }
       }
-      case DATA -> run(() -> folders.delete(names, progress));
+      case DATA -> run(() -> directories.delete(names, progress));
     }
   }
 
@@ -146,10 +147,10 @@ final class BucketStore implements BackupStore {
 
   private final class Finished implements Contents {
     private final String name;
-    private final FolderIndex index;
+    private final DirectoryIndex index;
     private @Nullable Map<String, Long> stored;
 
-    Finished(String name, FolderIndex index) {
+    Finished(String name, DirectoryIndex index) {
       this.name = name;
       this.index = index;
     }
@@ -168,7 +169,7 @@ final class BucketStore implements BackupStore {
     @Override
     public boolean holds(String file, String sha256) throws IOException {
       if (stored == null) {
-        stored = call(folders::storedPieces);
+        stored = call(directories::storedPieces);
       }
       var sizes = stored;
       var pieces = index.files().get(file);
@@ -205,16 +206,16 @@ final class BucketStore implements BackupStore {
 
     private InputStream current() throws IOException {
       if (piece.available() == 0 && rest.hasNext()) {
-        piece = new ByteArrayInputStream(call(() -> folders.read(rest.next())));
+        piece = new ByteArrayInputStream(call(() -> directories.read(rest.next())));
       }
       return piece;
     }
   }
 
   private final class Unfinished implements Draft {
-    private final BucketFolders.Upload upload;
+    private final BucketDirectories.Upload upload;
 
-    Unfinished(BucketFolders.Upload upload) {
+    Unfinished(BucketDirectories.Upload upload) {
       this.upload = upload;
     }
 
@@ -245,11 +246,11 @@ final class BucketStore implements BackupStore {
   }
 
   private static final class Pieces extends OutputStream {
-    private final BucketFolders.Upload upload;
+    private final BucketDirectories.Upload upload;
     private final ByteArrayOutputStream piece = new ByteArrayOutputStream();
     private final List<Piece> sent = new ArrayList<>();
 
-    Pieces(BucketFolders.Upload upload) {
+    Pieces(BucketDirectories.Upload upload) {
       this.upload = upload;
     }
 
@@ -261,10 +262,10 @@ final class BucketStore implements BackupStore {
     @Override
     public void write(byte[] bytes, int offset, int length) throws IOException {
       for (int done = 0; done < length; ) {
-        int part = Math.min(length - done, FolderIndex.PIECE_BYTES - piece.size());
+        int part = Math.min(length - done, DirectoryIndex.PIECE_BYTES - piece.size());
         piece.write(bytes, offset + done, part);
         done += part;
-        if (piece.size() == FolderIndex.PIECE_BYTES) {
+        if (piece.size() == DirectoryIndex.PIECE_BYTES) {
           send();
         }
       }

@@ -18,8 +18,8 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
 
-/// A finished backup of the data: a folder with the masters' state, a file for each extent that it
-/// names, a manifest of those, and `SHA256SUMS` over all of it. For use by one thread.
+/// A finished backup of the data: a directory with the masters' state, a file for each extent that
+/// it names, a manifest of those, and `SHA256SUMS` over all of it. For use by one thread.
 public final class DataBackup {
   static final String MANIFEST = "manifest.json";
   static final String SUMS = "SHA256SUMS";
@@ -61,7 +61,7 @@ public final class DataBackup {
     }
   }
 
-  /// Its folder or URL.
+  /// Its directory or URL.
   public String place() {
     return place;
   }

@@ -26,8 +26,8 @@ final class MetadataArchive {
   /// The most bytes of each: what fits the heap of a master.
   private static final Map<String, Integer> LIMITS =
       Map.of(
-          SavedMetadata.FOLDER + "/" + SavedMetadata.DESCRIPTION, 1 << 20,
-          SavedMetadata.FOLDER + "/" + SavedMetadata.STATE, 1 << 30);
+          SavedMetadata.DIRECTORY + "/" + SavedMetadata.DESCRIPTION, 1 << 20,
+          SavedMetadata.DIRECTORY + "/" + SavedMetadata.STATE, 1 << 30);
 
   // Fields of a header of POSIX ustar, by their offsets.
   private static final int MODE = 100;

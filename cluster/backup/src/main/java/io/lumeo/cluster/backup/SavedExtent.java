@@ -10,11 +10,11 @@ import org.jspecify.annotations.Nullable;
 /// @param parent the extent in the same backup that has the blocks for which the file has no entry,
 ///   or 0 if those are holes
 public record SavedExtent(long pid, long generation, long parent, @Nullable ReplicaLabel label) {
-  static final String FOLDER = "extents";
+  static final String DIRECTORY = "extents";
 
   /// Its path in the backup. An extent that was frozen never changes, so neither does the file of
   /// this name.
   String file() {
-    return "%s/%d-%d-%d".formatted(FOLDER, pid, generation, parent);
+    return "%s/%d-%d-%d".formatted(DIRECTORY, pid, generation, parent);
   }
 }

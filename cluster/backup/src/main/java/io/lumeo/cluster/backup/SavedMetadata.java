@@ -25,10 +25,11 @@ import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/// The masters' state at one moment, and the folder `restore` in which a backup has it. Immutable.
+/// The masters' state at one moment, and the directory `restore` in which a backup has it.
+/// Immutable.
 public final class SavedMetadata {
-  /// The folder, in a backup and in the `data_dir` of a master.
-  public static final String FOLDER = "restore";
+  /// The directory, in a backup and in the `data_dir` of a master.
+  public static final String DIRECTORY = "restore";
 
   /// The file in it with the state, which has checksums of its own.
   public static final String STATE = "state";
@@ -65,13 +66,13 @@ public final class SavedMetadata {
     }
   }
 
-  /// Reads and proves the [#FOLDER] of a backup.
+  /// Reads and proves the [#DIRECTORY] of a backup.
   ///
   /// @param stateName what its [#STATE] is called now
   /// @throws StorageException.Damaged if the state fails its checksums
-  public static SavedMetadata read(Path folder, String stateName) throws IOException {
-    var file = folder.resolve(stateName);
-    var description = folder.resolve(DESCRIPTION);
+  public static SavedMetadata read(Path directory, String stateName) throws IOException {
+    var file = directory.resolve(stateName);
+    var description = directory.resolve(DESCRIPTION);
     return new SavedMetadata(
         describe(Files.readAllBytes(description), description.toString()),
         Files.readAllBytes(file),
@@ -87,11 +88,11 @@ public final class SavedMetadata {
   }
 
   static SavedMetadata of(Source backup, String place) throws IOException {
-    return new SavedMetadata(describe(backup, place), backup.read(FOLDER + "/" + STATE), place);
+    return new SavedMetadata(describe(backup, place), backup.read(DIRECTORY + "/" + STATE), place);
   }
 
   static Description describe(Source backup, String place) throws IOException {
-    return describe(backup.read(FOLDER + "/" + DESCRIPTION), place);
+    return describe(backup.read(DIRECTORY + "/" + DESCRIPTION), place);
   }
 
   private static Description describe(byte[] json, String place) throws IOException {
@@ -130,9 +131,9 @@ public final class SavedMetadata {
     return state;
   }
 
-  /// Writes the [#FOLDER] into `parent`, durably and for its owner alone.
+  /// Writes the [#DIRECTORY] into `parent`, durably and for its owner alone.
   public void writeInto(Path parent) throws IOException {
-    Folders.makePrivate(parent.resolve(FOLDER));
+    Directories.makePrivate(parent.resolve(DIRECTORY));
     for (var file : files().entrySet()) {
       DurableFiles.write(parent.resolve(file.getKey()), file.getValue());
     }
@@ -143,9 +144,9 @@ public final class SavedMetadata {
     var json = Json.pretty(Records.toTree(description)) + "\n";
     return new TreeMap<>(
         Map.of(
-            FOLDER + "/" + DESCRIPTION,
+            DIRECTORY + "/" + DESCRIPTION,
             json.getBytes(StandardCharsets.UTF_8),
-            FOLDER + "/" + STATE,
+            DIRECTORY + "/" + STATE,
             image));
   }
 }

@@ -40,7 +40,7 @@ class DataBackupTest {
             blocks(2, 0),
             DataBackup.MANIFEST,
             Json.write(Records.toTree(List.of(PARENT, CHILD))));
-    var store = new FolderStore(directory);
+    var store = new DirectoryStore(directory);
     var sums = new StringBuilder();
     try (var draft = store.begin(Progress.none())) {
       for (var file : files.entrySet()) {

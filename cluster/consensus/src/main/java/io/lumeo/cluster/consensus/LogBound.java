@@ -106,18 +106,18 @@ final class LogBound {
 
   /// Looks again if a segment was closed meanwhile, which renames it.
   private List<Segment> segments() {
-    var folder = division.get().getRaftStorage().getStorageDir().getCurrentDir();
+    var directory = division.get().getRaftStorage().getStorageDir().getCurrentDir();
     while (true) {
-      var files = files(folder);
+      var files = files(directory);
       var segments = files.stream().flatMap(LogBound::segment).toList();
-      if (files.equals(files(folder))) {
+      if (files.equals(files(directory))) {
         return segments;
       }
     }
   }
 
-  private static List<File> files(File folder) {
-    return Stream.ofNullable(folder.listFiles()).flatMap(Stream::of).sorted().toList();
+  private static List<File> files(File directory) {
+    return Stream.ofNullable(directory.listFiles()).flatMap(Stream::of).sorted().toList();
   }
 
   private static Stream<Segment> segment(File file) {

@@ -68,7 +68,7 @@ final class LoopStateMachine extends BaseStateMachine {
     reinitialize();
   }
 
-  Path snapshotFolder() {
+  Path snapshotDirectory() {
     return snapshots.draft().resolveSibling("");
   }
 

@@ -23,16 +23,16 @@ final class Members {
 
   private Members() {}
 
-  static void writeInitial(Path folder, List<Member> members) throws IOException {
-    Files.createDirectories(folder);
-    try (var out = new AtomicFileOutputStream(folder.resolve(INITIAL).toFile())) {
+  static void writeInitial(Path directory, List<Member> members) throws IOException {
+    Files.createDirectories(directory);
+    try (var out = new AtomicFileOutputStream(directory.resolve(INITIAL).toFile())) {
       out.write(Json.write(Records.toTree(members)));
     }
   }
 
   /// Empty for a master that joins later. Any configuration in the log supersedes them.
-  static List<Member> readInitial(Path folder) throws IOException {
-    var file = folder.resolve(INITIAL);
+  static List<Member> readInitial(Path directory) throws IOException {
+    var file = directory.resolve(INITIAL);
     return Files.exists(file)
         ? Records.listFromTree(Json.read(file.toString(), Files.readAllBytes(file)), Member.class)
         : List.of();

@@ -16,21 +16,21 @@ public final class RatisConsensus implements Consensus {
   public RatisConsensus() {}
 
   @Override
-  public void bootstrap(Path folder, List<ReplicatedLog.Member> members) throws IOException {
-    Files.createDirectories(folder);
-    new Seal(folder).clear();
-    Members.writeInitial(folder, members);
+  public void bootstrap(Path directory, List<ReplicatedLog.Member> members) throws IOException {
+    Files.createDirectories(directory);
+    new Seal(directory).clear();
+    Members.writeInitial(directory, members);
   }
 
   @Override
   public List<ReplicatedLog.Member> readOffline(
-      Path folder, String cluster, ReplicatedLog.StateMachine state) throws IOException {
-    return new OfflineLogReader(folder, cluster, state).read();
+      Path directory, String cluster, ReplicatedLog.StateMachine state) throws IOException {
+    return new OfflineLogReader(directory, cluster, state).read();
   }
 
   @Override
-  public Path setAside(Path folder) throws IOException {
-    return new Seal(folder).setAside();
+  public Path setAside(Path directory) throws IOException {
+    return new Seal(directory).setAside();
   }
 
   @Override

@@ -109,7 +109,8 @@ final class RatisLog implements Consensus.Log {
         RaftServer.newBuilder()
             .setServerId(self)
             .setGroup(
-                RaftGroup.valueOf(group, Members.toPeers(Members.readInitial(settings.folder()))))
+                RaftGroup.valueOf(
+                    group, Members.toPeers(Members.readInitial(settings.directory()))))
             .setStateMachine(machine)
             .setProperties(RatisSettings.properties(settings))
             .setParameters(RatisSettings.parameters(credentials, bound))
@@ -122,9 +123,9 @@ final class RatisLog implements Consensus.Log {
   static RatisLog open(
       EventLoop loop, Credentials credentials, Consensus.Settings settings, StateMachine state)
       throws IOException {
-    var seal = new Seal(settings.folder());
+    var seal = new Seal(settings.directory());
     seal.verify();
-    Files.createDirectories(settings.folder());
+    Files.createDirectories(settings.directory());
     seal.open(credentials.clusterUuid());
     var log = new RatisLog(loop, credentials, settings, state);
     try {
@@ -225,7 +226,7 @@ final class RatisLog implements Consensus.Log {
 
   @Override
   public Path snapshots() {
-    return machine.snapshotFolder();
+    return machine.snapshotDirectory();
   }
 
   @Override
@@ -238,7 +239,7 @@ final class RatisLog implements Consensus.Log {
       courier.shutdown();
     }
     if (wasRunning) {
-      new Seal(settings.folder()).close();
+      new Seal(settings.directory()).close();
     }
   }
 
@@ -448,13 +449,13 @@ final class RatisLog implements Consensus.Log {
     }
     if (cause instanceof ChecksumException) {
       return new StorageException.Damaged(
-          "the log in %s is damaged: %s".formatted(settings.folder(), cause.getMessage()));
+          "the log in %s is damaged: %s".formatted(settings.directory(), cause.getMessage()));
     }
     return cause instanceof StorageException known
         ? known
         : new IOException(
             "Raft cannot start in %s on port %d: %s"
-                .formatted(settings.folder(), settings.listen().getPort(), cause.getMessage()),
+                .formatted(settings.directory(), settings.listen().getPort(), cause.getMessage()),
             failure);
   }
 

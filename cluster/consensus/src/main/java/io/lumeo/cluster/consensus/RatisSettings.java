@@ -42,7 +42,7 @@ final class RatisSettings {
 
   static RaftProperties properties(Consensus.Settings settings) {
     var properties = new RaftProperties();
-    RaftServerConfigKeys.setStorageDir(properties, List.of(settings.folder().toFile()));
+    RaftServerConfigKeys.setStorageDir(properties, List.of(settings.directory().toFile()));
     transport(properties, settings.listen());
     elections(properties, settings.electionTimeout(), settings.firstElectionTimeout());
     log(properties, settings.maxLogBytes());

@@ -16,7 +16,7 @@ import java.util.zip.CheckedInputStream;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.thirdparty.com.google.protobuf.InvalidProtocolBufferException;
 
-/// A file beside a master's Raft folder that says what must be in it.
+/// A file beside a master's Raft directory that says what must be in it.
 ///
 /// Ratis keeps no checksum of its term and vote, and takes a missing file for one that was never
 /// written: a master would vote with a past that it has forgotten. After a clean stop the seal has
@@ -35,15 +35,15 @@ final class Seal {
   /// A finished segment of the log, or a snapshot: the name ends in the last index.
   private static final Pattern FINISHED = Pattern.compile("(?:log_\\d+-|snapshot\\.\\d+_)(\\d+)");
 
-  private final Path folder;
+  private final Path directory;
   private final Path file;
 
-  Seal(Path folder) {
-    this.folder = folder;
-    this.file = folder.resolveSibling(folder.getFileName() + ".seal");
+  Seal(Path directory) {
+    this.directory = directory;
+    this.file = directory.resolveSibling(directory.getFileName() + ".seal");
   }
 
-  /// Proves the folder, before Ratis looks at it.
+  /// Proves the directory, before Ratis looks at it.
   ///
   /// @throws StorageException.Damaged if a file is missing or has changed
   void verify() throws IOException {
@@ -55,14 +55,15 @@ final class Seal {
     var files = files();
     for (var each : files) {
       if (each.endsWith(MEMBERS) && files.stream().noneMatch(reaches(lastChange(each)))) {
-        throw new StorageException.Damaged("the end of the log in %s is missing".formatted(folder));
+        throw new StorageException.Damaged(
+            "the end of the log in %s is missing".formatted(directory));
       }
     }
   }
 
   /// Lets Ratis change the files of a group. May be called while it does.
   void open(String group) throws IOException {
-    var current = folder.resolve(group).resolve("current");
+    var current = directory.resolve(group).resolve("current");
     var text = new StringBuilder();
     for (var name : PERMANENT) {
       if (Files.exists(current.resolve(name))) {
@@ -84,20 +85,20 @@ final class Seal {
     write(text);
   }
 
-  /// Forgets what was in a folder that has been emptied on purpose.
+  /// Forgets what was in a directory that has been emptied on purpose.
   void clear() throws IOException {
     Files.deleteIfExists(file);
   }
 
-  /// Moves the folder to a free name beside it, and returns that.
+  /// Moves the directory to a free name beside it, and returns that.
   Path setAside() throws IOException {
     Path aside;
     int number = 0;
     do {
-      aside = folder.resolveSibling(folder.getFileName() + ".damaged-" + ++number);
+      aside = directory.resolveSibling(directory.getFileName() + ".damaged-" + ++number);
     } while (Files.exists(aside));
-    Files.createDirectories(folder);
-    Files.move(folder, aside);
+    Files.createDirectories(directory);
+    Files.move(directory, aside);
     write("");
     return aside;
   }
@@ -107,7 +108,7 @@ final class Seal {
     if (!words.matches()) {
       throw new StorageException.Damaged("%s is no list of checksums".formatted(file));
     }
-    var sealed = folder.resolve(words.group(2));
+    var sealed = directory.resolve(words.group(2));
     if (Files.notExists(sealed)) {
       throw new StorageException.Damaged("%s is missing, says %s".formatted(sealed, file));
     }
@@ -138,10 +139,10 @@ final class Seal {
   }
 
   private List<Path> files() throws IOException {
-    if (Files.notExists(folder)) {
+    if (Files.notExists(directory)) {
       return List.of();
     }
-    try (var files = Files.walk(folder, FileVisitOption.FOLLOW_LINKS)) {
+    try (var files = Files.walk(directory, FileVisitOption.FOLLOW_LINKS)) {
       return files
           .filter(each -> Files.isRegularFile(each) && !each.endsWith(LOCK))
           .sorted()
@@ -150,7 +151,7 @@ final class Seal {
   }
 
   private String line(String checksum, Path each) {
-    return checksum + " " + folder.relativize(each) + "\n";
+    return checksum + " " + directory.relativize(each) + "\n";
   }
 
   private static String checksum(Path each) throws IOException {

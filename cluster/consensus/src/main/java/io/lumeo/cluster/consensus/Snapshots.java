@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
 final class Snapshots extends SimpleStateMachineStorage {
   private volatile boolean hasOne;
 
-  /// Ratis asks before each message to a follower, and would list the folder each time while there
-  /// is none. A snapshot that it installs is followed by [#verifiedLatest].
+  /// Ratis asks before each message to a follower, and would list the directory each time while
+  /// there is none. A snapshot that it installs is followed by [#verifiedLatest].
   @Override
   public @Nullable SingleFileSnapshotInfo getLatestSnapshot() {
     return hasOne ? super.getLatestSnapshot() : null;

@@ -36,7 +36,7 @@ import java.util.stream.Stream;
 final class RatisGroup implements AutoCloseable {
   static final long MAX_LOG_BYTES = 2 << 20;
 
-  private final Path folder;
+  private final Path directory;
   private final CertificateAuthority authority;
   private final String address =
       "127.%d.%d.1".formatted(new Random().nextInt(1, 255), new Random().nextInt(256));
@@ -80,17 +80,17 @@ final class RatisGroup implements AutoCloseable {
   }
 
   /// Starts the first members.
-  RatisGroup(Path folder, String... names) throws IOException {
-    this.folder = folder;
-    authority = CertificateAuthority.create(folder.resolve("authority"));
+  RatisGroup(Path directory, String... names) throws IOException {
+    this.directory = directory;
+    authority = CertificateAuthority.create(directory.resolve("authority"));
     for (var name : names) {
-      new RatisConsensus().bootstrap(folder(name), members(names));
+      new RatisConsensus().bootstrap(directory(name), members(names));
       start(name);
     }
   }
 
-  Path folder(String name) {
-    return folder.resolve(name);
+  Path directory(String name) {
+    return directory.resolve(name);
   }
 
   List<Member> members(String... names) {
@@ -109,7 +109,7 @@ final class RatisGroup implements AutoCloseable {
     var state = new Words();
     var settings =
         new Consensus.Settings(
-            folder(name),
+            directory(name),
             socketAddress(name),
             electionTimeout,
             electionTimeout,
@@ -126,7 +126,7 @@ final class RatisGroup implements AutoCloseable {
   }
 
   Credentials credentials(Peer peer) throws IOException {
-    return authority.enroll(peer, folder.resolve("certificates-" + peer.id()));
+    return authority.enroll(peer, directory.resolve("certificates-" + peer.id()));
   }
 
   InetSocketAddress socketAddress(String name) {

@@ -40,11 +40,11 @@ class RatisLogTest {
   private static final long MOST_LOG_BYTES =
       RatisGroup.MAX_LOG_BYTES + RatisGroup.MAX_LOG_BYTES / 8;
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @Test
   void allApplyTheSameCommandsAndGoOnWhenTheLeaderStops() throws IOException {
-    try (var group = new RatisGroup(folder, "a", "b", "c")) {
+    try (var group = new RatisGroup(directory, "a", "b", "c")) {
       var count = group.commit("one", SMALL);
       assertThat(group.atLeader(ReplicatedLog::confirmLeadership)).isEqualTo(Done.DONE);
       assertThat(group.agreed("one")).hasSize((Integer) count);
@@ -68,7 +68,7 @@ class RatisLogTest {
   @Test
   @Nightly
   void fiveGoOnWithoutTwoOfTheirLeadersButNotWithoutThree() throws IOException {
-    try (var group = new RatisGroup(folder, "a", "b", "c", "d", "e")) {
+    try (var group = new RatisGroup(directory, "a", "b", "c", "d", "e")) {
       group.commit("five", SMALL);
       var first = group.leader().name();
       group.stop(first);
@@ -92,7 +92,7 @@ class RatisLogTest {
   /// A linearizable read of Ratis would pass here, until the leader steps down.
   @Test
   void anIdleLeaderWithoutAMajorityIsNotConfirmed() throws IOException {
-    try (var group = new RatisGroup(folder, "a", "b")) {
+    try (var group = new RatisGroup(directory, "a", "b")) {
       group.atLeader(ReplicatedLog::confirmLeadership);
       var leader = group.leader();
 
@@ -108,7 +108,7 @@ class RatisLogTest {
   /// stands in the term of this vote, so whoever is named afterwards must be of a later one.
   @Test
   void aFollowerThatHasVotedInALaterTermNamesItsLeaderNoMore() throws Exception {
-    try (var group = new RatisGroup(folder, "a", "b")) {
+    try (var group = new RatisGroup(directory, "a", "b")) {
       var follower =
           until(() ->
               group.running().stream()
@@ -131,7 +131,7 @@ class RatisLogTest {
   void noLogOutgrowsItsBoundByMoreThanASegmentAndASlowSnapshotHoldsUpNobodyElse()
       throws IOException {
     var saving = new CompletableFuture<Boolean>();
-    try (var group = new RatisGroup(folder, "a", "b", "c")) {
+    try (var group = new RatisGroup(directory, "a", "b", "c")) {
       group.stop("c");
       var slow = group.start("c", Timeouts.HANG);
       group.commit("all", SMALL);
@@ -156,7 +156,7 @@ class RatisLogTest {
 
   @Test
   void aLeaderHoldsBackWhatItsLogHasNoRoomForUnlessNoSnapshotCanBeWritten() throws IOException {
-    try (var group = new RatisGroup(folder, "a")) {
+    try (var group = new RatisGroup(directory, "a")) {
       var leader = group.leader();
       var most = new AtomicLong();
       Function<ReplicatedLog, CompletableFuture<Done>> burst =
@@ -166,7 +166,7 @@ class RatisLogTest {
                           .limit(2 * RatisGroup.MAX_LOG_BYTES / LARGE)
                           .map(it ->
                               it.thenRun(() ->
-                                  most.accumulateAndGet(logBytes(group.folder("a")), Math::max)))
+                                  most.accumulateAndGet(logBytes(group.directory("a")), Math::max)))
                           .toArray(CompletableFuture<?>[]::new))
                   .thenApply(_ -> Done.DONE);
 
@@ -181,7 +181,7 @@ class RatisLogTest {
 
   private static void assertBounded(RatisGroup group) {
     for (var server : group.running()) {
-      assertThat(logBytes(group.folder(server.name())))
+      assertThat(logBytes(group.directory(server.name())))
           .as("the log of %s", server.name())
           .isLessThanOrEqualTo(MOST_LOG_BYTES);
     }
@@ -189,12 +189,12 @@ class RatisLogTest {
 
   @Test
   void aNewMemberStartsFromASnapshot() throws IOException {
-    try (var group = new RatisGroup(folder, "a")) {
+    try (var group = new RatisGroup(directory, "a")) {
       for (int i = 0; i < 3 * RatisGroup.MAX_LOG_BYTES / 2 / LARGE; i++) {
         group.commit("word" + i, LARGE);
       }
       until(() ->
-          Optional.of(logBytes(group.folder("a"))).filter(it -> it <= RatisGroup.MAX_LOG_BYTES));
+          Optional.of(logBytes(group.directory("a"))).filter(it -> it <= RatisGroup.MAX_LOG_BYTES));
 
       var joined = group.start("b");
       assertThat(joined.ask(ReplicatedLog::status).members()).isEmpty();
@@ -217,7 +217,7 @@ class RatisLogTest {
 
   @Test
   void aMemberWithoutANameOrAnAddressIsRefused() throws IOException {
-    try (var group = new RatisGroup(folder, "a")) {
+    try (var group = new RatisGroup(directory, "a")) {
       var leader = group.leader();
       for (var wrong :
           List.of(
@@ -236,10 +236,10 @@ class RatisLogTest {
 
   @Test
   void aDamagedSnapshotIsNotLoaded() throws IOException {
-    try (var group = new RatisGroup(folder, "a")) {
+    try (var group = new RatisGroup(directory, "a")) {
       group.commit("one", SMALL);
       group.stop("a");
-      for (var snapshot : files(group.folder("a"), "snapshot\\.\\d+_\\d+")) {
+      for (var snapshot : files(group.directory("a"), "snapshot\\.\\d+_\\d+")) {
         Files.writeString(snapshot, "onf");
       }
 
@@ -251,7 +251,7 @@ class RatisLogTest {
 
   @Test
   void onlyMastersMayConnect() throws Exception {
-    try (var group = new RatisGroup(folder, "a")) {
+    try (var group = new RatisGroup(directory, "a")) {
       assertThat(isGreeted(group, new Peer(Peer.Role.MASTER, "z"))).isTrue();
       assertThat(isGreeted(group, new Peer(Peer.Role.DATANODE, "d"))).isFalse();
       assertThat(isGreeted(group, new Peer(Peer.Role.ADMIN, "e"))).isFalse();
@@ -312,13 +312,13 @@ class RatisLogTest {
         .join();
   }
 
-  private static long logBytes(Path folder) {
-    return files(folder, "log_.*").stream().mapToLong(file -> file.toFile().length()).sum();
+  private static long logBytes(Path directory) {
+    return files(directory, "log_.*").stream().mapToLong(file -> file.toFile().length()).sum();
   }
 
   /// Not by [Files#walk], which fails when a file is deleted meanwhile.
-  private static List<Path> files(Path folder, String name) {
-    return Stream.ofNullable(folder.toFile().listFiles())
+  private static List<Path> files(Path directory, String name) {
+    return Stream.ofNullable(directory.toFile().listFiles())
         .flatMap(Stream::of)
         .flatMap(file ->
             file.getName().matches(name)

@@ -13,20 +13,20 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class SealTest {
-  @TempDir Path folder;
+  @TempDir Path directory;
   private Path current;
   private Seal seal;
 
   @BeforeEach
   void fill() throws IOException {
-    current = Files.createDirectories(folder.resolve("raft/group/current"));
+    current = Files.createDirectories(directory.resolve("raft/group/current"));
     Files.writeString(current.resolve("raft-meta"), "term=2\nvotedFor=a\n");
     Files.writeString(current.resolve("log_0-6"), "old");
     Files.writeString(current.resolve("log_inprogress_7"), "new");
     Files.write(
         current.resolve("raft-meta.conf"),
         LogEntryProto.newBuilder().setTerm(2).setIndex(7).build().toByteArray());
-    seal = new Seal(folder.resolve("raft"));
+    seal = new Seal(directory.resolve("raft"));
   }
 
   @Test
@@ -62,16 +62,16 @@ class SealTest {
     Files.writeString(current.resolve("raft-meta"), "term=3\nvotedFor=b\n");
     for (var name : List.of("raft-meta", "raft-meta.conf", "log_inprogress_7")) {
       seal.verify();
-      var away = Files.move(current.resolve(name), folder.resolve("away"));
+      var away = Files.move(current.resolve(name), directory.resolve("away"));
       assertThatThrownBy(seal::verify).hasMessageContaining("is missing");
       Files.move(away, current.resolve(name));
     }
   }
 
   @Test
-  void aFolderThatIsGoneIsDamagedUntilItIsSetAside() throws IOException {
+  void aDirectoryThatIsGoneIsDamagedUntilItIsSetAside() throws IOException {
     seal.open("group");
-    Files.move(folder.resolve("raft"), folder.resolve("away"));
+    Files.move(directory.resolve("raft"), directory.resolve("away"));
     assertThatThrownBy(seal::verify).isInstanceOf(StorageException.Damaged.class);
 
     seal.setAside();

@@ -80,8 +80,8 @@ record ReplicaHeader(
   }
 
   static ReplicaHeader decode(long pid, byte[] bytes) throws IOException {
-    boolean labelled = bytes.length == LAYOUT.byteSize();
-    if ((!labelled && bytes.length != at("volume")) || bytes[(int) at("format")] != FORMAT) {
+    boolean labeled = bytes.length == LAYOUT.byteSize();
+    if ((!labeled && bytes.length != at("volume")) || bytes[(int) at("format")] != FORMAT) {
       throw new IOException(
           "extent %d has a header of an unknown format; run the version of Lumeo that wrote it"
               .formatted(pid));
@@ -101,7 +101,7 @@ record ReplicaHeader(
             from.get(LONG, at("family")),
             from.get(LONG, at("parent")),
             from.get(LONG, at("moves"))),
-        labelled ? label(from) : null);
+        labeled ? label(from) : null);
   }
 
   private static ReplicaLabel label(MemorySegment from) {

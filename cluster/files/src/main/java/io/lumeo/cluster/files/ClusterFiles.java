@@ -12,12 +12,12 @@ import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.Done;
 import io.lumeo.cluster.protocol.FileRequest;
 import io.lumeo.cluster.protocol.Geometry;
+import io.lumeo.cluster.protocol.files.DirectoryRule;
 import io.lumeo.cluster.protocol.files.FileChange;
 import io.lumeo.cluster.protocol.files.FilePage;
 import io.lumeo.cluster.protocol.files.FileQuery;
 import io.lumeo.cluster.protocol.files.FileTotals;
 import io.lumeo.cluster.protocol.files.FileVersion;
-import io.lumeo.cluster.protocol.files.FolderRule;
 import io.lumeo.cluster.protocol.files.Precondition;
 import io.lumeo.cluster.protocol.files.Span;
 import io.lumeo.cluster.protocol.files.Upload;
@@ -306,12 +306,12 @@ public final class ClusterFiles implements FileStore, Closeable {
   // Rules and properties
 
   @Override
-  public List<FolderRule> rules() throws IOException {
+  public List<DirectoryRule> rules() throws IOException {
     return ask(new FileRequest.ListRules()).rules();
   }
 
   @Override
-  public void setRule(FolderRule rule) throws IOException {
+  public void setRule(DirectoryRule rule) throws IOException {
     change(new FileChange.SetRule(rule));
   }
 

@@ -22,7 +22,7 @@ final class CodedReader {
   private final StripeReader stripes;
   private final int blockBytes;
 
-  /// Neighbouring chunks are checked at once, and share rows.
+  /// Neighboring chunks are checked at once, and share rows.
   private final Map<Row, CompletableFuture<RowCheck>> checking = new HashMap<>();
 
   CodedReader(Surroundings around) {

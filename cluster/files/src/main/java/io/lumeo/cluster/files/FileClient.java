@@ -6,8 +6,8 @@ import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.FileRequest;
 import io.lumeo.cluster.protocol.Geometry;
 import io.lumeo.cluster.protocol.Network;
+import io.lumeo.cluster.protocol.files.DirectoryRule;
 import io.lumeo.cluster.protocol.files.FileChange;
-import io.lumeo.cluster.protocol.files.FolderRule;
 import io.lumeo.cluster.protocol.files.Redundancy;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -66,7 +66,7 @@ public final class FileClient {
   }
 
   /// The rule for a path, as it was at most two heartbeats ago.
-  public CompletableFuture<FolderRule> rule(String path) {
+  public CompletableFuture<DirectoryRule> rule(String path) {
     long now = around.loop().nanos();
     if (rules == null
         || rules.isCompletedExceptionally()
@@ -74,7 +74,7 @@ public final class FileClient {
       rules = around.ask(new FileRequest.ListRules());
       rulesNanos = now;
     }
-    return rules.thenApply(all -> FolderRule.of(path, all.rules()));
+    return rules.thenApply(all -> DirectoryRule.of(path, all.rules()));
   }
 
   public Draft draft() {
@@ -91,7 +91,7 @@ public final class FileClient {
   }
 
   /// Writes all bytes of files in a segment anew, from the replicas or fragments that have them as
-  /// they were uploaded. That mends a [silent][Flaw#silent] flaw, also for its neighbours.
+  /// they were uploaded. That mends a [silent][Flaw#silent] flaw, also for its neighbors.
   public CompletableFuture<Done> rewrite(long segment) {
     return compactor.evacuate(segment);
   }

@@ -35,10 +35,10 @@ import java.util.TreeSet;
 public final class FileRecovery {
   /// What to do.
   ///
-  /// @param folder gets the files under their paths; it ends with a slash
+  /// @param directory gets the files under their paths; it ends with a slash
   /// @param inPlace whether a file goes to its own path instead, unless something later is there
   /// @param dryRun whether to read and prove the files without storing them
-  public record Order(String folder, boolean inPlace, boolean dryRun) {}
+  public record Order(String directory, boolean inPlace, boolean dryRun) {}
 
   /// What was done.
   ///
@@ -205,7 +205,7 @@ public final class FileRecovery {
       return told(version, State.PRESENT, path, "");
     }
     boolean isLatest = !version.isInParts() && version.equals(ofPath.getFirst());
-    var target = isLatest ? order.folder() + path : aside(version);
+    var target = isLatest ? order.directory() + path : aside(version);
     try {
       if (order.inPlace() && isLatest && mayReplace(version, there)) {
         return replace(there, ofPath, spans);
@@ -259,12 +259,12 @@ public final class FileRecovery {
   private String aside(Version version) {
     var name = version.name();
     return version.isInParts()
-        ? "%supload-%d/%s".formatted(order.folder(), name.upload(), name.path())
+        ? "%supload-%d/%s".formatted(order.directory(), name.upload(), name.path())
         : earlier(version.etag(), name.path());
   }
 
   private String earlier(String etag, String path) {
-    return "%searlier-%s/%s".formatted(order.folder(), etag, path);
+    return "%searlier-%s/%s".formatted(order.directory(), etag, path);
   }
 
   private void store(Version version, LostSpans spans, String target, Precondition precondition)

@@ -1,9 +1,9 @@
 package io.lumeo.cluster.files;
 
+import io.lumeo.cluster.protocol.files.DirectoryRule;
 import io.lumeo.cluster.protocol.files.FilePage;
 import io.lumeo.cluster.protocol.files.FileQuery;
 import io.lumeo.cluster.protocol.files.FileVersion;
-import io.lumeo.cluster.protocol.files.FolderRule;
 import io.lumeo.cluster.protocol.files.Precondition;
 import io.lumeo.cluster.protocol.files.Upload;
 import java.io.IOException;
@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 /// The files of a cluster. Every change is atomic, durable when its call returns, and seen by all
 /// later calls on any machine.
 ///
-/// A path is 1 to 1,024 bytes of UTF-8 without NUL, and is not interpreted: a folder is a prefix
+/// A path is 1 to 1,024 bytes of UTF-8 without NUL, and is not interpreted: a directory is a prefix
 /// that ends with `/`, and `..` is a name like any other.
 ///
 /// Calls block and are thread-safe. They fail with a [io.lumeo.cluster.protocol.ClusterException]:
@@ -67,7 +67,7 @@ public interface FileStore {
       long sourceId, String path, @Nullable Map<String, String> metadata, Precondition precondition)
       throws IOException;
 
-  /// Deletes a file as the rule of its folder says: for good, or by a delete marker, which is
+  /// Deletes a file as the rule of its directory says: for good, or by a delete marker, which is
   /// given. It is no error if there is no such file.
   Optional<FileVersion> delete(String path, Precondition precondition) throws IOException;
 
@@ -115,10 +115,10 @@ public interface FileStore {
   // Rules
 
   /// Ascending by prefix; the first has the empty one.
-  List<FolderRule> rules() throws IOException;
+  List<DirectoryRule> rules() throws IOException;
 
   /// Fails with `DENIED` on a gateway, as [#removeRule] does.
-  void setRule(FolderRule rule) throws IOException;
+  void setRule(DirectoryRule rule) throws IOException;
 
   void removeRule(String prefix) throws IOException;
 

@@ -41,7 +41,7 @@ public final class GatewayExports implements Exports {
     if (Segment.isHidden(name)) {
       throw new StorageException.NotFound("there is no volume " + name);
     }
-    return new VolumeExport(attach(name).honouringAsyncWal());
+    return new VolumeExport(attach(name).honoringAsyncWal());
   }
 
   /// Only the name of a snapshot is looked up in the list of all volumes. Clients of a volume that

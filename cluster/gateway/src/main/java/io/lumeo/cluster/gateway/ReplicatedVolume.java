@@ -32,7 +32,7 @@ public final class ReplicatedVolume implements BlockDevice {
   private final Geometry geometry;
   private final Duration closePatience;
   private final AtomicBoolean closed = new AtomicBoolean();
-  private volatile boolean honoursAsyncWal;
+  private volatile boolean honorsAsyncWal;
 
   ReplicatedVolume(AttachedVolume volume, Timings timings) {
     this.volume = volume;
@@ -42,8 +42,8 @@ public final class ReplicatedVolume implements BlockDevice {
 
   /// Has it follow `wal_sync_mode: async`. That is for clients only: who moves data that was safe
   /// must know that it is safe again.
-  ReplicatedVolume honouringAsyncWal() {
-    honoursAsyncWal = true;
+  ReplicatedVolume honoringAsyncWal() {
+    honorsAsyncWal = true;
     return this;
   }
 
@@ -83,7 +83,7 @@ public final class ReplicatedVolume implements BlockDevice {
     checkChange(offset, source.byteSize());
     var data = copy(source);
     Blocking.await(
-        honoursAsyncWal
+        honorsAsyncWal
             ? volume.writeThroughUnlessAsync(offset, data)
             : volume.write(offset, data, true));
   }
@@ -91,7 +91,7 @@ public final class ReplicatedVolume implements BlockDevice {
   @Override
   public void flush() throws IOException {
     check(0, 0);
-    Blocking.await(honoursAsyncWal ? volume.flushUnlessAsync() : volume.flush());
+    Blocking.await(honorsAsyncWal ? volume.flushUnlessAsync() : volume.flush());
   }
 
   @Override

@@ -183,7 +183,7 @@ public final class Master implements Service {
           completedFuture(new StatusReport(settings, state, log.status()).stale());
       case FileRequest.ListFiles list when list.stale() && rollbackWitness().isEmpty() -> {
         var page = state.files().list(list.query());
-        yield completedFuture(new FilePage(page.files(), page.folders(), page.next(), true));
+        yield completedFuture(new FilePage(page.files(), page.directories(), page.next(), true));
       }
       case FileRequest.GetVersion get when get.stale() && rollbackWitness().isEmpty() ->
           completedFuture(

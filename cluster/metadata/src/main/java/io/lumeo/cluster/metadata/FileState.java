@@ -14,11 +14,11 @@ import io.lumeo.cluster.metadata.tables.Views;
 import io.lumeo.cluster.metadata.tables.VolumeRow;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.FileRequest;
+import io.lumeo.cluster.protocol.files.DirectoryRule;
 import io.lumeo.cluster.protocol.files.FilePage;
 import io.lumeo.cluster.protocol.files.FileQuery;
 import io.lumeo.cluster.protocol.files.FileTotals;
 import io.lumeo.cluster.protocol.files.FileVersion;
-import io.lumeo.cluster.protocol.files.FolderRule;
 import io.lumeo.cluster.protocol.files.Segment;
 import io.lumeo.cluster.protocol.files.Upload;
 import java.time.Instant;
@@ -165,7 +165,7 @@ public final class FileState {
         .toList();
   }
 
-  public List<FolderRule> rules() {
+  public List<DirectoryRule> rules() {
     return List.copyOf(files.rules.values());
   }
 

@@ -12,12 +12,12 @@ import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.Geometry;
 import io.lumeo.cluster.protocol.ReplicatedLog;
 import io.lumeo.cluster.protocol.VolumeChange;
+import io.lumeo.cluster.protocol.files.DirectoryRule;
 import io.lumeo.cluster.protocol.files.FileChange;
 import io.lumeo.cluster.protocol.files.FileQuery;
 import io.lumeo.cluster.protocol.files.FileQuery.Scope;
 import io.lumeo.cluster.protocol.files.FileTotals;
 import io.lumeo.cluster.protocol.files.FileVersion;
-import io.lumeo.cluster.protocol.files.FolderRule;
 import io.lumeo.cluster.protocol.files.Precondition;
 import io.lumeo.cluster.protocol.files.Redundancy;
 import io.lumeo.cluster.protocol.files.Segment;
@@ -71,7 +71,8 @@ class FileStateTest {
     long version = put("bucket/a");
     long marker = apply(new FileChange.Delete("bucket/a", Precondition.NONE));
     apply(new FileChange.EndVersioning("bucket"));
-    assertEquals(FolderRule.FOREVER, FolderRule.of("bucket/a", files().rules()).keepVersions());
+    assertEquals(
+        DirectoryRule.FOREVER, DirectoryRule.of("bucket/a", files().rules()).keepVersions());
 
     apply(new FileChange.Purge(version));
     apply(new FileChange.Purge(marker));
@@ -124,7 +125,7 @@ class FileStateTest {
 
   @Test
   void aDeletedFileComesBackOnlyWhenItIsRestored() {
-    rule("", FolderRule.FOREVER, Duration.ZERO);
+    rule("", DirectoryRule.FOREVER, Duration.ZERO);
     long first = put("f");
     long second = put("f");
     rule("", Duration.ZERO, Duration.ZERO);
@@ -281,11 +282,11 @@ class FileStateTest {
             case VERSIONS -> deleted.size();
           };
       int at = delimiter.isEmpty() ? -1 : path.indexOf(delimiter, prefix.length());
-      var folder = at < 0 ? "" : path.substring(0, at + delimiter.length());
+      var directory = at < 0 ? "" : path.substring(0, at + delimiter.length());
       if (path.startsWith(prefix) && at < 0) {
         rows.addAll(Collections.nCopies(count, path));
-      } else if (path.startsWith(prefix) && count > 0 && !rows.contains(folder)) {
-        rows.add(folder);
+      } else if (path.startsWith(prefix) && count > 0 && !rows.contains(directory)) {
+        rows.add(directory);
       }
     });
     return rows;
@@ -358,9 +359,9 @@ class FileStateTest {
     for (var query = new FileQuery(scope, prefix, delimiter, "", 0, limit); query != null; ) {
       var page = files().list(query);
       var paths =
-          Stream.concat(page.files().stream().map(FileVersion::path), page.folders().stream());
+          Stream.concat(page.files().stream().map(FileVersion::path), page.directories().stream());
       rows.addAll(paths.sorted(FileStateTest::byUtf8).toList());
-      assertFalse(page.files().size() + page.folders().size() > limit);
+      assertFalse(page.files().size() + page.directories().size() > limit);
       query = page.next();
     }
     return rows;
@@ -376,7 +377,7 @@ class FileStateTest {
   }
 
   private void rule(String prefix, Duration versions, Duration trash) {
-    apply(new FileChange.SetRule(new FolderRule(prefix, versions, trash, Redundancy.DEFAULT)));
+    apply(new FileChange.SetRule(new DirectoryRule(prefix, versions, trash, Redundancy.DEFAULT)));
   }
 
   private long put(String path) {

@@ -14,8 +14,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.function.Supplier;
 
-/// A blocking client of the masters, for commands and the server. Its folder holds credentials and
-/// the file `masters`, with one address a line.
+/// A blocking client of the masters, for commands and the server. Its directory holds credentials
+/// and the file `masters`, with one address a line.
 ///
 /// Thread-safe.
 public final class AdminClient implements AutoCloseable {
@@ -38,12 +38,12 @@ public final class AdminClient implements AutoCloseable {
     this.client = new MasterClient(loop, network, masters);
   }
 
-  /// Reads the folder; connects at the first call. A certificate that is due is renewed in the
+  /// Reads the directory; connects at the first call. A certificate that is due is renewed in the
   /// background.
   public static AdminClient open(Path dir) throws IOException {
     var credentials = Credentials.load(dir);
     var masters =
-        new CredentialsFolder(dir)
+        new CredentialsDirectory(dir)
             .read(
                 MASTERS,
                 text -> text.lines().map(String::strip).filter(line -> !line.isEmpty()).toList());
@@ -64,16 +64,16 @@ public final class AdminClient implements AutoCloseable {
     return new AdminClient(Credentials.load(certificates), masters);
   }
 
-  /// Replaces the addresses of the masters in a folder.
+  /// Replaces the addresses of the masters in a directory.
   public static void setMasters(Path dir, List<String> masters) throws IOException {
-    new CredentialsFolder(dir).write(MASTERS, String.join("\n", masters) + "\n");
+    new CredentialsDirectory(dir).write(MASTERS, String.join("\n", masters) + "\n");
   }
 
   public Credentials credentials() {
     return credentials;
   }
 
-  /// The addresses that the folder named.
+  /// The addresses that the directory named.
   public List<String> masters() {
     return masters;
   }

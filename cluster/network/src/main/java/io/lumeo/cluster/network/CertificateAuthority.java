@@ -35,34 +35,34 @@ public final class CertificateAuthority {
 
   /// Makes the authority of a new cluster, and keeps it in `dir`.
   ///
-  /// @throws ClusterException `ALREADY_EXISTS` if the folder has one
+  /// @throws ClusterException `ALREADY_EXISTS` if the directory has one
   public static CertificateAuthority create(Path dir) throws IOException {
-    var folder = new CredentialsFolder(dir);
-    if (folder.has(CredentialsFolder.AUTHORITY)) {
+    var directory = new CredentialsDirectory(dir);
+    if (directory.has(CredentialsDirectory.AUTHORITY)) {
       throw new ClusterException(
           ClusterException.Code.ALREADY_EXISTS,
-          "%s already belongs to a cluster; name an empty folder for a new one".formatted(dir));
+          "%s already belongs to a cluster; name an empty directory for a new one".formatted(dir));
     }
     try {
       var keys = Pem.newKeyPair();
       var signer =
           new CertificateSigner(new X500Principal(NAME + UUID.randomUUID()), keys.getPrivate());
       var certificate = signer.authority(keys.getPublic(), Instant.now(), OWN_VALIDITY);
-      folder.write(CredentialsFolder.AUTHORITY_KEY, Pem.of(keys.getPrivate()));
-      folder.write(CredentialsFolder.AUTHORITY, Pem.of(certificate));
+      directory.write(CredentialsDirectory.AUTHORITY_KEY, Pem.of(keys.getPrivate()));
+      directory.write(CredentialsDirectory.AUTHORITY, Pem.of(certificate));
       return new CertificateAuthority(certificate, keys.getPrivate());
     } catch (GeneralSecurityException e) {
       throw new IllegalStateException("this JDK cannot sign with P-256", e);
     }
   }
 
-  /// Reads it from the folder in which it was made, or from that of a master.
+  /// Reads it from the directory in which it was made, or from that of a master.
   public static CertificateAuthority load(Path dir) throws IOException {
-    var folder = new CredentialsFolder(dir);
-    var certificate = folder.read(CredentialsFolder.AUTHORITY, Pem::certificate);
+    var directory = new CredentialsDirectory(dir);
+    var certificate = directory.read(CredentialsDirectory.AUTHORITY, Pem::certificate);
     var key =
-        folder.read(
-            CredentialsFolder.AUTHORITY_KEY,
+        directory.read(
+            CredentialsDirectory.AUTHORITY_KEY,
             text -> Credentials.matching(Pem.privateKey(text), certificate));
     return new CertificateAuthority(certificate, key);
   }

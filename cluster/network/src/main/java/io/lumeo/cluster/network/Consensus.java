@@ -14,9 +14,9 @@ import java.util.function.Consumer;
 /// Opens the replicated log of a master. A service, because the library behind it cannot be a Java
 /// module, and is on the class path of cluster processes only.
 public interface Consensus {
-  /// Records the first members of a new cluster in a folder that has no log yet. Without them, a
+  /// Records the first members of a new cluster in a directory that has no log yet. Without them, a
   /// master starts empty and waits until the leader adds it.
-  void bootstrap(Path folder, List<ReplicatedLog.Member> members) throws IOException;
+  void bootstrap(Path directory, List<ReplicatedLog.Member> members) throws IOException;
 
   /// Loads the last snapshot into `state`, and begins to take part. Must not be called on `loop`.
   ///
@@ -34,13 +34,13 @@ public interface Consensus {
   /// @throws io.lumeo.block.StorageException.NotFound if the directory has no log
   /// @throws io.lumeo.block.StorageException.Damaged if a file is damaged or missing
   List<ReplicatedLog.Member> readOffline(
-      Path folder, String cluster, ReplicatedLog.StateMachine state) throws IOException;
+      Path directory, String cluster, ReplicatedLog.StateMachine state) throws IOException;
 
-  /// Moves a damaged folder away, so that the next [#open] begins empty. Safe only once the others
-  /// have removed this master from their group.
+  /// Moves a damaged directory away, so that the next [#open] begins empty. Safe only once the
+  /// others have removed this master from their group.
   ///
   /// @return where the files are now
-  Path setAside(Path folder) throws IOException;
+  Path setAside(Path directory) throws IOException;
 
   /// The settings of one master.
   ///
@@ -52,7 +52,7 @@ public interface Consensus {
   ///   before another quarter of it is written
   /// @param onFailure is told when the log is of no more use. The loop goes on, so it can be closed
   record Settings(
-      Path folder,
+      Path directory,
       InetSocketAddress listen,
       Duration electionTimeout,
       Duration firstElectionTimeout,
@@ -68,7 +68,7 @@ public interface Consensus {
     /// @return the index of the last entry that the snapshot covers
     CompletableFuture<Long> compact();
 
-    /// The folder of its snapshots.
+    /// The directory of its snapshots.
     Path snapshots();
   }
 }

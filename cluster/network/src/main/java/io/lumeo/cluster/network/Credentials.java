@@ -24,63 +24,64 @@ public final class Credentials {
   /// A certificate is renewed when this much of it is left: after a month.
   private static final Duration RENEW_BEFORE = CertificateAuthority.NODE_VALIDITY.minusDays(30);
 
-  private final CredentialsFolder folder;
+  private final CredentialsDirectory directory;
   private final X509Certificate authority;
   private final Subject subject;
   private final NodeKeys keys;
   private final RevocationList revoked;
 
-  private Credentials(CredentialsFolder folder, X509Certificate authority, String node)
+  private Credentials(CredentialsDirectory directory, X509Certificate authority, String node)
       throws GeneralSecurityException {
     var certificate = Pem.certificate(node);
     certificate.verify(authority.getPublicKey());
-    this.folder = folder;
+    this.directory = directory;
     this.authority = authority;
     this.subject = Subject.of(certificate);
     this.keys = new NodeKeys(matching(Pem.privateKey(node), certificate), certificate, authority);
-    this.revoked = RevocationList.load(folder);
+    this.revoked = RevocationList.load(directory);
   }
 
   /// Whether `dir` holds credentials.
   public static boolean exist(Path dir) {
-    return new CredentialsFolder(dir).has(CredentialsFolder.NODE);
+    return new CredentialsDirectory(dir).has(CredentialsDirectory.NODE);
   }
 
   /// Reads them, and checks that key, certificate and authority belong together.
   ///
   /// @throws ClusterException `NOT_FOUND` or `DAMAGED`
   public static Credentials load(Path dir) throws IOException {
-    var folder = new CredentialsFolder(dir);
+    var directory = new CredentialsDirectory(dir);
     var authority =
-        folder.read(
-            CredentialsFolder.AUTHORITY,
+        directory.read(
+            CredentialsDirectory.AUTHORITY,
             text -> {
               var certificate = Pem.certificate(text);
               certificate.verify(certificate.getPublicKey());
               return certificate;
             });
-    return folder.read(CredentialsFolder.NODE, text -> new Credentials(folder, authority, text));
+    return directory.read(
+        CredentialsDirectory.NODE, text -> new Credentials(directory, authority, text));
   }
 
-  /// The node's file comes last: with it the folder is complete.
+  /// The node's file comes last: with it the directory is complete.
   static Credentials store(
       Path dir, X509Certificate authority, PrivateKey key, JoinRequest.Issued issued)
       throws IOException {
-    var folder = new CredentialsFolder(dir);
+    var directory = new CredentialsDirectory(dir);
     var node = Pem.of(key) + issued.certificate();
     Credentials credentials;
     try {
-      credentials = new Credentials(folder, authority, node);
+      credentials = new Credentials(directory, authority, node);
     } catch (GeneralSecurityException e) {
       throw new ClusterException(
           ClusterException.Code.INVALID,
           "the certificate that a master has issued cannot be used: " + e.getMessage());
     }
     if (issued.authorityKey() != null) {
-      folder.write(CredentialsFolder.AUTHORITY_KEY, issued.authorityKey());
+      directory.write(CredentialsDirectory.AUTHORITY_KEY, issued.authorityKey());
     }
-    folder.write(CredentialsFolder.AUTHORITY, Pem.of(authority));
-    folder.write(CredentialsFolder.NODE, node);
+    directory.write(CredentialsDirectory.AUTHORITY, Pem.of(authority));
+    directory.write(CredentialsDirectory.NODE, node);
     return credentials;
   }
 
@@ -138,7 +139,7 @@ public final class Credentials {
 
   /// Stores a new key and certificate, and uses them for new connections.
   synchronized void renew(PrivateKey key, JoinRequest.Issued issued) throws IOException {
-    keys.replace(key, store(folder.path(), authority, key, issued).keys.certificate());
+    keys.replace(key, store(directory.path(), authority, key, issued).keys.certificate());
   }
 
   /// Returns `key` if it is that of `certificate`. A flipped bit in a key shows in no other way.

@@ -39,7 +39,7 @@ public final class Enrollment {
         Connection.tls(
             new ClusterTrust(token.fingerprint(), new Peer.Role[] {Peer.Role.MASTER}, _ -> false));
     var retries = new RetryWindow(patience, PAUSE);
-    var keys = keys(new CredentialsFolder(dir));
+    var keys = keys(new CredentialsDirectory(dir));
     var request = new JoinRequest.Join(token.secret(), node, Pem.of(keys.getPublic()));
     var untried = new ArrayDeque<>(masters);
     while (true) {
@@ -47,7 +47,7 @@ public final class Enrollment {
       untried.add(address);
       try {
         var credentials = ask(address, tls, request, keys.getPrivate(), dir);
-        Files.delete(dir.resolve(CredentialsFolder.JOINING));
+        Files.delete(dir.resolve(CredentialsDirectory.JOINING));
         return credentials;
       } catch (ClusterException failure) {
         boolean passes =
@@ -65,14 +65,15 @@ public final class Enrollment {
   }
 
   /// The key is kept before it is sent: a spent token is good again only for the same key.
-  private static KeyPair keys(CredentialsFolder folder) throws IOException {
-    if (folder.has(CredentialsFolder.JOINING)) {
-      return folder.read(
-          CredentialsFolder.JOINING,
+  private static KeyPair keys(CredentialsDirectory directory) throws IOException {
+    if (directory.has(CredentialsDirectory.JOINING)) {
+      return directory.read(
+          CredentialsDirectory.JOINING,
           text -> new KeyPair(Pem.publicKey(text), Pem.privateKey(text)));
     }
     var keys = Pem.newKeyPair();
-    folder.write(CredentialsFolder.JOINING, Pem.of(keys.getPrivate()) + Pem.of(keys.getPublic()));
+    directory.write(
+        CredentialsDirectory.JOINING, Pem.of(keys.getPrivate()) + Pem.of(keys.getPublic()));
     return keys;
   }
 

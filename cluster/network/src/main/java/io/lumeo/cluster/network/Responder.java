@@ -106,7 +106,7 @@ final class Responder {
           RemedyAction.CREATE_JOIN_TOKEN
               .of()
               .withInstruction(
-                  "to join again, move its folder away and use a new token from '{command}'"));
+                  "to join again, move its directory away and use a new token from '{command}'"));
     }
     // Or a renewal at a master that has not heard of a revocation would undo it.
     boolean claimsAnother =

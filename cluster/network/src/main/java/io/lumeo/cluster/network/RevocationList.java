@@ -19,26 +19,26 @@ import java.util.stream.Collectors;
 final class RevocationList {
   private static final System.Logger LOG = System.getLogger(RevocationList.class.getName());
 
-  private final CredentialsFolder folder;
+  private final CredentialsDirectory directory;
   private final Map<Peer, Integer> counts = new ConcurrentHashMap<>();
   private volatile long saved;
 
-  private RevocationList(CredentialsFolder folder) {
-    this.folder = folder;
+  private RevocationList(CredentialsDirectory directory) {
+    this.directory = directory;
   }
 
   /// A damaged file counts as empty: the masters tell all of it again.
-  static RevocationList load(CredentialsFolder folder) {
-    var list = new RevocationList(folder);
-    if (folder.has(CredentialsFolder.REVOKED)) {
+  static RevocationList load(CredentialsDirectory directory) {
+    var list = new RevocationList(directory);
+    if (directory.has(CredentialsDirectory.REVOKED)) {
       try {
-        list.add(folder.read(CredentialsFolder.REVOKED, RevocationList::parse));
+        list.add(directory.read(CredentialsDirectory.REVOKED, RevocationList::parse));
         list.saved = sum(list.counts);
       } catch (IOException e) {
         LOG.log(
             Level.WARNING,
             "the list of revoked certificates in %s cannot be read; it is fetched again"
-                .formatted(folder.path()));
+                .formatted(directory.path()));
         LOG.log(Level.DEBUG, "why it cannot be read", e);
       }
     }
@@ -76,7 +76,7 @@ final class RevocationList {
             .map(it -> it.getKey().role() + " " + it.getKey().id() + " " + it.getValue() + "\n")
             .sorted()
             .collect(Collectors.joining());
-    folder.write(CredentialsFolder.REVOKED, Sha256.hex(lines) + "\n" + lines);
+    directory.write(CredentialsDirectory.REVOKED, Sha256.hex(lines) + "\n" + lines);
     saved = sum(now);
   }
 

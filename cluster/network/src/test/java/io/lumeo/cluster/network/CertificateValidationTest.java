@@ -77,7 +77,7 @@ class CertificateValidationTest {
 
   @Test
   void aKeyThatIsNotTheCertificatesIsDamage() throws IOException {
-    var file = dir.resolve("client").resolve(CredentialsFolder.NODE);
+    var file = dir.resolve("client").resolve(CredentialsDirectory.NODE);
     Files.writeString(file, Pem.of(Pem.newKeyPair().getPrivate()) + Files.readString(file));
     assertThatThrownBy(this::client).hasMessageContaining("the key is not that of the certificate");
   }

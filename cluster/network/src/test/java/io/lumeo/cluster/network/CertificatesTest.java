@@ -97,16 +97,16 @@ class CertificatesTest {
 
   @Test
   void aTokenGivesCredentialsOnce() throws IOException {
-    var folder = dir.resolve("joined");
-    Enrollment.join(token, DATANODE, List.of(master), folder);
+    var directory = dir.resolve("joined");
+    Enrollment.join(token, DATANODE, List.of(master), directory);
 
-    var credentials = Credentials.load(folder);
+    var credentials = Credentials.load(directory);
     assertThat(credentials.peer()).isEqualTo(DATANODE);
     assertThat(credentials.clusterUuid()).isEqualTo(nodes.authority.clusterUuid());
-    assertThat(folder.toFile().list()).containsExactlyInAnyOrder("authority.pem", "node.pem");
+    assertThat(directory.toFile().list()).containsExactlyInAnyOrder("authority.pem", "node.pem");
     assertThat(
             PosixFilePermissions.toString(
-                Files.getPosixFilePermissions(folder.resolve("node.pem"))))
+                Files.getPosixFilePermissions(directory.resolve("node.pem"))))
         .isEqualTo("rw-------");
     assertThatThrownBy(
             () -> Enrollment.join(token, DATANODE, List.of(master), dir.resolve("again")))
@@ -123,12 +123,12 @@ class CertificatesTest {
 
   @Test
   void aJoinThatWasCutOffCanBeRepeatedWithTheSameToken() throws IOException {
-    var folder = dir.resolve("joined");
+    var directory = dir.resolve("joined");
     losesTheAnswer.set(true);
     assertThatThrownBy(
-            () -> Enrollment.join(token, DATANODE, List.of(master), folder, Duration.ZERO))
+            () -> Enrollment.join(token, DATANODE, List.of(master), directory, Duration.ZERO))
         .hasMessage("deposed");
-    assertThat(Enrollment.join(token, DATANODE, List.of(master), folder).peer())
+    assertThat(Enrollment.join(token, DATANODE, List.of(master), directory).peer())
         .isEqualTo(DATANODE);
   }
 
@@ -182,16 +182,16 @@ class CertificatesTest {
 
   @Test
   void aCertificateOfAMonthIsRenewedAndThenPresented() throws IOException {
-    var folder = dir.resolve("d1");
+    var directory = dir.resolve("d1");
     var credentials =
-        nodes.authority.enroll(DATANODE, folder, Instant.now().minus(Duration.ofDays(31)));
+        nodes.authority.enroll(DATANODE, directory, Instant.now().minus(Duration.ofDays(31)));
     var before = credentials.expires();
 
     CertificateUpkeep.start(nodes.loop, nodes.network(credentials), credentials, List.of(master));
     await().atMost(HANG).until(() -> credentials.expires().isAfter(before));
 
     assertThat(credentials.isDue(Instant.now())).isFalse();
-    assertThat(Credentials.load(folder).expires()).isEqualTo(credentials.expires());
+    assertThat(Credentials.load(directory).expires()).isEqualTo(credentials.expires());
     var keys = credentials.keyManager();
     assertThat(
             keys.getCertificateChain(keys.getServerAliases("EC", null)[0])[0]
@@ -297,12 +297,12 @@ class CertificatesTest {
 
   @Test
   void anAdminClientWaitsForAnswersUntilItIsClosed() throws IOException {
-    var folder = dir.resolve("admin");
-    AdminClient.setMasters(folder, List.of());
-    assertThatThrownBy(() -> AdminClient.open(folder)).hasMessageContaining("names no master");
-    AdminClient.setMasters(folder, List.of(master));
+    var directory = dir.resolve("admin");
+    AdminClient.setMasters(directory, List.of());
+    assertThatThrownBy(() -> AdminClient.open(directory)).hasMessageContaining("names no master");
+    AdminClient.setMasters(directory, List.of(master));
 
-    var client = AdminClient.open(folder);
+    var client = AdminClient.open(directory);
     assertThat(client.call(new AdminRequest.Scan(), HANG, HANG)).isEqualTo(Done.DONE);
     assertThatThrownBy(() -> client.call(master, new AdminRequest.Rebalance(true), HANG))
         .hasMessage("not that");

@@ -20,8 +20,8 @@ import io.lumeo.cluster.protocol.Peer;
 import io.lumeo.cluster.protocol.Peer.Role;
 import io.lumeo.cluster.protocol.Request;
 import io.lumeo.cluster.protocol.Service;
+import io.lumeo.cluster.protocol.files.DirectoryRule;
 import io.lumeo.cluster.protocol.files.FileChange;
-import io.lumeo.cluster.protocol.files.FolderRule;
 import io.lumeo.testing.RecordSamples;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -175,7 +175,7 @@ class TlsNetworkTest {
         List.<Request<?>>of(
             change(new FileChange.SetProperty("s3/key/LUMEO1", null, "an administrator's")),
             change(new FileChange.SetProperty("s3/key/LUMEO1", "an administrator's", null)),
-            change(new FileChange.SetRule(FolderRule.DEFAULT)),
+            change(new FileChange.SetRule(DirectoryRule.DEFAULT)),
             change(new FileChange.RemoveRule("bucket/")),
             new FileRequest.ListProperties("s3/key/", "", 1),
             new FileRequest.ListProperties("s3/", "s3/bucket/", 1))) {

@@ -22,7 +22,7 @@ import java.util.List;
 public final class DatanodeRestore {
   /// What was done.
   ///
-  /// @param backup its folder or URL
+  /// @param backup its directory or URL
   /// @param kept the replicas that the datanode had already
   public record Result(String backup, int restored, int kept) {}
 
@@ -40,7 +40,7 @@ public final class DatanodeRestore {
     var saved = backup.metadata();
     requireSameCluster(node, saved.description());
     for (var disk : ((NodeConfiguration.DatanodeRole) node.role()).disks()) {
-      DiskFolders.requireOwn(node, saved.description().cluster(), disk);
+      DiskDirectories.requireOwn(node, saved.description().cluster(), disk);
     }
     var wanted =
         backup.extents().stream()
@@ -58,7 +58,7 @@ public final class DatanodeRestore {
   static Result restore(
       DataBackup backup, NodeConfiguration node, List<SavedExtent> wanted, Progress progress)
       throws IOException {
-    try (var _ = FolderLock.take(node.dataFolder())) {
+    try (var _ = DirectoryLock.take(node.dataDirectory())) {
       backup.prove(progress);
       var disks = ((NodeConfiguration.DatanodeRole) node.role()).disks();
       int restored =
@@ -130,7 +130,7 @@ public final class DatanodeRestore {
     if (open.size() == disks.size()) {
       return work.with(open);
     }
-    try (var store = DiskFolders.open(node, disks.get(open.size()))) {
+    try (var store = DiskDirectories.open(node, disks.get(open.size()))) {
       open.add(store);
       return withStores(node, disks, open, work);
     }

@@ -64,7 +64,7 @@ final class DatanodeWiring implements NodeReport {
                 role.maxConcurrentWrites(),
                 role.readThreads()),
             new MarkerFile(
-                configuration.dataFolder(), configuration.id(), credentials.clusterUuid()),
+                configuration.dataDirectory(), configuration.id(), credentials.clusterUuid()),
             disks.working(),
             disks.unopened());
     Consumer<Datanode.Disk> watch =

@@ -16,7 +16,7 @@ import java.util.OptionalLong;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/// Tells a disk that was put back from a copy, by a number that it, the data folder and [the
+/// Tells a disk that was put back from a copy, by a number that it, the data directory and [the
 /// masters][RevertCheck] keep.
 ///
 /// The disk's is durable before the others are written, so no crash and no full disk leaves it
@@ -26,8 +26,8 @@ final class DiskCounter implements Closeable {
 
   private static final String ON_DISK = "store.counter";
 
-  /// Goes on with the disk's id, for names and folders may be swapped in the configuration.
-  private static final String IN_DATA_FOLDER = "disk-counter.";
+  /// Goes on with the disk's id, for names and directories may be swapped in the configuration.
+  private static final String IN_DATA_DIRECTORY = "disk-counter.";
 
   /// A count for the masters is so far ahead that the starts and flushes of a copy, which has not
   /// asked them yet, never reach it.
@@ -65,7 +65,7 @@ final class DiskCounter implements Closeable {
     }
   }
 
-  private final Path folder;
+  private final Path directory;
   private final Path witness;
   private Count count;
   private final boolean isNew;
@@ -80,8 +80,8 @@ final class DiskCounter implements Closeable {
   /// Stays open: if the disk is unmounted, its mount point must not be counted on in its place.
   private @Nullable RandomAccessFile onDisk;
 
-  private DiskCounter(Path folder, Path witness, Count count) {
-    this.folder = folder;
+  private DiskCounter(Path directory, Path witness, Count count) {
+    this.directory = directory;
     this.witness = witness;
     this.count = count;
     isNew = count.value() == 0;
@@ -93,53 +93,53 @@ final class DiskCounter implements Closeable {
   ///
   /// @throws StorageException.Damaged if the store is behind. Whether it may be given up depends on
   ///   what the other datanodes hold, which may all have been put back too; so nothing is changed
-  static DiskCounter check(Path dataFolder, Path folder) throws IOException {
-    if (isBehind(dataFolder, folder)) {
-      if (LoggedStore.exists(folder)) {
+  static DiskCounter check(Path dataDirectory, Path directory) throws IOException {
+    if (isBehind(dataDirectory, directory)) {
+      if (LoggedStore.exists(directory)) {
         throw new StorageException.Damaged(
-            "%s was put back to an earlier time, and may have old bytes".formatted(folder),
+            "%s was put back to an earlier time, and may have old bytes".formatted(directory),
             RemedyAction.RESOLVE_DISKS
                 .of()
                 .withInstruction(
                     "stop the datanode, and run '{command}' with --set-aside if other datanodes have its data, else with --accept"));
       }
-      catchUp(dataFolder, folder);
+      catchUp(dataDirectory, directory);
     }
     var own =
-        Count.read(folder.resolve(ON_DISK))
+        Count.read(directory.resolve(ON_DISK))
             .orElseGet(() -> new Count(new SecureRandom().nextLong(Long.MAX_VALUE), 0));
-    return new DiskCounter(folder, witness(dataFolder, own), own);
+    return new DiskCounter(directory, witness(dataDirectory, own), own);
   }
 
-  /// Whether the data folder knows a later count of a disk that is not open.
-  static boolean isBehind(Path dataFolder, Path folder) throws IOException {
-    return later(dataFolder, folder).isPresent();
+  /// Whether the data directory knows a later count of a disk that is not open.
+  static boolean isBehind(Path dataDirectory, Path directory) throws IOException {
+    return later(dataDirectory, directory).isPresent();
   }
 
   /// Makes a disk that is not open count as current, whatever it holds.
-  static void catchUp(Path dataFolder, Path folder) throws IOException {
-    var later = later(dataFolder, folder);
+  static void catchUp(Path dataDirectory, Path directory) throws IOException {
+    var later = later(dataDirectory, directory);
     if (later.isPresent()) {
-      try (var file = open(folder.resolve(ON_DISK))) {
+      try (var file = open(directory.resolve(ON_DISK))) {
         later.get().write(file);
       }
     }
   }
 
-  private static Optional<Count> later(Path dataFolder, Path folder) throws IOException {
-    var own = Count.read(folder.resolve(ON_DISK)).orElse(null);
+  private static Optional<Count> later(Path dataDirectory, Path directory) throws IOException {
+    var own = Count.read(directory.resolve(ON_DISK)).orElse(null);
     return own == null
         ? Optional.empty()
-        : Count.read(witness(dataFolder, own)).filter(known -> known.value() > own.value());
+        : Count.read(witness(dataDirectory, own)).filter(known -> known.value() > own.value());
   }
 
-  private static Path witness(Path dataFolder, Count of) {
-    return dataFolder.resolve(IN_DATA_FOLDER + of.id());
+  private static Path witness(Path dataDirectory, Count of) {
+    return dataDirectory.resolve(IN_DATA_DIRECTORY + of.id());
   }
 
   /// Makes a disk that is not open [new][#isNew]. Only for one that no master has heard of.
-  static void forget(Path folder) throws IOException {
-    Files.delete(folder.resolve(ON_DISK));
+  static void forget(Path directory) throws IOException {
+    Files.delete(directory.resolve(ON_DISK));
   }
 
   long id() {
@@ -183,7 +183,7 @@ final class DiskCounter implements Closeable {
     count = new Count(count.id(), count.value() + step);
     try {
       if (onDisk == null) {
-        onDisk = open(folder.resolve(ON_DISK));
+        onDisk = open(directory.resolve(ON_DISK));
       }
       count.write(onDisk);
       durable = count.value();
@@ -193,7 +193,8 @@ final class DiskCounter implements Closeable {
       failing = false;
     } catch (IOException e) {
       if (!failing) {
-        LOG.log(Level.WARNING, "a copy of {0} that is put back may go unnoticed: {1}", folder, e);
+        LOG.log(
+            Level.WARNING, "a copy of {0} that is put back may go unnoticed: {1}", directory, e);
       }
       failing = true;
     }

@@ -4,7 +4,7 @@ import static java.util.Objects.requireNonNull;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.cluster.backup.DataBackup;
-import io.lumeo.cluster.backup.Folders;
+import io.lumeo.cluster.backup.Directories;
 import io.lumeo.cluster.backup.SavedMetadata;
 import io.lumeo.cluster.network.AdminClient;
 import io.lumeo.cluster.protocol.AdminRequest;
@@ -48,7 +48,7 @@ public final class Drill {
   private final AtomicReference<@Nullable Throwable> fatal = new AtomicReference<>();
   private long stepNanos = System.nanoTime();
 
-  private Drill(DataBackup backup, Path folder, Consumer<Step> steps, Progress progress)
+  private Drill(DataBackup backup, Path directory, Consumer<Step> steps, Progress progress)
       throws IOException {
     this.backup = backup;
     this.steps = steps;
@@ -56,20 +56,20 @@ public final class Drill {
     saved = backup.metadata();
     layout =
         LocalCluster.create(
-            new ClusterFolder(folder),
+            new ClusterDirectory(directory),
             new LocalCluster.Shape(1, 1, 1, LocalCluster.randomLoopback()));
   }
 
   /// Runs one, and leaves nothing behind unless the process is killed.
   ///
-  /// @param scratch a folder with room for one replica of everything
+  /// @param scratch a directory with room for one replica of everything
   /// @param steps is told of each as it ends
   /// @throws StorageException.Damaged if the backup is, or the cluster differs from it
   public static void run(DataBackup backup, Path scratch, Consumer<Step> steps, Progress progress)
       throws IOException {
-    var folder = Files.createTempDirectory(scratch, "drill");
-    try (var _ = (Closeable) () -> Folders.delete(folder)) {
-      new Drill(backup, folder, steps, progress).run();
+    var directory = Files.createTempDirectory(scratch, "drill");
+    try (var _ = (Closeable) () -> Directories.delete(directory)) {
+      new Drill(backup, directory, steps, progress).run();
     }
   }
 
@@ -79,16 +79,16 @@ public final class Drill {
     var restored = DatanodeRestore.restore(backup, datanode, backup.extents(), progress);
     // Or it would serve only when a master has confirmed its disk.
     DiskCounter.forget(
-        ((NodeConfiguration.DatanodeRole) datanode.role()).disks().getFirst().folder());
+        ((NodeConfiguration.DatanodeRole) datanode.role()).disks().getFirst().directory());
     done(
         "proved the checksums and restored %d extents of %s"
             .formatted(restored.restored(), Words.roughBytes(backup.sizeBytes())));
-    try (var admin = AdminClient.open(layout.folder().credentials());
+    try (var admin = AdminClient.open(layout.directory().credentials());
         var _ = start(DATANODE)) {
       var checks = new DrillChecks(backup, saved.state(), admin, progress);
       checks.compareReplicas(layout.node(DATANODE).endpoint());
       done("compared every block on the datanode with the backup");
-      saved.writeInto(layout.node("master-1").dataFolder());
+      saved.writeInto(layout.node("master-1").dataDirectory());
       try (var _ = start("master-1")) {
         checks.requireNothingAmiss(restoreMaster(admin));
         done("restored the master from the state of " + saved.description().takenAt());

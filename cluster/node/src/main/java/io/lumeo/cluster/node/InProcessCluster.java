@@ -38,11 +38,11 @@ public final class InProcessCluster implements Closeable {
     this.layout = layout;
   }
 
-  /// Makes a cluster in an empty folder, and returns when all of its nodes are up.
-  public static InProcessCluster start(Path folder, int masters, int datanodes, int gateways)
+  /// Makes a cluster in an empty directory, and returns when all of its nodes are up.
+  public static InProcessCluster start(Path directory, int masters, int datanodes, int gateways)
       throws IOException {
     var shape = new LocalCluster.Shape(masters, datanodes, gateways, LocalCluster.randomLoopback());
-    return start(LocalCluster.create(new ClusterFolder(folder), shape));
+    return start(LocalCluster.create(new ClusterDirectory(directory), shape));
   }
 
   /// Starts one that was made before.
@@ -75,13 +75,13 @@ public final class InProcessCluster implements Closeable {
   }
 
   /// What commands take as `--dir`.
-  public Path folder() {
-    return layout.folder().path();
+  public Path directory() {
+    return layout.directory().path();
   }
 
-  /// The folder for [AdminClient#open].
+  /// The directory for [AdminClient#open].
   public Path credentials() {
-    return layout.folder().credentials();
+    return layout.directory().credentials();
   }
 
   /// The Unix socket of a gateway, counted from 1.

@@ -31,8 +31,8 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.BooleanSupplier;
 import java.util.function.UnaryOperator;
 
-/// A whole cluster on one machine: a [ClusterFolder] with a configuration file and a data folder
-/// for each node. The nodes pretend to be on different machines, `machine-1` and so on.
+/// A whole cluster on one machine: a [ClusterDirectory] with a configuration file and a data
+/// directory for each node. The nodes pretend to be on different machines, `machine-1` and so on.
 public final class LocalCluster {
   private static final List<Peer.Role> ROLES =
       List.of(Peer.Role.MASTER, Peer.Role.DATANODE, Peer.Role.GATEWAY);
@@ -42,7 +42,7 @@ public final class LocalCluster {
   private static final int S3_PORT = 10_201;
   private static final int LAST_PORT = 32_000;
 
-  private final ClusterFolder folder;
+  private final ClusterDirectory directory;
   private final List<NodeConfiguration> nodes;
 
   /// How many nodes a new cluster has, and where they listen.
@@ -55,23 +55,23 @@ public final class LocalCluster {
     }
   }
 
-  private LocalCluster(ClusterFolder folder) throws IOException {
-    this.folder = folder;
+  private LocalCluster(ClusterDirectory directory) throws IOException {
+    this.directory = directory;
     var found = new ArrayList<NodeConfiguration>();
     for (var role : ROLES) {
-      for (int number = 1; Files.exists(file(folder, name(role, number))); number++) {
-        found.add(NodeConfiguration.read(file(folder, name(role, number)), role));
+      for (int number = 1; Files.exists(file(directory, name(role, number))); number++) {
+        found.add(NodeConfiguration.read(file(directory, name(role, number)), role));
       }
     }
     nodes = List.copyOf(found);
   }
 
   /// Makes a cluster, on ports that are free now. Nothing is started.
-  public static LocalCluster create(ClusterFolder folder, Shape shape) throws IOException {
-    folder.requireUnused();
-    GatewayWiring.requireFits(folder.path().resolve("gateway-1/nbd.sock"));
-    FolderLock.makePrivate(folder.path());
-    Files.createDirectories(folder.path().resolve("configs"));
+  public static LocalCluster create(ClusterDirectory directory, Shape shape) throws IOException {
+    directory.requireUnused();
+    GatewayWiring.requireFits(directory.path().resolve("gateway-1/nbd.sock"));
+    DirectoryLock.makePrivate(directory.path());
+    Files.createDirectories(directory.path().resolve("configs"));
     var taken = new HashSet<Integer>();
     var masters = new ArrayList<String>();
     var ofMasters = new ArrayList<Map<String, Object>>();
@@ -83,7 +83,7 @@ public final class LocalCluster {
     }
     for (var keys : ofMasters) {
       keys.put("peers", String.join(",", masters));
-      write(folder, keys);
+      write(directory, keys);
     }
     for (int number = 1; number <= shape.datanodes(); number++) {
       var keys = common(Peer.Role.DATANODE, number, shape, 10_000, taken);
@@ -91,15 +91,15 @@ public final class LocalCluster {
       keys.put("zone", "zone-" + (1 + (number - 1) % ZONES));
       keys.put(
           "disks", List.of(new TreeMap<>(Map.of("name", "disk-1", "capacity", DISK_CAPACITY))));
-      write(folder, keys);
+      write(directory, keys);
     }
     for (int number = 1; number <= shape.gateways(); number++) {
       var keys = common(Peer.Role.GATEWAY, number, shape, 10_100, taken);
       keys.put("master_address", String.join(",", masters));
-      write(folder, keys);
+      write(directory, keys);
     }
-    var cluster = new LocalCluster(folder);
-    folder.found(cluster.nodes);
+    var cluster = new LocalCluster(directory);
+    directory.found(cluster.nodes);
     return cluster;
   }
 
@@ -111,12 +111,12 @@ public final class LocalCluster {
     var taken = new HashSet<Integer>();
     nodes.forEach(node -> taken.add(node.port()));
     var keys = new LinkedHashMap<String, Object>();
-    if (Json.read(Files.readAllBytes(file(folder, gateway.id()))) instanceof Map<?, ?> known) {
+    if (Json.read(Files.readAllBytes(file(directory, gateway.id()))) instanceof Map<?, ?> known) {
       known.forEach((key, value) -> keys.put(String.valueOf(key), value));
     }
     keys.put("s3_address", address + ":" + freePort(address, S3_PORT, taken));
-    write(folder, keys);
-    return new LocalCluster(folder);
+    write(directory, keys);
+    return new LocalCluster(directory);
   }
 
   /// The endpoints of the gateways that serve S3.
@@ -132,13 +132,13 @@ public final class LocalCluster {
 
   /// Reads one that was made before.
   ///
-  /// @throws StorageException.InvalidArgument if the folder only manages a cluster elsewhere
-  public static LocalCluster open(ClusterFolder folder) throws IOException {
-    var cluster = new LocalCluster(folder);
+  /// @throws StorageException.InvalidArgument if the directory only manages a cluster elsewhere
+  public static LocalCluster open(ClusterDirectory directory) throws IOException {
+    var cluster = new LocalCluster(directory);
     if (cluster.nodes.isEmpty()) {
       throw new StorageException.InvalidArgument(
-          "%s has the credentials of a cluster but not its nodes; name another folder"
-              .formatted(folder.path()));
+          "%s has the credentials of a cluster but not its nodes; name another directory"
+              .formatted(directory.path()));
     }
     return cluster;
   }
@@ -151,8 +151,8 @@ public final class LocalCluster {
         .formatted(random.nextInt(1, 255), random.nextInt(256), random.nextInt(1, 255));
   }
 
-  public ClusterFolder folder() {
-    return folder;
+  public ClusterDirectory directory() {
+    return directory;
   }
 
   /// Masters, then datanodes, then gateways.
@@ -170,7 +170,10 @@ public final class LocalCluster {
   /// The words after `lumeo` that run a node.
   public List<String> arguments(NodeConfiguration node) {
     return List.of(
-        "cluster", Records.word(node.peer().role()), "-config", file(folder, node.id()).toString());
+        "cluster",
+        Records.word(node.peer().role()),
+        "-config",
+        file(directory, node.id()).toString());
   }
 
   /// The Unix socket of each gateway, by its name.
@@ -189,14 +192,14 @@ public final class LocalCluster {
     return GatewayWiring.uri(socket, volume);
   }
 
-  /// Makes the [folder's socket][ClusterFolder#nbdSocket] lead to this gateway, as a floating
+  /// Makes the [directory's socket][ClusterDirectory#nbdSocket] lead to this gateway, as a floating
   /// address would: clients that connect again arrive there.
   public void routeTo(String gateway) throws IOException {
-    var next = folder.path().resolve("nbd.sock.next");
+    var next = directory.path().resolve("nbd.sock.next");
     Files.deleteIfExists(next);
     Files.createSymbolicLink(
-        next, folder.path().relativize(Objects.requireNonNull(nbdSockets().get(gateway))));
-    Files.move(next, folder.nbdSocket(), StandardCopyOption.ATOMIC_MOVE);
+        next, directory.path().relativize(Objects.requireNonNull(nbdSockets().get(gateway))));
+    Files.move(next, directory.nbdSocket(), StandardCopyOption.ATOMIC_MOVE);
   }
 
   /// The datanodes and gateways that the leader does not count as up, and the masters that it does
@@ -241,7 +244,7 @@ public final class LocalCluster {
   /// @throws StorageException.Failed naming what is missing after `timeout`
   public void awaitReady(Duration timeout, BooleanSupplier wanted) throws IOException {
     var retries = new RetryWindow(timeout, Duration.ofMillis(100));
-    try (var admin = AdminClient.open(folder.credentials())) {
+    try (var admin = AdminClient.open(directory.credentials())) {
       String why;
       do {
         try {
@@ -255,7 +258,7 @@ public final class LocalCluster {
         }
       } while (wanted.getAsBoolean() && retries.goesOn());
       throw new StorageException.Failed(
-          "the cluster in %s is not ready: %s".formatted(folder.path(), why));
+          "the cluster in %s is not ready: %s".formatted(directory.path(), why));
     }
   }
 
@@ -297,16 +300,17 @@ public final class LocalCluster {
     throw new StorageException.Busy("no port from %d on is free on %s".formatted(wanted, address));
   }
 
-  private static void write(ClusterFolder folder, Map<String, Object> keys) throws IOException {
-    ClusterFolder.write(
-        file(folder, String.valueOf(keys.get("node_id"))), Json.pretty(keys) + "\n");
+  private static void write(ClusterDirectory directory, Map<String, Object> keys)
+      throws IOException {
+    ClusterDirectory.write(
+        file(directory, String.valueOf(keys.get("node_id"))), Json.pretty(keys) + "\n");
   }
 
   private static String name(Peer.Role role, int number) {
     return Records.word(role) + "-" + number;
   }
 
-  private static Path file(ClusterFolder folder, String name) {
-    return folder.path().resolve("configs").resolve(name + ".json");
+  private static Path file(ClusterDirectory directory, String name) {
+    return directory.path().resolve("configs").resolve(name + ".json");
   }
 }

@@ -22,10 +22,10 @@ public final class MasterExport {
   /// @throws StorageException.Damaged if its log or snapshot is damaged
   public static SavedMetadata read(NodeConfiguration master, boolean singleMaster)
       throws IOException {
-    try (var _ = FolderLock.take(master.dataFolder())) {
+    try (var _ = DirectoryLock.take(master.dataDirectory())) {
       var cluster = Credentials.load(master.certificates()).clusterUuid();
       var machine = new MasterStateMachine(Geometry.STANDARD);
-      var members = MasterWiring.consensus().readOffline(master.raftFolder(), cluster, machine);
+      var members = MasterWiring.consensus().readOffline(master.raftDirectory(), cluster, machine);
       if (machine.state().isBlank()) {
         throw new StorageException.NotFound(
             "%s has not received the cluster's state; use another master, or a backup"

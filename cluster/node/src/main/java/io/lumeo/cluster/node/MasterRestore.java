@@ -32,15 +32,15 @@ record MasterRestore(NodeConfiguration configuration, Credentials credentials) {
   ///
   /// @return empty if there is nothing to restore
   Optional<MetadataBackup> begin(Consensus consensus) throws IOException {
-    var unpacked = folder().resolve(SavedMetadata.STATE);
+    var unpacked = directory().resolve(SavedMetadata.STATE);
     boolean isNew = Files.exists(unpacked);
-    if (!isNew && Files.notExists(folder().resolve(BEGUN))) {
+    if (!isNew && Files.notExists(directory().resolve(BEGUN))) {
       return Optional.empty();
     }
-    var saved = SavedMetadata.read(folder(), isNew ? SavedMetadata.STATE : BEGUN);
+    var saved = SavedMetadata.read(directory(), isNew ? SavedMetadata.STATE : BEGUN);
     if (isNew) {
       beginLog(consensus, saved.description());
-      DurableFiles.rename(unpacked, folder().resolve(BEGUN));
+      DurableFiles.rename(unpacked, directory().resolve(BEGUN));
     }
     LOG.log(Level.WARNING, "restoring from the backup of {0}", saved.description().takenAt());
     var revoked = isOfThisCluster(saved.description()) ? credentials.revocations() : null;
@@ -54,7 +54,7 @@ record MasterRestore(NodeConfiguration configuration, Credentials credentials) {
       loop.schedule(LOOK_AGAIN, () -> tidyWhenRestored(loop, machine));
     } else if (machine.state().isRestored()) {
       loop.when(
-          loop.blocking(() -> Files.deleteIfExists(folder().resolve(BEGUN))),
+          loop.blocking(() -> Files.deleteIfExists(directory().resolve(BEGUN))),
           _ -> {},
           failure ->
               LOG.log(Level.WARNING, "the backup is not deleted: {0}", failure.getMessage()));
@@ -62,18 +62,18 @@ record MasterRestore(NodeConfiguration configuration, Credentials credentials) {
       LOG.log(
           Level.ERROR,
           "the backup in {0} is not used, as other masters have gone on without it; stop all, empty each one and unpack it there",
-          folder());
+          directory());
     }
   }
 
-  /// After `lumeo cluster init` the folder names the first members already.
+  /// After `lumeo cluster init` the directory names the first members already.
   private void beginLog(Consensus consensus, SavedMetadata.Description backup) throws IOException {
-    var raft = configuration.raftFolder();
+    var raft = configuration.raftDirectory();
     Files.createDirectories(raft);
     if (hasLog(configuration)) {
       throw new StorageException.InvalidArgument(
           "%s has a backup to restore, and a state of its own; to restore, move %s away on every master, else delete %s"
-              .formatted(configuration.id(), raft, folder()));
+              .formatted(configuration.id(), raft, directory()));
     }
     if (!entries(raft).isEmpty()) {
       return;
@@ -82,23 +82,23 @@ record MasterRestore(NodeConfiguration configuration, Credentials credentials) {
       throw new StorageException.InvalidArgument(
           "the backup in %s is of the cluster %s, and %s is of %s; unpack one of this cluster"
               .formatted(
-                  folder(), backup.cluster(), configuration.id(), credentials.clusterUuid()));
+                  directory(), backup.cluster(), configuration.id(), credentials.clusterUuid()));
     }
     if (backup.masters().stream().noneMatch(member -> member.node().equals(configuration.id()))) {
       throw new StorageException.InvalidArgument(
           "%s was no master when the backup was taken; delete %s, and it joins the others when they are restored"
-              .formatted(configuration.id(), folder()));
+              .formatted(configuration.id(), directory()));
     }
     consensus.bootstrap(raft, backup.masters());
   }
 
   static boolean hasLog(NodeConfiguration master) throws IOException {
-    var raft = master.raftFolder();
+    var raft = master.raftDirectory();
     return Files.exists(raft) && entries(raft).stream().anyMatch(Files::isDirectory);
   }
 
-  private static List<Path> entries(Path folder) throws IOException {
-    try (var listed = Files.list(folder)) {
+  private static List<Path> entries(Path directory) throws IOException {
+    try (var listed = Files.list(directory)) {
       return listed.toList();
     }
   }
@@ -107,7 +107,7 @@ record MasterRestore(NodeConfiguration configuration, Credentials credentials) {
     return backup.cluster().equals(credentials.clusterUuid());
   }
 
-  private Path folder() {
-    return configuration.dataFolder().resolve(SavedMetadata.FOLDER);
+  private Path directory() {
+    return configuration.dataDirectory().resolve(SavedMetadata.DIRECTORY);
   }
 }

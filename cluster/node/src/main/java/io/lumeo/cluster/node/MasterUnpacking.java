@@ -13,13 +13,13 @@ public final class MasterUnpacking {
   /// @throws StorageException.Busy if the master runs
   /// @throws StorageException.InvalidArgument if it has a state of its own
   public static void run(SavedMetadata saved, NodeConfiguration master) throws IOException {
-    try (var _ = FolderLock.take(master.dataFolder())) {
+    try (var _ = DirectoryLock.take(master.dataDirectory())) {
       if (MasterRestore.hasLog(master)) {
         throw new StorageException.InvalidArgument(
             "%s has a state of its own; to restore, move %s away on every master"
-                .formatted(master.id(), master.raftFolder()));
+                .formatted(master.id(), master.raftDirectory()));
       }
-      saved.writeInto(master.dataFolder());
+      saved.writeInto(master.dataDirectory());
     }
   }
 }

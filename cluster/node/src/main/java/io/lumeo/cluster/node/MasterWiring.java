@@ -58,7 +58,7 @@ final class MasterWiring implements NodeReport {
     var network = node.own(new TlsNetwork(loop, credentials));
     var settings =
         new Consensus.Settings(
-            configuration.raftFolder(),
+            configuration.raftDirectory(),
             new InetSocketAddress(configuration.listen(), role.raftPort()),
             role.electionTimeout(),
             role.firstElectionTimeout(),

@@ -63,7 +63,7 @@ public final class Node implements Closeable {
     parts = new Parts(configuration.id());
     requests =
         new RequestFiles(
-            configuration.logFolder(),
+            configuration.logDirectory(),
             configuration.id(),
             InstantSource.system(),
             logWriter(parts));
@@ -92,7 +92,7 @@ public final class Node implements Closeable {
   /// Starts a node. One that has no certificate yet first joins with its token.
   ///
   /// @param onFatal is told of a failure after which the node must not go on
-  /// @throws StorageException.Busy if its folder or a port is in use
+  /// @throws StorageException.Busy if its directory or a port is in use
   public static Node start(NodeConfiguration configuration, Consumer<Throwable> onFatal)
       throws IOException {
     return start(configuration, onFatal, Interceptor.NONE, System::nanoTime);
@@ -126,9 +126,9 @@ public final class Node implements Closeable {
 
   private void start() throws IOException {
     configuration.notes().forEach(note -> LOG.log(Level.WARNING, note));
-    own(FolderLock.take(configuration.dataFolder()));
-    if (configuration.logFolder() != null) {
-      Files.createDirectories(configuration.logFolder());
+    own(DirectoryLock.take(configuration.dataDirectory()));
+    if (configuration.logDirectory() != null) {
+      Files.createDirectories(configuration.logDirectory());
     }
     Ports.requireFree(configuration);
     var credentials = credentials();
@@ -155,7 +155,7 @@ public final class Node implements Closeable {
       throw new StorageException.InvalidArgument(
           "%s belongs to the %s %s; give %s a 'data_dir' of its own"
               .formatted(
-                  configuration.dataFolder(),
+                  configuration.dataDirectory(),
                   Records.word(holder.role()),
                   holder.id(),
                   configuration.id()));

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 /// @param host the machine; replicas of an extent prefer different ones
 /// @param masters where it asks first, each `host:port`; may be empty for a master
 /// @param joinToken needed until the node has its certificate
-/// @param logFolder null if it logs to standard error only
+/// @param logDirectory null if it logs to standard error only
 /// @param apiTrustedAddresses IP addresses whose requests to the REST API need no certificate
 public record NodeConfiguration(
     Path file,
@@ -31,8 +31,8 @@ public record NodeConfiguration(
     String listen,
     int port,
     String host,
-    Path dataFolder,
-    @Nullable Path logFolder,
+    Path dataDirectory,
+    @Nullable Path logDirectory,
     List<String> masters,
     @Nullable String joinToken,
     Timings timings,
@@ -82,9 +82,10 @@ public record NodeConfiguration(
   /// A disk of a datanode.
   ///
   /// @param capacityBytes may grow, and never shrinks; 0 for nine tenths of what is free
-  public record Disk(String name, Path folder, long capacityBytes, boolean performance) {}
+  public record Disk(String name, Path directory, long capacityBytes, boolean performance) {}
 
-  /// Reads a file: JSON if its name ends in `.json`, else YAML. Relative paths start at its folder.
+  /// Reads a file: JSON if its name ends in `.json`, else YAML. Relative paths start at its
+  /// directory.
   ///
   /// @throws StorageException.InvalidArgument naming a key that is unknown, missing or wrong
   public static NodeConfiguration read(Path file, Peer.Role role) throws IOException {
@@ -154,17 +155,17 @@ public record NodeConfiguration(
     return endpoint(port);
   }
 
-  /// The folder of its key and certificate.
+  /// The directory of its key and certificate.
   public Path certificates() {
-    return dataFolder.resolve("certificates");
+    return dataDirectory.resolve("certificates");
   }
 
   String endpoint(int otherPort) {
     return (address.contains(":") ? "[" + address + "]" : address) + ":" + otherPort;
   }
 
-  Path raftFolder() {
-    return dataFolder.resolve("raft");
+  Path raftDirectory() {
+    return dataDirectory.resolve("raft");
   }
 
   ReplicatedLog.Member member(MasterRole master) {
@@ -209,12 +210,13 @@ public record NodeConfiguration(
     var disks = new ArrayList<Disk>();
     for (var disk : keys.blocks("disks")) {
       var name = disk.name("name");
-      var folder = disk.path("path").orElse(data.resolve(name));
-      if (disks.stream().anyMatch(it -> it.name().equals(name) || it.folder().equals(folder))) {
+      var directory = disk.path("path").orElse(data.resolve(name));
+      if (disks.stream()
+          .anyMatch(it -> it.name().equals(name) || it.directory().equals(directory))) {
         throw disk.wrong("name", "or 'path' is that of another disk; give each its own");
       }
       disks.add(
-          new Disk(name, folder, disk.size("capacity", 64 << 20, 0), disk.flag("performance")));
+          new Disk(name, directory, disk.size("capacity", 64 << 20, 0), disk.flag("performance")));
       disk.finish();
     }
     if (disks.isEmpty()) {

@@ -83,8 +83,8 @@ final class OpenDisks {
   }
 
   /// Reads the configuration file again, opens the disks that are new in it, and grows those whose
-  /// capacity it raises. If one of their folders is refused, none is opened. If one fails to open,
-  /// those before it stay, and the failure names them.
+  /// capacity it raises. If one of their directories is refused, none is opened. If one fails to
+  /// open, those before it stay, and the failure names them.
   ///
   /// @param user is given each disk that is opened
   synchronized DatanodeRoutes.AddedDisks addNew(Consumer<Datanode.Disk> user) throws IOException {
@@ -98,7 +98,7 @@ final class OpenDisks {
     var fresh = new ArrayList<Disk>();
     for (var disk : wanted.disks()) {
       if (all.stream().noneMatch(known -> known.name().equals(disk.name()))) {
-        DiskFolders.requireNew(running, disk, all);
+        DiskDirectories.requireNew(running, disk, all);
         all.add(disk);
         fresh.add(disk);
       }
@@ -123,7 +123,7 @@ final class OpenDisks {
           Records.with(
               role, "disks", Stream.concat(role.disks().stream(), Stream.of(disk)).toList());
       node.reconfigure(role);
-      LOG.log(Level.INFO, "the disk {0} in {1} is added", disk.name(), disk.folder());
+      LOG.log(Level.INFO, "the disk {0} in {1} is added", disk.name(), disk.directory());
     }
     var grown = new ArrayList<Disk>();
     for (var disk : wanted.disks()) {
@@ -170,7 +170,7 @@ final class OpenDisks {
   }
 
   private Datanode.Disk open(Disk disk, long cacheBytes) throws IOException {
-    var own = stores.own(DiskFolders.openOwn(node.configuration(), cluster, disk));
+    var own = stores.own(DiskDirectories.openOwn(node.configuration(), cluster, disk));
     counted.put(disk.name(), own);
     ExtentStore store = own;
     if (cacheBytes >= CachedStore.MIN_BYTES) {

@@ -43,7 +43,7 @@ record RaftStart(
   ///
   /// @throws StorageException.Damaged if the log is damaged and no other master leads
   Opened open(Consensus consensus) throws IOException {
-    if (Files.notExists(settings.folder()) && !others().isEmpty()) {
+    if (Files.notExists(settings.directory()) && !others().isEmpty()) {
       leaveGroup(); // a new master may have the name of one whose disk was lost
     }
     try {
@@ -62,7 +62,7 @@ record RaftStart(
           Level.WARNING,
           "{0} joins the masters again; delete {1} when it is a member",
           configuration.id(),
-          consensus.setAside(settings.folder()));
+          consensus.setAside(settings.directory()));
       return openAsItIs(consensus);
     }
   }
@@ -76,12 +76,12 @@ record RaftStart(
 
   /// Operators look for the state in `metadata`, beside `raft`; Ratis keeps it deep within that.
   private void linkMetadata(Path snapshots) {
-    var folder = configuration.dataFolder().toAbsolutePath();
-    var link = folder.resolve("metadata");
+    var directory = configuration.dataDirectory().toAbsolutePath();
+    var link = directory.resolve("metadata");
     try {
       if (Files.notExists(link)) {
         Files.deleteIfExists(link); // one that leads nowhere
-        Files.createSymbolicLink(link, folder.relativize(snapshots.toAbsolutePath()));
+        Files.createSymbolicLink(link, directory.relativize(snapshots.toAbsolutePath()));
       }
     } catch (IOException e) {
       LOG.log(Level.WARNING, "cannot link " + link + " to the snapshots; nothing needs it", e);

@@ -41,7 +41,7 @@ final class RequestFiles implements RequestLog {
   /// What JSON allows in a text, and a terminal or a reader of lines would obey.
   private static final Pattern UNSAFE = Pattern.compile("[\\p{Cc}\\p{Cf}\\p{Zl}\\p{Zp}]");
 
-  private final @Nullable Path folder;
+  private final @Nullable Path directory;
   private final String node;
   private final InstantSource clock;
   private final Executor writer;
@@ -62,10 +62,10 @@ final class RequestFiles implements RequestLog {
     }
   }
 
-  /// @param folder null if the node has none for logs
+  /// @param directory null if the node has none for logs
   /// @param writer runs one task at a time, in their order
-  RequestFiles(@Nullable Path folder, String node, InstantSource clock, Executor writer) {
-    this.folder = folder;
+  RequestFiles(@Nullable Path directory, String node, InstantSource clock, Executor writer) {
+    this.directory = directory;
     this.node = node;
     this.clock = clock;
     this.writer = writer;
@@ -74,7 +74,7 @@ final class RequestFiles implements RequestLog {
   @Override
   public synchronized void add(Entry asked) {
     var entry = asked.who() == null ? ofStranger(asked) : asked;
-    if (folder == null && entry.kind() == Kind.ACCESS) {
+    if (directory == null && entry.kind() == Kind.ACCESS) {
       return;
     }
     var now = clock.instant().truncatedTo(ChronoUnit.MILLIS);
@@ -120,10 +120,10 @@ final class RequestFiles implements RequestLog {
     if (kind == Kind.AUDIT) {
       LOG.log(Level.INFO, "audit: " + line);
     }
-    if (folder == null) {
+    if (directory == null) {
       return true;
     }
-    var file = folder.resolve("%s.%s.jsonl".formatted(node, Records.word(kind)));
+    var file = directory.resolve("%s.%s.jsonl".formatted(node, Records.word(kind)));
     try (var out = new FileOutputStream(file.toFile(), true)) {
       out.write((line + "\n").getBytes(UTF_8));
       return true;

@@ -16,8 +16,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// A [Node] that outlasts a full disk. Ratis cannot go on with a log that it once failed to write,
-/// and no node can start without a little room. So a node that fails while its data folder is full
-/// is closed, and started again as soon as there is room. So is a datanode that [was put
+/// and no node can start without a little room. So a node that fails while its data directory is
+/// full is closed, and started again as soon as there is room. So is a datanode that [was put
 /// back][RevertCheck], with the disks that were not. Any other failure is fatal.
 ///
 /// Thread-safe.
@@ -96,7 +96,7 @@ public final class RestartingNode implements Closeable {
     LOG.log(
         Level.ERROR,
         "the disk of {0} is full ({1}); {2} waits, and goes on by itself when there is room",
-        configuration.dataFolder(),
+        configuration.dataDirectory(),
         failure.getMessage(),
         configuration.id());
     restarts.execute(this::closeFailed);
@@ -143,9 +143,9 @@ public final class RestartingNode implements Closeable {
 
   private boolean hasRoom() {
     try {
-      return Files.getFileStore(configuration.dataFolder()).getUsableSpace() >= ROOM_BYTES;
+      return Files.getFileStore(configuration.dataDirectory()).getUsableSpace() >= ROOM_BYTES;
     } catch (IOException _) {
-      return true; // it is not for lack of room, and a start says what is wrong with the folder
+      return true; // it is not for lack of room, and a start says what is wrong with the directory
     }
   }
 }

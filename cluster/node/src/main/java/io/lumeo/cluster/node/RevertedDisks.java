@@ -31,12 +31,12 @@ public final class RevertedDisks {
   public static List<Resolved> resolve(NodeConfiguration node, Decision decision)
       throws IOException {
     var resolved = new ArrayList<Resolved>();
-    try (var _ = FolderLock.take(node.dataFolder())) {
+    try (var _ = DirectoryLock.take(node.dataDirectory())) {
       for (var disk : ((NodeConfiguration.DatanodeRole) node.role()).disks()) {
-        if (DiskCounter.isBehind(node.dataFolder(), disk.folder())) {
-          boolean aside = decision == Decision.SET_ASIDE && LoggedStore.exists(disk.folder());
-          resolved.add(new Resolved(disk.name(), aside ? DiskFolders.setAside(disk) : null));
-          DiskCounter.catchUp(node.dataFolder(), disk.folder());
+        if (DiskCounter.isBehind(node.dataDirectory(), disk.directory())) {
+          boolean aside = decision == Decision.SET_ASIDE && LoggedStore.exists(disk.directory());
+          resolved.add(new Resolved(disk.name(), aside ? DiskDirectories.setAside(disk) : null));
+          DiskCounter.catchUp(node.dataDirectory(), disk.directory());
         }
       }
     }

@@ -10,8 +10,8 @@ import io.lumeo.cluster.files.Flaw;
 import io.lumeo.cluster.network.AdminClient;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.FileRequest;
+import io.lumeo.cluster.protocol.files.DirectoryRule;
 import io.lumeo.cluster.protocol.files.FileVersion;
-import io.lumeo.cluster.protocol.files.FolderRule;
 import io.lumeo.cluster.protocol.files.Precondition;
 import io.lumeo.cluster.protocol.files.Redundancy;
 import io.lumeo.cluster.protocol.files.Segment;
@@ -41,17 +41,17 @@ import org.junit.jupiter.api.io.TempDir;
 class ClusterFilesTest {
   private static final int MIB = 1 << 20;
 
-  @TempDir static Path folder;
+  @TempDir static Path directory;
   private static InProcessCluster cluster;
   private static AdminClient admin;
   private static ClusterFiles files;
 
   @BeforeAll
   static void start() throws IOException {
-    var own = new ClusterFolder(folder);
+    var own = new ClusterDirectory(directory);
     LocalCluster.create(own, new LocalCluster.Shape(1, 3, 1, LocalCluster.randomLoopback()));
     for (var name : List.of("master-1", "gateway-1")) {
-      var file = folder.resolve("configs/" + name + ".json");
+      var file = directory.resolve("configs/" + name + ".json");
       var trust = "{\"api_trusted_addresses\": [\"127.0.0.1\"],";
       Files.writeString(file, Files.readString(file).replace("{", trust));
     }
@@ -156,7 +156,7 @@ class ClusterFilesTest {
   @Test
   void aSegmentThatIsMostlyGarbageIsCompactedAndDeleted() throws IOException {
     var redundancy = new Redundancy(2, null);
-    files.setRule(new FolderRule("gc/", Duration.ZERO, Duration.ZERO, redundancy));
+    files.setRule(new DirectoryRule("gc/", Duration.ZERO, Duration.ZERO, redundancy));
     var kept = random(MIB + 1);
     files.put("gc/kept", new ByteArrayInputStream(kept));
     files.put("gc/junk", new ByteArrayInputStream(random(2 * MIB)));

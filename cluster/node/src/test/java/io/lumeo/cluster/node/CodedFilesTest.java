@@ -12,9 +12,9 @@ import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.FileRequest;
 import io.lumeo.cluster.protocol.Request;
 import io.lumeo.cluster.protocol.Stripe;
+import io.lumeo.cluster.protocol.files.DirectoryRule;
 import io.lumeo.cluster.protocol.files.FileHealth;
 import io.lumeo.cluster.protocol.files.FileVersion;
-import io.lumeo.cluster.protocol.files.FolderRule;
 import io.lumeo.cluster.protocol.files.Redundancy;
 import io.lumeo.testing.Nightly;
 import java.io.ByteArrayInputStream;
@@ -39,8 +39,8 @@ class CodedFilesTest {
   private static final Duration PATIENCE = Duration.ofMinutes(10);
 
   @Test
-  void aCodedFileTakesOneAndAHalfTimesItsSize(@TempDir Path folder) throws IOException {
-    try (var cluster = InProcessCluster.start(folder, 1, 6, 0);
+  void aCodedFileTakesOneAndAHalfTimesItsSize(@TempDir Path directory) throws IOException {
+    try (var cluster = InProcessCluster.start(directory, 1, 6, 0);
         var admin = AdminClient.open(cluster.credentials())) {
       var _ = uploadAndAwaitCoding(admin, randomBytes());
 
@@ -53,9 +53,9 @@ class CodedFilesTest {
 
   @Nightly
   @Test
-  void aFileOutlivesFourOfItsSixDatanodesTwoAtATime(@TempDir Path folder) throws IOException {
+  void aFileOutlivesFourOfItsSixDatanodesTwoAtATime(@TempDir Path directory) throws IOException {
     var bytes = randomBytes();
-    try (var cluster = InProcessCluster.start(folder, 1, 8, 0);
+    try (var cluster = InProcessCluster.start(directory, 1, 8, 0);
         var admin = AdminClient.open(cluster.credentials());
         var files = ClusterFiles.open(admin)) {
       var file = uploadAndAwaitCoding(admin, bytes);
@@ -100,7 +100,7 @@ class CodedFilesTest {
     var coded = new Redundancy(3, new Redundancy.Coding(4, 2, Duration.ZERO, 0));
     FileVersion file;
     try (var writer = ClusterFiles.open(admin)) {
-      writer.setRule(new FolderRule("archive/", Duration.ZERO, Duration.ZERO, coded));
+      writer.setRule(new DirectoryRule("archive/", Duration.ZERO, Duration.ZERO, coded));
       file = writer.put("archive/a", new ByteArrayInputStream(bytes));
     }
     await()
@@ -137,7 +137,7 @@ class CodedFilesTest {
     for (int fragment : fragments) {
       var node = stripe.fragments().get(fragment).current().getFirst().node();
       cluster.stop(node);
-      try (var paths = Files.walk(cluster.layout().node(node).dataFolder())) {
+      try (var paths = Files.walk(cluster.layout().node(node).dataDirectory())) {
         for (var path : paths.sorted(Comparator.reverseOrder()).toList()) {
           Files.delete(path);
         }

@@ -161,8 +161,8 @@ class DiskCounterTest {
     }
   }
 
-  private static List<Path> files(Path folder, String prefix) throws IOException {
-    try (var all = Files.list(folder)) {
+  private static List<Path> files(Path directory, String prefix) throws IOException {
+    try (var all = Files.list(directory)) {
       return all.filter(file -> String.valueOf(file.getFileName()).startsWith(prefix)).toList();
     }
   }

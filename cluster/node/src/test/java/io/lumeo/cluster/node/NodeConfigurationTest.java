@@ -16,10 +16,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class NodeConfigurationTest {
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private NodeConfiguration read(String name, Peer.Role role, String text) throws IOException {
-    return NodeConfiguration.read(Files.writeString(folder.resolve(name), text), role);
+    return NodeConfiguration.read(Files.writeString(directory.resolve(name), text), role);
   }
 
   @Test
@@ -35,7 +35,7 @@ class NodeConfigurationTest {
 
     assertThat(master.peer()).isEqualTo(new Peer(Peer.Role.MASTER, "master-2"));
     assertThat(master.endpoint()).isEqualTo("[fd00::2]:9000");
-    assertThat(master.dataFolder()).isEqualTo(folder.resolve("state"));
+    assertThat(master.dataDirectory()).isEqualTo(directory.resolve("state"));
     assertThat(master.masters()).containsExactly("m1:9000", "[fd00::3]:9000");
     assertThat(master.role())
         .isEqualTo(

@@ -19,13 +19,13 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// Each reason for failing heartbeats, on real sockets.
 class NodeProbeTest {
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @Test
   void theAddressThePortTheClockAndTheCertificateAreToldApart() throws IOException {
     var shape = new LocalCluster.Shape(1, 1, 0, LocalCluster.randomLoopback());
-    var ours = LocalCluster.create(new ClusterFolder(folder.resolve("ours")), shape);
-    var other = LocalCluster.create(new ClusterFolder(folder.resolve("other")), shape);
+    var ours = LocalCluster.create(new ClusterDirectory(directory.resolve("ours")), shape);
+    var other = LocalCluster.create(new ClusterDirectory(directory.resolve("other")), shape);
     var node = ours.node("datanode-1");
     var uuid = Credentials.load(node.certificates()).clusterUuid();
     var probe = new NodeProbe(uuid, InstantSource.system(), Timeouts.HANG);

@@ -35,11 +35,11 @@ import org.junit.jupiter.api.io.TempDir;
 class NodeTest {
   private static final byte[] BYTES = "first light".repeat(1000).getBytes(StandardCharsets.UTF_8);
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @Test
   void whatWasFlushedIsThereAfterAllNodesHaveRestartedAndTheMetricsTellOfIt() throws IOException {
-    try (var cluster = InProcessCluster.start(folder, 1, 1, 1);
+    try (var cluster = InProcessCluster.start(directory, 1, 1, 1);
         var admin = AdminClient.open(cluster.credentials())) {
       var options = new VolumeChange.Options(1, 1, false, null, false);
       var create =
@@ -89,7 +89,7 @@ class NodeTest {
 
   @Test
   void aMasterAndADatanodeJoinWithTokensThatWorkOnce() throws IOException {
-    try (var cluster = InProcessCluster.start(folder, 1, 0, 0);
+    try (var cluster = InProcessCluster.start(directory, 1, 0, 0);
         var admin = AdminClient.open(cluster.credentials())) {
       var first = cluster.layout().node("master-1");
       var token = token(admin, Peer.Role.DATANODE);
@@ -113,7 +113,7 @@ class NodeTest {
 
   @Test
   void aBadTokenWritesNothingToTheLogOfTheMasters() throws IOException {
-    try (var cluster = InProcessCluster.start(folder, 1, 0, 0);
+    try (var cluster = InProcessCluster.start(directory, 1, 0, 0);
         var admin = AdminClient.open(cluster.credentials())) {
       var master = cluster.layout().node("master-1");
       var guess = JoinToken.create(admin.credentials());
@@ -136,7 +136,7 @@ class NodeTest {
   @Test
   @Nightly
   void aReadNeedsAMajorityOfTheMastersButNotTheirLog() throws IOException {
-    try (var cluster = InProcessCluster.start(folder, 3, 0, 0);
+    try (var cluster = InProcessCluster.start(directory, 3, 0, 0);
         var admin = AdminClient.open(cluster.credentials())) {
       var masters = patiently(admin, new AdminRequest.Status(false)).masters();
       await()
@@ -177,40 +177,41 @@ class NodeTest {
   @Test
   void aNodeSaysWhyItCannotStartAndIsUnhealthyWithoutMasters() throws IOException {
     var shape = new LocalCluster.Shape(1, 0, 1, LocalCluster.randomLoopback());
-    var gateway = LocalCluster.create(new ClusterFolder(folder), shape).node("gateway-1");
+    var gateway = LocalCluster.create(new ClusterDirectory(directory), shape).node("gateway-1");
 
     try (var _ = Node.start(gateway, _ -> {})) {
       assertThat(get(gateway, "/api/v1/health")).startsWith("503").contains("no leader answers");
       assertThatThrownBy(() -> Node.start(gateway, _ -> {})).hasMessageContaining("is in use");
       assertThatThrownBy(() ->
-              Node.start(Records.with(gateway, "dataFolder", folder.resolve("other")), _ -> {}))
+              Node.start(
+                  Records.with(gateway, "dataDirectory", directory.resolve("other")), _ -> {}))
           .hasMessageContaining("cannot listen on");
     }
     assertThatThrownBy(() -> Node.start(Records.with(gateway, "id", "other"), _ -> {}))
         .hasMessageContaining("belongs to the gateway gateway-1");
-    assertThatThrownBy(
-            () -> Node.start(Records.with(gateway, "dataFolder", folder.resolve("other")), _ -> {}))
+    assertThatThrownBy(() ->
+            Node.start(Records.with(gateway, "dataDirectory", directory.resolve("other")), _ -> {}))
         .hasMessageContaining("has no certificate yet");
-    assertThatThrownBy(() -> LocalCluster.create(new ClusterFolder(folder), shape))
+    assertThatThrownBy(() -> LocalCluster.create(new ClusterDirectory(directory), shape))
         .isInstanceOf(StorageException.AlreadyExists.class);
   }
 
   @Test
   void theMountPointOfADiskThatIsNotMountedIsNotFilled() throws IOException {
     var shape = new LocalCluster.Shape(1, 1, 0, LocalCluster.randomLoopback());
-    var disk = new NodeConfiguration.Disk("d", folder.resolve("mount-point"), 1 << 30, false);
+    var disk = new NodeConfiguration.Disk("d", directory.resolve("mount-point"), 1 << 30, false);
     var datanode =
         Records.with(
-            LocalCluster.create(new ClusterFolder(folder), shape).node("datanode-1"),
+            LocalCluster.create(new ClusterDirectory(directory), shape).node("datanode-1"),
             "role",
             new NodeConfiguration.DatanodeRole("z", List.of(disk), 1, 1, 0, false));
     Node.start(datanode, _ -> {}).close();
 
-    Files.move(disk.folder(), folder.resolve("unmounted"));
-    Files.createDirectory(disk.folder());
+    Files.move(disk.directory(), directory.resolve("unmounted"));
+    Files.createDirectory(disk.directory());
 
     assertThatThrownBy(() -> Node.start(datanode, _ -> {})).hasMessageContaining("mount it");
-    assertThat(disk.folder()).isEmptyDirectory();
+    assertThat(disk.directory()).isEmptyDirectory();
   }
 
   @Test
@@ -218,14 +219,16 @@ class NodeTest {
     var address = LocalCluster.randomLoopback();
     int usual =
         LocalCluster.create(
-                new ClusterFolder(folder.resolve("a")), new LocalCluster.Shape(1, 0, 0, address))
+                new ClusterDirectory(directory.resolve("a")),
+                new LocalCluster.Shape(1, 0, 0, address))
             .node("master-1")
             .port();
 
     try (var _ = new ServerSocket(usual, 1, InetAddress.getByName(address))) {
       var cluster =
           LocalCluster.create(
-              new ClusterFolder(folder.resolve("b")), new LocalCluster.Shape(1, 0, 0, address));
+              new ClusterDirectory(directory.resolve("b")),
+              new LocalCluster.Shape(1, 0, 0, address));
 
       assertThat(cluster.node("master-1").port()).isGreaterThan(usual);
     }
@@ -243,7 +246,7 @@ class NodeTest {
                 master.endpoint(),
                 token,
                 role == Peer.Role.DATANODE ? ", disks: [{name: d, capacity: 1G}]" : "");
-    return NodeConfiguration.read(Files.writeString(folder.resolve(id + ".yaml"), text), role);
+    return NodeConfiguration.read(Files.writeString(directory.resolve(id + ".yaml"), text), role);
   }
 
   private static JoinToken token(AdminClient admin, Peer.Role role) throws IOException {
@@ -259,7 +262,7 @@ class NodeTest {
 
   private static NbdClient connect(InProcessCluster cluster) throws IOException {
     return NbdClient.connect(
-        UnixDomainSocketAddress.of(cluster.layout().folder().nbdSocket()), "v");
+        UnixDomainSocketAddress.of(cluster.layout().directory().nbdSocket()), "v");
   }
 
   /// The status code, a space, and the body.

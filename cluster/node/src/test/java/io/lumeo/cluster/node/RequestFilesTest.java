@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class RequestFilesTest {
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private Instant now = Instant.parse("2026-03-01T14:05:06Z");
   private RequestFiles log;
@@ -25,8 +25,8 @@ class RequestFilesTest {
 
   @BeforeEach
   void open() {
-    log = new RequestFiles(folder, "g", () -> now, Runnable::run);
-    access = folder.resolve("g.access.jsonl");
+    log = new RequestFiles(directory, "g", () -> now, Runnable::run);
+    access = directory.resolve("g.access.jsonl");
   }
 
   @Test
@@ -35,7 +35,7 @@ class RequestFilesTest {
     log.add(entry(Kind.AUDIT, "key boss", "bucket"));
     log.add(entry(Kind.ACCESS, "key boss", name));
 
-    assertThat(folder.resolve("g.audit.jsonl"))
+    assertThat(directory.resolve("g.audit.jsonl"))
         .hasContent(
             """
             {"time":"2026-03-01T14:05:06Z","who":"key boss","via":"s3","action":"PUT","target":"bucket","result":"200","details":{"ms":1}}
@@ -75,18 +75,18 @@ class RequestFilesTest {
     log.add(new Entry(Kind.AUDIT, null, "s3", text, text, "403", Map.of("version", text)));
 
     assertThat(Files.size(access)).isLessThan(400);
-    assertThat(folder.resolve("g.audit.jsonl")).doesNotExist();
+    assertThat(directory.resolve("g.audit.jsonl")).doesNotExist();
   }
 
   @Test
   void nobodyWaitsForADiskThatHangsAndReadsCrowdOutNoChange() throws IOException {
     var waiting = new ArrayList<Runnable>();
-    log = new RequestFiles(folder, "g", () -> now, waiting::add);
+    log = new RequestFiles(directory, "g", () -> now, waiting::add);
     for (int i = 0; i < RequestFiles.MAX_WAITING + 3; i++) {
       log.add(entry(Kind.ACCESS, "key boss", "read"));
     }
     log.add(entry(Kind.AUDIT, "key boss", "change"));
-    assertThat(folder).isEmptyDirectory();
+    assertThat(directory).isEmptyDirectory();
     assertThat(waiting).hasSize(RequestFiles.MAX_WAITING + 1);
 
     waiting.getFirst().run();
@@ -94,7 +94,7 @@ class RequestFilesTest {
     log.add(entry(Kind.ACCESS, "key boss", "has a place again"));
 
     assertThat(access).content().contains("\"omitted\":3");
-    assertThat(folder.resolve("g.audit.jsonl")).content().contains("change");
+    assertThat(directory.resolve("g.audit.jsonl")).content().contains("change");
     assertThat(waiting).hasSize(RequestFiles.MAX_WAITING + 2);
   }
 

@@ -25,9 +25,9 @@ class RestartingNodeIT {
   private final List<Throwable> fatal = new CopyOnWriteArrayList<>();
 
   @Test
-  void aMasterOutlastsAFullDiskWithAllThatItCommitted(@TempDir Path folder) throws IOException {
-    try (var disk = SmallDisk.mount(folder.resolve("disk"), 32)) {
-      var cluster = new ClusterFolder(disk.folder().resolve("cluster"));
+  void aMasterOutlastsAFullDiskWithAllThatItCommitted(@TempDir Path directory) throws IOException {
+    try (var disk = SmallDisk.mount(directory.resolve("disk"), 32)) {
+      var cluster = new ClusterDirectory(disk.directory().resolve("cluster"));
       var master =
           LocalCluster.create(
                   cluster, new LocalCluster.Shape(1, 0, 0, LocalCluster.randomLoopback()))

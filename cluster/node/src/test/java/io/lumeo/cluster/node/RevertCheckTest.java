@@ -32,9 +32,9 @@ class RevertCheckTest {
   private final SimulatedLoop loop = new SimulatedLoop(clock, new Random(1));
 
   @Test
-  void itComplainsOfMastersThatAreGoneUntilAHeartbeatNamesTheNewOnes(@TempDir Path folder)
+  void itComplainsOfMastersThatAreGoneUntilAHeartbeatNamesTheNewOnes(@TempDir Path directory)
       throws IOException {
-    var file = folder.resolve("d.yaml");
+    var file = directory.resolve("d.yaml");
     Files.writeString(
         file, "node_id: d\naddress: 127.0.0.1\ndata_dir: data\nmaster_address: old:1\n");
     var node = NodeConfiguration.read(file, Peer.Role.DATANODE);

@@ -1,12 +1,12 @@
 package io.lumeo.cluster.protocol;
 
+import io.lumeo.cluster.protocol.files.DirectoryRule;
 import io.lumeo.cluster.protocol.files.FileChange;
 import io.lumeo.cluster.protocol.files.FileHealth;
 import io.lumeo.cluster.protocol.files.FilePage;
 import io.lumeo.cluster.protocol.files.FileQuery;
 import io.lumeo.cluster.protocol.files.FileTotals;
 import io.lumeo.cluster.protocol.files.FileVersion;
-import io.lumeo.cluster.protocol.files.FolderRule;
 import io.lumeo.cluster.protocol.files.Redundancy;
 import io.lumeo.cluster.protocol.files.Segment;
 import io.lumeo.cluster.protocol.files.Span;
@@ -63,7 +63,7 @@ public sealed interface FileRequest<R extends Record> extends Request<R> {
 
   record ListRules() implements FileRequest<Rules> {}
 
-  record Rules(List<FolderRule> rules) {}
+  record Rules(List<DirectoryRule> rules) {}
 
   record GetProperty(String key) implements FileRequest<Property> {}
 

@@ -3,7 +3,7 @@ package io.lumeo.cluster.protocol;
 import java.util.Comparator;
 import java.util.Optional;
 
-/// The version of the messages between nodes and of the masters' log. Neighbouring minor versions
+/// The version of the messages between nodes and of the masters' log. Neighboring minor versions
 /// run mixed; `docs/design/cluster-versions.md` says what may change between them.
 public record ProtocolVersion(int major, int minor) implements Comparable<ProtocolVersion> {
   /// The oldest version whose messages and log entries this build can read.

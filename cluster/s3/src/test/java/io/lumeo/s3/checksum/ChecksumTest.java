@@ -13,7 +13,7 @@ import java.util.Random;
 import org.junit.jupiter.api.Test;
 
 class ChecksumTest {
-  /// The check values of the catalogue of parametrised CRCs.
+  /// The check values of the catalog of parameterized CRCs.
   @Test
   void theCrcsAreTheStandardOnes() {
     var text = "123456789".getBytes(US_ASCII);

@@ -41,78 +41,82 @@ public final class LoggedStore implements ExtentStore {
   private final Transactions transactions;
   private final AtomicBoolean closed = new AtomicBoolean();
 
-  /// Opens the store in `dir`, or makes one if the folder holds none. A store grows to a larger
+  /// Opens the store in `dir`, or makes one if the directory holds none. A store grows to a larger
   /// capacity, and keeps its own if that is the larger.
   ///
   /// @param capacityBytes how much data it takes; the files are sparse
-  /// @throws StorageException.NotFound if there is no such folder
+  /// @throws StorageException.NotFound if there is no such directory
   /// @throws StorageException.Busy if it is open already, in any process
   /// @throws StorageException.Damaged if a file is missing, damaged or out of date, so that flushed
   ///   data might be missed
   public static LoggedStore open(Path dir, long capacityBytes, Geometry geometry)
       throws IOException {
-    return inFolder(dir, StoreFormat.of(capacityBytes, geometry), LoggedStore::openFiles);
+    return inDirectory(dir, StoreFormat.of(capacityBytes, geometry), LoggedStore::openFiles);
   }
 
   /// As [#open]; but the files of a damaged store are moved to `dir/damaged-N`, and an empty one is
-  /// begun, to be filled from other replicas. Nothing is deleted. A folder that is missing, locked
-  /// or unreadable is not damaged, and fails as in [#open].
+  /// begun, to be filled from other replicas. Nothing is deleted. A directory that is missing,
+  /// locked or unreadable is not damaged, and fails as in [#open].
   public static LoggedStore openOrSetAside(Path dir, long capacityBytes, Geometry geometry)
       throws IOException {
-    return inFolder(dir, StoreFormat.of(capacityBytes, geometry), LoggedStore::openFilesOrSetAside);
+    return inDirectory(
+        dir, StoreFormat.of(capacityBytes, geometry), LoggedStore::openFilesOrSetAside);
   }
 
   /// Whether `dir` holds a store, whole or damaged. Who knows that there was one asks this first:
-  /// the mount point of a disk that is not mounted is an empty folder, where [#open] makes a store.
+  /// the mount point of a disk that is not mounted is an empty directory, where [#open] makes a
+  /// store.
   public static boolean exists(Path dir) {
-    return StoreFolder.holdsStore(dir);
+    return StoreDirectory.holdsStore(dir);
   }
 
-  /// Moves the files of a store that is not open into a new folder inside `dir`, and returns that.
+  /// Moves the files of a store that is not open into a new directory inside `dir`, and returns
+  /// that.
   ///
   /// @throws StorageException.Busy if it is open
   public static Path setAside(Path dir) throws IOException {
-    try (var folder = StoreFolder.lock(dir)) {
-      return folder.setAside();
+    try (var directory = StoreDirectory.lock(dir)) {
+      return directory.setAside();
     }
   }
 
   @FunctionalInterface
   private interface Opening {
-    LoggedStore open(StoreFolder folder, StoreFormat format) throws IOException;
+    LoggedStore open(StoreDirectory directory, StoreFormat format) throws IOException;
   }
 
-  private static LoggedStore inFolder(Path dir, StoreFormat format, Opening opening)
+  private static LoggedStore inDirectory(Path dir, StoreFormat format, Opening opening)
       throws IOException {
-    var folder = StoreFolder.lock(dir);
+    var directory = StoreDirectory.lock(dir);
     try {
-      return opening.open(folder, format);
+      return opening.open(directory, format);
     } catch (IOException | RuntimeException e) {
-      try (folder) {
+      try (directory) {
         throw e;
       }
     }
   }
 
-  private static LoggedStore openFiles(StoreFolder folder, StoreFormat format) throws IOException {
-    folder.openFiles(format);
+  private static LoggedStore openFiles(StoreDirectory directory, StoreFormat format)
+      throws IOException {
+    directory.openFiles(format);
     return new LoggedStore(
-        folder, format, Thread.ofPlatform().name("store-background").daemon()::start);
+        directory, format, Thread.ofPlatform().name("store-background").daemon()::start);
   }
 
-  private static LoggedStore openFilesOrSetAside(StoreFolder folder, StoreFormat format)
+  private static LoggedStore openFilesOrSetAside(StoreDirectory directory, StoreFormat format)
       throws IOException {
     try {
-      return openFiles(folder, format);
+      return openFiles(directory, format);
     } catch (StorageException.Damaged damage) {
-      var aside = folder.setAside();
+      var aside = directory.setAside();
       LOG.log(
           System.Logger.Level.ERROR,
-          "a damaged store was moved to {0} and begins empty; delete that folder when the cluster"
+          "a damaged store was moved to {0} and begins empty; delete that directory when the cluster"
               + " is whole again. The reason: {1}",
           aside,
           damage.getMessage());
-      return openFiles(folder, format);
+      return openFiles(directory, format);
     }
   }
 
@@ -392,7 +396,7 @@ public final class LoggedStore implements ExtentStore {
     return space.snapshotTicksLeft();
   }
 
-  /// Flushes, unless the store has failed, and lets go of the folder.
+  /// Flushes, unless the store has failed, and lets go of the directory.
   @Override
   public void close() throws IOException {
     if (closed.getAndSet(true)) {

@@ -3,7 +3,7 @@ package io.lumeo.cluster.store;
 import java.io.Closeable;
 import java.io.IOException;
 
-/// Where a store lives: a folder, or the crashing disks of a test.
+/// Where a store lives: a directory, or the crashing disks of a test.
 interface StoreFiles extends Closeable {
   StoreFile get(Part part);
 

@@ -189,7 +189,7 @@ class StoreDamageTest {
   @ParameterizedTest
   @EnumSource
   void aStoreThatHasLostAFileIsRefusedAndCanBeSetAside(Part part) throws IOException {
-    makeStoreInFolder();
+    makeStoreInDirectory();
     Files.delete(dir.resolve(part.fileName()));
 
     assertThat(LoggedStore.exists(dir)).isTrue();
@@ -206,7 +206,7 @@ class StoreDamageTest {
   @ParameterizedTest
   @EnumSource
   void aFileThatIsCutShortIsRefused(Part part) throws IOException {
-    makeStoreInFolder();
+    makeStoreInDirectory();
     var path = dir.resolve(part.fileName());
 
     for (long size : new long[] {Files.size(path) - 4096, part.contentOffset, 0}) {
@@ -220,7 +220,7 @@ class StoreDamageTest {
 
   @Test
   void whatIsNotDamagedIsNotSetAside() throws IOException {
-    makeStoreInFolder();
+    makeStoreInDirectory();
     Files.delete(dir.resolve("store.lock"));
 
     assertThatThrownBy(() -> LoggedStore.openOrSetAside(dir.resolve("away"), BLOCK, GEOMETRY))
@@ -234,7 +234,7 @@ class StoreDamageTest {
     }
   }
 
-  private void makeStoreInFolder() throws IOException {
+  private void makeStoreInDirectory() throws IOException {
     try (var store = LoggedStore.open(dir, 8 * BLOCK, GEOMETRY)) {
       store.create(1, 0, HEADER);
       store.write(1, 0, filled(BLOCK, 1));

@@ -210,7 +210,7 @@ public final class ClusterAdministration {
   /// Has a datanode that runs use the disks that are new in its configuration file. If one fails to
   /// open, those before it stay in use, and the failure names them.
   ///
-  /// @throws StorageFailure.InvalidArgument if the file or a folder is wrong; none is added then
+  /// @throws StorageFailure.InvalidArgument if the file or a directory is wrong; none is added then
   public AddedDisksView addDisks(String node) throws StorageFailure {
     var address = requireDatanode(node).address();
     var answer =

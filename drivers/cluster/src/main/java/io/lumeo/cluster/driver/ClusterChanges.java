@@ -78,7 +78,7 @@ record ClusterChanges(String system, Masters masters, VolumeContent content) {
     }
     var effects = new ArrayList<>(plan.expected());
     if (plan.change() instanceof Change.Trim(var uuid)) {
-      var volume = ((Catalogue) masters::find).get(uuid);
+      var volume = ((Catalog) masters::find).get(uuid);
       effects.add(
           "%s given back by '%s'"
               .formatted(Words.bytes(content.trim(volume, progress)), volume.name()));

@@ -25,7 +25,7 @@ public final class ClusterDriver implements StorageDriver {
   public Map<String, String> options() {
     return Map.of(
         CREDENTIALS,
-        "the absolute path of the folder with an administrator's certificate and the addresses of the masters; required");
+        "the absolute path of the directory with an administrator's certificate and the addresses of the masters; required");
   }
 
   @Override
@@ -46,23 +46,23 @@ public final class ClusterDriver implements StorageDriver {
     return new ClusterSystem(name, credentials(name, options), host, state, clock);
   }
 
-  /// The cluster's folder, whose credentials are in `admin`. Those of another name may lie beside
-  /// the `admin` of another cluster.
+  /// The cluster's directory, whose credentials are in `admin`. Those of another name may lie
+  /// beside the `admin` of another cluster.
   @Override
-  public Optional<Path> mountFolder(Map<String, String> options) {
+  public Optional<Path> mountDirectory(Map<String, String> options) {
     return Optional.ofNullable(options.get(CREDENTIALS))
         .map(Path::of)
-        .filter(folder -> folder.endsWith("admin"))
+        .filter(directory -> directory.endsWith("admin"))
         .map(Path::getParent);
   }
 
   private static Path credentials(String name, Map<String, String> options) throws StorageFailure {
-    var folder = options.getOrDefault(CREDENTIALS, "");
-    if (!folder.startsWith("/")) {
+    var directory = options.getOrDefault(CREDENTIALS, "");
+    if (!directory.startsWith("/")) {
       throw new StorageFailure.InvalidArgument(
-          "the cluster %s has no credentials; give it 'credentials', the absolute path of an administrator's folder"
+          "the cluster %s has no credentials; give it 'credentials', the absolute path of an administrator's directory"
               .formatted(name));
     }
-    return Path.of(folder);
+    return Path.of(directory);
   }
 }

@@ -24,21 +24,21 @@ import org.jspecify.annotations.Nullable;
 /// The planning primitives of a cluster. The masters apply a plan as one atomic batch, so a step is
 /// only a title.
 final class ClusterPlanBuilder extends PlanBuilder<String, ClusterPlanBuilder> {
-  private final Catalogue catalog;
+  private final Catalog catalog;
   private final long sequence;
   private final List<VolumeChange> batch = new ArrayList<>();
   private final SortedMap<String, Long> sizesBefore = new TreeMap<>();
   private final Map<String, VolumeInfo> known = new HashMap<>();
 
   /// @param sequence the masters' sequence number when the plan was made
-  ClusterPlanBuilder(PlanId id, long sequence, Catalogue catalog) {
+  ClusterPlanBuilder(PlanId id, long sequence, Catalog catalog) {
     super(id);
     this.sequence = sequence;
     this.catalog = catalog;
   }
 
   /// Reads each volume once, so that [#guarding] requires the tags that the rules have checked.
-  Catalogue catalog() {
+  Catalog catalog() {
     return uuid -> {
       if (!known.containsKey(uuid)) {
         catalog.find(uuid).ifPresent(volume -> known.put(uuid, volume));

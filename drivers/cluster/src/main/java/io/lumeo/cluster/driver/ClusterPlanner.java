@@ -16,7 +16,7 @@ import java.util.TreeSet;
 /// say it at the moment of the change.
 ///
 /// @param pool the uuid of the cluster
-record ClusterPlanner(String pool, Catalogue volumes, ClusterPlanBuilder draft) {
+record ClusterPlanner(String pool, Catalog volumes, ClusterPlanBuilder draft) {
   ClusterPlanner(String pool, ClusterPlanBuilder draft) {
     this(pool, draft.catalog(), draft);
   }

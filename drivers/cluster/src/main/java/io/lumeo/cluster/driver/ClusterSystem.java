@@ -67,7 +67,7 @@ final class ClusterSystem implements StorageSystem {
   private record Look(ClusterStatus status, Inventory inventory, Map<String, VolumeInfo> volumes) {}
 
   /// @param host looks into volumes; null if none does
-  /// @param state the folder of the locks of inspections
+  /// @param state the directory of the locks of inspections
   ClusterSystem(
       String name,
       Path credentials,
@@ -151,15 +151,15 @@ final class ClusterSystem implements StorageSystem {
     if (uuid.equals(look.status().uuid())) {
       return new ClusterInventory(look.status()).details();
     }
-    return ClusterInventory.details(catalogue(look).get(uuid));
+    return ClusterInventory.details(catalog(look).get(uuid));
   }
 
-  private static Catalogue catalogue(Look look) {
+  private static Catalog catalog(Look look) {
     return uuid -> Optional.ofNullable(look.volumes().get(uuid));
   }
 
   private VolumeInfo volume(String uuid) throws StorageFailure {
-    Catalogue live = masters::find;
+    Catalog live = masters::find;
     return live.get(uuid);
   }
 
@@ -258,7 +258,7 @@ final class ClusterSystem implements StorageSystem {
     }
     var pool = look.inventory().pools().getFirst();
     return new ClusterPlanner(
-            pool.uuid(), new ClusterPlanBuilder(newPlanId(), pool.sequence(), catalogue(look)))
+            pool.uuid(), new ClusterPlanBuilder(newPlanId(), pool.sequence(), catalog(look)))
         .plan(change)
         .plan(name, change, pool.uuid());
   }

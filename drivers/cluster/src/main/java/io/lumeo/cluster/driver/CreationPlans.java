@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 /// Plans that make something: volumes, snapshots, clones, and copies from other systems.
 ///
 /// @param pool the uuid of the cluster
-record CreationPlans(String pool, Catalogue volumes, ClusterPlanBuilder draft) {
+record CreationPlans(String pool, Catalog volumes, ClusterPlanBuilder draft) {
   ClusterPlanBuilder volume(Change.CreateVolume change) throws StorageFailure {
     if (change.keyFile() != null || change.externalOrigin() != null || change.setsQuota()) {
       throw unsupportedAttribute();

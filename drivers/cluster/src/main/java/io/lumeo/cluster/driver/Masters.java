@@ -34,16 +34,16 @@ final class Masters {
   /// How often a list is read again because a change came between its pages.
   private static final int ATTEMPTS = 3;
 
-  private final Path folder;
+  private final Path directory;
 
   // Guarded by this.
   private @Nullable AdminClient client;
   private int users;
   private boolean wasUsed;
 
-  /// @param folder of an administrator's credentials
-  Masters(Path folder) {
-    this.folder = folder;
+  /// @param directory of an administrator's credentials
+  Masters(Path directory) {
+    this.directory = directory;
   }
 
   /// Work with a connected client.
@@ -144,21 +144,22 @@ final class Masters {
 
   private synchronized AdminClient acquire() throws StorageFailure {
     if (client == null) {
-      if (Files.notExists(folder) || (Files.isReadable(folder) && !Credentials.exist(folder))) {
+      if (Files.notExists(directory)
+          || (Files.isReadable(directory) && !Credentials.exist(directory))) {
         throw new StorageFailure.NotFound(
-            "%s holds no administrator's credentials".formatted(folder),
+            "%s holds no administrator's credentials".formatted(directory),
             RemedyAction.CREATE_CLUSTER
                 .of()
-                .withInstruction("name the folder that '{command}' made"));
+                .withInstruction("name the directory that '{command}' made"));
       }
       try {
-        client = AdminClient.open(folder);
+        client = AdminClient.open(directory);
       } catch (AccessDeniedException e) {
         throw new StorageFailure.Denied(
             "the credentials in %s may not be read; run this as their owner"
                 .formatted(e.getFile()));
       } catch (IOException e) {
-        throw ClusterFailures.of("read the credentials in " + folder, e);
+        throw ClusterFailures.of("read the credentials in " + directory, e);
       }
       hangUpLater();
     }

@@ -10,7 +10,7 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 
 /// File name of a volume group's metadata backup: group, sequence number, reason and plan id. The
-/// backup folder thus needs no index.
+/// backup directory thus needs no index.
 public record BackupName(String group, long sequence, String reason, PlanId plan) {
   private static final String ENDING = ".vg";
   private static final Pattern FORM =

@@ -21,7 +21,7 @@ import java.util.List;
 /// Deletes expired metadata backups, at most once an hour. The last run is recorded in a marker
 /// file, since each CLI command is a new process.
 ///
-/// @param marks the folder of the marks, one a group
+/// @param marks the directory of the marks, one a group
 public record BackupPruner(HostCommands host, DriverRules rules, Path marks, InstantSource clock) {
   private static final Duration LOOKED_FOR_EVERY = Duration.ofHours(1);
 
@@ -55,8 +55,8 @@ public record BackupPruner(HostCommands host, DriverRules rules, Path marks, Ins
   }
 
   private int remove(String group) throws StorageFailure {
-    var folder = rules.backupFolder();
-    var listed = host.run(Command.of("ls", "-1", "--", folder.toString()));
+    var directory = rules.backupDirectory();
+    var listed = host.run(Command.of("ls", "-1", "--", directory.toString()));
     var old =
         BackupName.expired(
             listed.stdout().lines().toList(),
@@ -66,7 +66,7 @@ public record BackupPruner(HostCommands host, DriverRules rules, Path marks, Ins
             clock.instant());
     if (!old.isEmpty()) {
       var remove = new ArrayList<>(List.of("rm", "-f", "--"));
-      old.forEach(file -> remove.add(folder.resolve(file).toString()));
+      old.forEach(file -> remove.add(directory.resolve(file).toString()));
       host.expectSuccess(Command.of(remove));
     }
     return old.size();

@@ -12,21 +12,21 @@ import java.util.regex.Pattern;
 /// LVM's own metadata backup files.
 ///
 /// @param enabled whether it writes one after each change
-/// @param folder where it keeps the newest of each group
+/// @param directory where it keeps the newest of each group
 /// @param sequences the sequence number in the newest, by the name of the group
-/// @param archiveFolder where it keeps older ones
+/// @param archiveDirectory where it keeps older ones
 /// @param archivedFiles how many those are
 public record LvmBackups(
     boolean enabled,
-    String folder,
+    String directory,
     Map<String, Long> sequences,
-    String archiveFolder,
+    String archiveDirectory,
     int archivedFiles) {
   private static final Duration DEADLINE = Duration.ofSeconds(20);
 
   private static final String SEQUENCE_LINE = "^[[:space:]]*seqno = ";
 
-  /// A line of `grep -H -Z`: folder, file name, NUL, matching line.
+  /// A line of `grep -H -Z`: directory, file name, NUL, matching line.
   private static final Pattern SEQUENCE =
       Pattern.compile("(?:[^\\x00]*/)?([^/\\x00]+)\\x00\\s*seqno = (\\d{1,18})");
 
@@ -35,16 +35,18 @@ public record LvmBackups(
         SettingsReader.parse(
             host.expectSuccess(
                 SettingsReader.config("backup/backup", "backup/backup_dir", "backup/archive_dir")));
-    var folder = settings.getOrDefault("backup_dir", "/etc/lvm/backup");
+    var directory = settings.getOrDefault("backup_dir", "/etc/lvm/backup");
     var archive = settings.getOrDefault("archive_dir", "/etc/lvm/archive");
     boolean enabled = !settings.getOrDefault("backup", "1").equals("0");
-    return new LvmBackups(enabled, folder, sequences(host, folder), archive, files(host, archive));
+    return new LvmBackups(
+        enabled, directory, sequences(host, directory), archive, files(host, archive));
   }
 
-  /// A folder that is not there yet holds no backups.
-  private static Map<String, Long> sequences(HostCommands host, String folder)
+  /// A directory that is not there yet holds no backups.
+  private static Map<String, Long> sequences(HostCommands host, String directory)
       throws StorageFailure {
-    var grep = Command.of("grep", "-r", "-H", "-Z", "-s", "-m1", "-E", SEQUENCE_LINE, "--", folder);
+    var grep =
+        Command.of("grep", "-r", "-H", "-Z", "-s", "-m1", "-E", SEQUENCE_LINE, "--", directory);
     var sequences = new HashMap<String, Long>();
     for (var line : host.run(grep.within(DEADLINE)).stdout().lines().toList()) {
       var found = SEQUENCE.matcher(line);
@@ -55,8 +57,8 @@ public record LvmBackups(
     return sequences;
   }
 
-  private static int files(HostCommands host, String folder) throws StorageFailure {
-    var listed = host.run(Command.of("find", folder, "-name", "*.vg").within(DEADLINE));
+  private static int files(HostCommands host, String directory) throws StorageFailure {
+    var listed = host.run(Command.of("find", directory, "-name", "*.vg").within(DEADLINE));
     return (int) listed.stdout().lines().filter(line -> !line.isBlank()).count();
   }
 }

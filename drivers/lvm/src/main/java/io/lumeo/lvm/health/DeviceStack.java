@@ -56,11 +56,11 @@ public record DeviceStack(HostCommands host) {
 
     /// The sysfs file with its state, or empty.
     String stateFile() {
-      var folder = field("kname").replaceFirst("^/dev/", "/sys/block/");
+      var directory = field("kname").replaceFirst("^/dev/", "/sys/block/");
       if (field("type").startsWith("raid")) {
-        return folder + "/md/degraded";
+        return directory + "/md/degraded";
       }
-      return field("type").equals("loop") ? folder + "/loop/backing_file" : "";
+      return field("type").equals("loop") ? directory + "/loop/backing_file" : "";
     }
   }
 

@@ -68,8 +68,8 @@ record HostChecks(CheckedHost host, LvmBackups backups, ProblemCollector problem
     if (backups.archivedFiles() > ARCHIVED_FILES) {
       problems.add(
           ProblemCode.ARCHIVE_CROWDED,
-          backups.archiveFolder(),
-          "%d files lie in %s".formatted(backups.archivedFiles(), backups.archiveFolder()),
+          backups.archiveDirectory(),
+          "%d files lie in %s".formatted(backups.archivedFiles(), backups.archiveDirectory()),
           List.of(manual("Lower backup/retain_days in lvm.conf, or delete the older files.")));
     }
   }
@@ -90,7 +90,7 @@ record HostChecks(CheckedHost host, LvmBackups backups, ProblemCollector problem
         group,
         sequence == null
             ? "there is no backup of the metadata of group %s in %s"
-                .formatted(group.name(), backups.folder())
+                .formatted(group.name(), backups.directory())
             : "the backup of the metadata of group %s is at sequence %d and the group at %d"
                 .formatted(group.name(), sequence, group.sequence()),
         host.maintain(group.uuid(), Maintenance.BACKUP));

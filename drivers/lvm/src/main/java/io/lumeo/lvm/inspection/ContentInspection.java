@@ -151,7 +151,7 @@ public final class ContentInspection {
     var download = request.downloadTo();
     var target = download == null ? request.copyTo() : download;
     if (target == null || !target.isAbsolute()) {
-      throw new Refused("a folder to copy to is needed, with its whole path");
+      throw new Refused("a directory to copy to is needed, with its whole path");
     }
     var matches = matches(path);
     if (matches.isEmpty()) {
@@ -177,14 +177,15 @@ public final class ContentInspection {
 
   private void copyOut(String check, Match match, Path target) throws StorageFailure {
     var copy = target.resolve(match.node().name()).toString();
-    if (!match.node().isRegular() && !match.node().isFolder()) {
+    if (!match.node().isRegular() && !match.node().isDirectory()) {
       // A copied device node would give access to a device of the host.
-      failed(check, "it is neither a regular file nor a folder");
+      failed(check, "it is neither a regular file nor a directory");
     } else if (!host.run(Command.of("test", "-d", target.toString())).succeeded()) {
-      failed(check, "there is no folder %s on that host; make it first".formatted(target));
+      failed(check, "there is no directory %s on that host; make it first".formatted(target));
     } else if (host.run(Command.of("test", "-e", copy)).succeeded()) {
       failed(
-          check, "%s exists already and is not overwritten; name another folder".formatted(copy));
+          check,
+          "%s exists already and is not overwritten; name another directory".formatted(copy));
     } else {
       try {
         var result = match.files().copy(match.node(), target);

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 /// The content type of a device or partition.
 ///
 /// @param partition null for the whole device
-/// @param type as `blkid` calls it; empty if it recognises nothing
+/// @param type as `blkid` calls it; empty if it recognizes nothing
 /// @param writeable whether the device may be written to
 public record DiskContent(
     String device, @Nullable Partition partition, String type, boolean writeable) {

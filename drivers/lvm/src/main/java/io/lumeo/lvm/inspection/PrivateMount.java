@@ -27,7 +27,7 @@ public final class PrivateMount implements AutoCloseable {
   private static final List<String> NOTHING = List.of("true");
 
   private final HostCommands host;
-  private final Path folder;
+  private final Path directory;
   private @Nullable String safestOptions;
 
   /// A file system could not be mounted.
@@ -47,17 +47,17 @@ public final class PrivateMount implements AutoCloseable {
     }
   }
 
-  public PrivateMount(HostCommands host, Path folder) {
+  public PrivateMount(HostCommands host, Path directory) {
     this.host = host;
-    this.folder = folder;
+    this.directory = directory;
   }
 
   /// Creates a mount point on a host.
   ///
-  /// @param folder of its own; made here, and removed by [#close]
-  public static PrivateMount open(HostCommands host, Path folder) throws StorageFailure {
-    host.expectSuccess(Command.of("mkdir", "-p", "-m", "700", folder.toString()));
-    return new PrivateMount(host, folder);
+  /// @param directory of its own; made here, and removed by [#close]
+  public static PrivateMount open(HostCommands host, Path directory) throws StorageFailure {
+    host.expectSuccess(Command.of("mkdir", "-p", "-m", "700", directory.toString()));
+    return new PrivateMount(host, directory);
   }
 
   /// Mounts a file system and unmounts it again. That replays its log, if it may be written to.
@@ -88,7 +88,8 @@ public final class PrivateMount implements AutoCloseable {
   /// Old hosts lack `nosymfollow`. There [SnapshotFiles] alone keeps paths inside.
   private String safestOptions() throws StorageFailure {
     if (safestOptions == null) {
-      var trial = Command.of(MountSandbox.inMount("tmpfs", WITHOUT_LINKS, "none", folder, NOTHING));
+      var trial =
+          Command.of(MountSandbox.inMount("tmpfs", WITHOUT_LINKS, "none", directory, NOTHING));
       safestOptions = host.run(trial).exit() == MountSandbox.NOT_MOUNTED ? SAFE : WITHOUT_LINKS;
     }
     return safestOptions;
@@ -101,7 +102,8 @@ public final class PrivateMount implements AutoCloseable {
       List<String> program,
       @Nullable WritableByteChannel sink)
       throws StorageFailure, NotMounted {
-    var confined = MountSandbox.inMount(content.type(), options, content.path(), folder, program);
+    var confined =
+        MountSandbox.inMount(content.type(), options, content.path(), directory, program);
     var command = content.command(confined).within(deadline);
     var result = host.run(sink == null ? command : command.to(sink));
     if (isHostAtFault(result)) {
@@ -118,7 +120,7 @@ public final class PrivateMount implements AutoCloseable {
   /// The first line: the last one of `mount` only points to `dmesg`.
   private String reason(CommandResult result) {
     return Words.printable(
-        result.stderr().lines().findFirst().orElse("").replace(folder + ": ", ""));
+        result.stderr().lines().findFirst().orElse("").replace(directory + ": ", ""));
   }
 
   /// It lacks the driver, loop devices or the right to mount.
@@ -132,11 +134,11 @@ public final class PrivateMount implements AutoCloseable {
     };
   }
 
-  /// Removes the folder.
+  /// Removes the directory.
   @Override
   public void close() throws StorageFailure {
     try (var _ = DeferredInterrupt.begin()) {
-      host.run(Command.of("rmdir", folder.toString()));
+      host.run(Command.of("rmdir", directory.toString()));
     }
   }
 }

@@ -58,7 +58,7 @@ final class SnapshotFiles {
       return type.equals("f");
     }
 
-    boolean isFolder() {
+    boolean isDirectory() {
       return type.equals("d");
     }
 
@@ -98,7 +98,7 @@ final class SnapshotFiles {
     return walk(path, new LinkedHashSet<>());
   }
 
-  /// @param unknown collects paths not yet loaded, which count as folders until then
+  /// @param unknown collects paths not yet loaded, which count as directories until then
   private Optional<Node> walk(String path, Set<String> unknown) {
     var ahead = new ArrayDeque<>(names(path));
     var at = ROOT;
@@ -171,9 +171,9 @@ final class SnapshotFiles {
     return Optional.ofNullable(sums.get(file.path()));
   }
 
-  /// Copies it into a folder of the host. Links in a folder stay links.
-  CommandResult copy(Node file, Path folder) throws StorageFailure, NotMounted {
-    return run(List.of("cp", "-a", "--", file.path(), folder.toString()));
+  /// Copies it into a directory of the host. Links in a directory stay links.
+  CommandResult copy(Node file, Path directory) throws StorageFailure, NotMounted {
+    return run(List.of("cp", "-a", "--", file.path(), directory.toString()));
   }
 
   /// Streams a regular file into a file of this process's machine.

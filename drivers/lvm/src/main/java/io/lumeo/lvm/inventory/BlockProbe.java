@@ -14,7 +14,7 @@ import java.util.stream.Gatherers;
 
 /// Result of `blkid -p` for a device. It probes the device because blkid's cache is often stale.
 ///
-/// @param values tags such as `TYPE`, `UUID`, `USAGE`; empty if nothing was recognised
+/// @param values tags such as `TYPE`, `UUID`, `USAGE`; empty if nothing was recognized
 /// @param ambivalent whether it saw signatures of several types, and so names none
 public record BlockProbe(Map<String, String> values, boolean ambivalent) {
   private static final Duration DEADLINE = Duration.ofSeconds(30);

@@ -81,7 +81,7 @@ public record HostState(
   /// The probed content of a volume, and its mounts. For an unlocked encrypted volume, the
   /// decrypted content.
   ///
-  /// @param type as `blkid` names it, or empty when it recognised nothing
+  /// @param type as `blkid` names it, or empty when it recognized nothing
   /// @param usage `filesystem`, `crypto`, `raid`, `other`, or empty
   /// @param uuid its own, or empty
   /// @param sizeBytes the exact end of the file system on the volume, mounted or not, including any

@@ -11,7 +11,7 @@ import java.util.Map;
 /// @param monitoring whether what is activated is registered with dmeventd
 /// @param monitorAlive whether dmeventd runs
 /// @param profiles the thin-pool rules of the profiles that volumes or groups name
-/// @param profileFolder where profiles are kept
+/// @param profileDirectory where profiles are kept
 /// @param systemId the host's own system id, empty when it has none
 public record LvmSettings(
     Extension thinPools,
@@ -19,7 +19,7 @@ public record LvmSettings(
     boolean monitoring,
     boolean monitorAlive,
     Map<String, Extension> profiles,
-    String profileFolder,
+    String profileDirectory,
     String systemId) {
 
   public LvmSettings {

@@ -89,7 +89,7 @@ public sealed interface Condition {
   /// The dm-crypt mapping of an encrypted volume reaches the volume's end.
   record ShowsAll(String volume, String name) implements Condition {}
 
-  /// Nothing is recognised on the volume of that name, and nobody uses it.
+  /// Nothing is recognized on the volume of that name, and nobody uses it.
   record Blank(String group, String name) implements Condition {}
 
   record Encrypted(String group, String name) implements Condition {}

@@ -80,7 +80,7 @@ record GroupPlans(PlanContext context, LvmPlanBuilder builder) {
     }
     var backup = GroupBackup.parse(text);
     check(backup, change.backup());
-    var file = context.rules().backupFolder() + "/" + change.backup();
+    var file = context.rules().backupDirectory() + "/" + change.backup();
     var lost =
         backup.volumes().values().stream()
             .filter(volume -> context.group().volume(volume.name()).isEmpty())

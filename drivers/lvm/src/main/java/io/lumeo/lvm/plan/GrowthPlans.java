@@ -194,7 +194,7 @@ record GrowthPlans(PlanContext context, LvmPlanBuilder builder) {
     if (content.ambivalent()) {
       return "signatures of several types";
     }
-    return content.type().isEmpty() ? "nothing that is recognised" : "a " + content.type();
+    return content.type().isEmpty() ? "nothing that is recognized" : "a " + content.type();
   }
 
   /// XFS grows only while mounted, and is named by its mount point: by its device, newer versions

@@ -189,12 +189,13 @@ public final class LvmPlanBuilder extends PlanBuilder<Step, LvmPlanBuilder> {
         : this;
   }
 
-  /// Adds steps that back up the group's metadata to Lumeo's backup folder, under a [BackupName].
+  /// Adds steps that back up the group's metadata to Lumeo's backup directory, under a
+  /// [BackupName].
   LvmPlanBuilder backUp() {
-    var folder = context.rules().backupFolder().toString();
-    var file = folder + "/" + backupName().fileName();
+    var directory = context.rules().backupDirectory().toString();
+    var file = directory + "/" + backupName().fileName();
     return step(Step.harmless(
-            "make the folder for backups", List.of("mkdir", "-p", "-m", "700", folder)))
+            "make the directory for backups", List.of("mkdir", "-p", "-m", "700", directory)))
         .step(Step.backUp(context.groupName(), file));
   }
 

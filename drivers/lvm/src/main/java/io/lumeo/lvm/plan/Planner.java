@@ -119,7 +119,7 @@ public record Planner(String system, DriverRules rules) {
   }
 
   /// Whether a change depends on LVM's configuration: the autoextend threshold or the profile
-  /// folder.
+  /// directory.
   public static boolean dependsOnSettings(Change change) {
     return switch (change) {
       case Change.CreateSnapshot _,

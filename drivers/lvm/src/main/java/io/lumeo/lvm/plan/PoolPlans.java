@@ -317,7 +317,7 @@ record PoolPlans(PlanContext context, LvmPlanBuilder builder) {
     var metadata = part(pool, "metadata_lv", "_tmeta");
     var name = metadata.fullName();
     var file =
-        context.rules().backupFolder().resolve(builder.backupName().dumpFileName()).toString();
+        context.rules().backupDirectory().resolve(builder.backupName().dumpFileName()).toString();
     var deactivate = LvmCommand.of("lvchange", "-an", name);
     builder
         .step(
@@ -413,12 +413,12 @@ record PoolPlans(PlanContext context, LvmPlanBuilder builder) {
     builder.touching(pool).backUp();
     var profile =
         rule == null ? NEVER : "lumeo-%d-%d".formatted(rule.thresholdPercent(), rule.stepPercent());
-    var folder = context.host().settings().profileFolder();
+    var directory = context.host().settings().profileDirectory();
     builder
         .step(
             Step.harmless(
-                "make the folder for profiles", List.of("mkdir", "-p", "-m", "755", folder)))
-        .step(writeProfile(folder, profile, rule))
+                "make the directory for profiles", List.of("mkdir", "-p", "-m", "755", directory)))
+        .step(writeProfile(directory, profile, rule))
         .step(
             Step.on(
                     pool,
@@ -460,10 +460,10 @@ record PoolPlans(PlanContext context, LvmPlanBuilder builder) {
     }
   }
 
-  private static Step writeProfile(String folder, String name, @Nullable SelfExtension rule)
+  private static Step writeProfile(String directory, String name, @Nullable SelfExtension rule)
       throws Refused {
     Names.checkFile(name);
-    var file = folder + "/" + name + ".profile";
+    var file = directory + "/" + name + ".profile";
     var text =
         """
         # Written by Lumeo; the name says what is in it.

@@ -118,8 +118,8 @@ public record Step(
     return done instanceof Condition.Repeated || done instanceof Condition.FileSystemFills;
   }
 
-  /// Whether it only creates a folder for the next step. The folder usually exists, so it runs only
-  /// after that step has failed.
+  /// Whether it only creates a directory for the next step. The directory usually exists, so it
+  /// runs only after that step has failed.
   public boolean isPreparation() {
     return harmless && arguments.getFirst().equals("mkdir");
   }

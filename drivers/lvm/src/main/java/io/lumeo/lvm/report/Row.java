@@ -5,7 +5,7 @@ import java.util.Map;
 import java.util.OptionalDouble;
 import java.util.OptionalLong;
 
-/// One row of an LVM report: field name → text, normalised across LVM versions. Lists are joined by
+/// One row of an LVM report: field name → text, normalized across LVM versions. Lists are joined by
 /// commas; absent, empty and null fields are not in the map.
 ///
 /// A malformed number, like LVM's `-1`, reads as unknown: one odd field must not make a report

@@ -20,7 +20,7 @@ import java.time.Duration;
 /// A pool has only one, and it pins every metadata block that is replaced, so it is always
 /// released. If the process is killed first, a marker file in `marks` lets the next one release it.
 ///
-/// @param marks the folder of those marks
+/// @param marks the directory of those marks
 /// @param locks allow one reader per pool, as each would release the other's snapshot
 public record MetadataSnapshots(HostCommands host, Path marks, ChangeLocks locks) {
   /// A pool whose metadata are full stops. LVM makes no thin snapshot beyond this either.

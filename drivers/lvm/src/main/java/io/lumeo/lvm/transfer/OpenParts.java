@@ -20,7 +20,7 @@ import java.util.Optional;
 /// Tracks open [DeviceParts] by a marker file and a lock each, so that devices of killed processes
 /// are found and removed: they would invisibly keep a snapshot open.
 ///
-/// @param marks the folder of the markers, each named as its device and naming the volume to
+/// @param marks the directory of the markers, each named as its device and naming the volume to
 ///   deactivate afterwards
 public record OpenParts(HostCommands host, Path marks, ChangeLocks locks, Activation activation) {
   private static final String PREFIX = "lumeo-parts-";

@@ -30,13 +30,13 @@ import org.junit.jupiter.api.io.TempDir;
 /// A host with one of each kind of volume, read by Debian 12's LVM and by Debian 13's. With
 /// `-Drewrite` it also records what they say, for [io.lumeo.lvm.inventory.RecordedHostTest].
 class LvmInventoryIT {
-  @TempDir static Path folder;
+  @TempDir static Path directory;
 
   private static KernelRig guest;
 
   @BeforeAll
   static void makeTheHost() throws IOException {
-    guest = ExampleHost.boot(folder);
+    guest = ExampleHost.boot(directory);
   }
 
   @AfterAll
@@ -116,7 +116,7 @@ class LvmInventoryIT {
         new LvmSystem(
             "guest",
             guest.commands(),
-            folder.resolve("state"),
+            directory.resolve("state"),
             DriverRules.defaults(),
             InstantSource.system(),
             new Random());

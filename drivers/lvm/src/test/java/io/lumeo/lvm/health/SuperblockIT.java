@@ -19,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// Superblocks as the file systems' own tools write them.
 class SuperblockIT {
-  @TempDir Path folder;
+  @TempDir Path directory;
   private final HostCommands host = new HostCommands(LocalCommands.direct());
 
   @Test
@@ -37,7 +37,7 @@ class SuperblockIT {
   }
 
   private String made(String name, long bytes, String... command) throws Exception {
-    var file = folder.resolve(name);
+    var file = directory.resolve(name);
     try (var image = new RandomAccessFile(file.toFile(), "rw")) {
       image.setLength(bytes);
     }
@@ -52,7 +52,7 @@ class SuperblockIT {
     var image = made("one", 8L << 20, "mkfs.ext4", "-q", "-F");
     var queries = new ArrayList<Query>();
     for (int i : IntStream.range(0, 20).toArray()) {
-      var link = Files.createSymbolicLink(folder.resolve("v" + i), Path.of(image));
+      var link = Files.createSymbolicLink(directory.resolve("v" + i), Path.of(image));
       queries.add(new Query("ext4", link.toString(), false));
     }
     var heads = ScriptedCommands.answering(host.commands()::run);

@@ -302,7 +302,7 @@ class ToolOutputTest {
     assertThat(settings.monitoring()).isFalse();
     assertThat(settings.monitorAlive()).isTrue();
     assertThat(settings.systemId()).isEqualTo("here");
-    assertThat(settings.profileFolder()).isEqualTo("/etc/lvm/profile");
+    assertThat(settings.profileDirectory()).isEqualTo("/etc/lvm/profile");
     assertThat(settings.profiles())
         .containsEntry("fast", new Extension(70, 20))
         .containsEntry("gone", Extension.OFF);

@@ -673,7 +673,7 @@ class GuardsTest {
     guard(
         "whatHoldsNothingThatIsKnownIsNotGrown",
         Refused.class,
-        "nothing that is recognised",
+        "nothing that is recognized",
         h -> extend(h.thick("a", 10), 80 * MIB));
     guard(
         "anUnmountedXfsIsNotGrown",

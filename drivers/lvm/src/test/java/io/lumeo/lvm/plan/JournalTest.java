@@ -27,7 +27,7 @@ class JournalTest {
   private static final Instant NOW = Instant.parse("2026-03-01T12:00:00Z");
   private static final TreeSet<String> TAGS = new TreeSet<>(Set.of("a=b", "c"));
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private static final Change CHANGE =
       new Change.CreateSnapshot("v", "n", new StoreSize.OfOrigin(20), true, false, TAGS);
@@ -41,7 +41,7 @@ class JournalTest {
 
   @Test
   void whatIsWrittenIsReadAgainAsItWas() throws StorageFailure {
-    var journal = new PlanJournal<>(folder, Step.class);
+    var journal = new PlanJournal<>(directory, Step.class);
     var written = new ArrayList<PlanEntry<Step>>();
     for (int i = 0; i < 3; i++) {
       var entry = entry(i).with(0, PlanEntry.State.DONE).with(1, PlanEntry.State.BEGUN);
@@ -49,7 +49,7 @@ class JournalTest {
       written.add(entry);
     }
     for (var entry : written) {
-      assertThat(new PlanJournal<>(folder, Step.class).toResume(entry.id())).contains(entry);
+      assertThat(new PlanJournal<>(directory, Step.class).toResume(entry.id())).contains(entry);
     }
     assertThat(written.getFirst().unfinished().stepsDone()).isEqualTo(1);
   }

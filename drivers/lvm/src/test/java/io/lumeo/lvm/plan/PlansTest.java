@@ -50,7 +50,7 @@ class PlansTest {
   private static final long MIB = 1 << 20;
   private static final TreeSet<String> NONE = new TreeSet<>();
 
-  @TempDir Path folder;
+  @TempDir Path directory;
   private final SimulatedHost host = new SimulatedHost();
   private LvmSystem system;
 
@@ -58,7 +58,12 @@ class PlansTest {
   void open() {
     system =
         new LvmSystem(
-            "host", host, folder, DriverRules.defaults(), InstantSource.fixed(NOW), new Random(42));
+            "host",
+            host,
+            directory,
+            DriverRules.defaults(),
+            InstantSource.fixed(NOW),
+            new Random(42));
   }
 
   /// The LVM commands of a plan but for the backup, without what all of them have.
@@ -103,7 +108,7 @@ class PlansTest {
             "lvm fullreport",
             "dmsetup status",
             "lvm vgcfgbackup",
-            "mkdir", // the first backup on this host finds no folder
+            "mkdir", // the first backup on this host finds no directory
             "lvm vgcfgbackup",
             "lvm lvcreate",
             "lvm fullreport",
@@ -591,7 +596,7 @@ class PlansTest {
         new LvmSystem(
             "host",
             racing,
-            folder,
+            directory,
             DriverRules.defaults(),
             InstantSource.fixed(NOW),
             new Random(1));
@@ -632,7 +637,12 @@ class PlansTest {
 
   private LvmSystem another(Commands commands) {
     return new LvmSystem(
-        "host", commands, folder, DriverRules.defaults(), InstantSource.fixed(NOW), new Random(1));
+        "host",
+        commands,
+        directory,
+        DriverRules.defaults(),
+        InstantSource.fixed(NOW),
+        new Random(1));
   }
 
   /// Somebody makes a thin volume after LVM has reported and before the kernel is asked.
@@ -853,7 +863,8 @@ class PlansTest {
   void anotherProcessThatChangesTheGroupIsNotDisturbed() throws Exception {
     var data = host.thick("data", 10);
     var plan = system.plan(new Change.Rename(data.uuid, "other"));
-    var others = new ChangeLocks(folder.resolve("locks/host")).take(SimulatedHost.GROUP_UUID, "vg");
+    var others =
+        new ChangeLocks(directory.resolve("locks/host")).take(SimulatedHost.GROUP_UUID, "vg");
     var waiting = new FutureTask<>(() -> system.apply(plan, Progress.none()));
     var waiter = Thread.ofVirtual().start(waiting);
     while (waiter.isAlive() && waiter.getState() != Thread.State.TIMED_WAITING) {

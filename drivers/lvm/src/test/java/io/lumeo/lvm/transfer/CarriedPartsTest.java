@@ -50,7 +50,7 @@ class CarriedPartsTest {
   private static final int SECTOR = 512;
   private static final long BLOCK = 64 << 10;
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private final SimulatedHost host = new SimulatedHost();
   private final DeviceMapper mapper = new DeviceMapper();
@@ -70,7 +70,12 @@ class CarriedPartsTest {
 
   private LvmSystem system() {
     return new LvmSystem(
-        "here", mapper, folder, DriverRules.defaults(), () -> NOW, new Random(folder.hashCode()));
+        "here",
+        mapper,
+        directory,
+        DriverRules.defaults(),
+        () -> NOW,
+        new Random(directory.hashCode()));
   }
 
   /// The simulated host with what its volumes hold, and the devices that are made of them.
@@ -372,8 +377,8 @@ class CarriedPartsTest {
     monday.active = true;
     new OpenParts(
             new HostCommands(mapper),
-            folder.resolve("open-parts/here"),
-            new ChangeLocks(folder.resolve("locks/here")),
+            directory.resolve("open-parts/here"),
+            new ChangeLocks(directory.resolve("locks/here")),
             (_, _) -> {})
         .mark(
             "lumeo-parts-left",

@@ -8,8 +8,7 @@ import java.lang.foreign.ValueLayout;
 import java.nio.ByteOrder;
 
 /// What a leaf of a mapping tree refers to: data blocks, counted once for each leaf that holds
-/// them. Neighbouring blocks are counted in one step, since what was written together lies
-/// together.
+/// them. Neighboring blocks are counted in one step, since what was written together lies together.
 public final class MappingValues implements ValueType {
   private static final ValueLayout.OfLong U64 =
       ValueLayout.JAVA_LONG_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);

@@ -3,7 +3,7 @@ package io.lumeo.thin.repair;
 import io.lumeo.thin.DeviceDetails;
 import io.lumeo.thin.ThinId;
 import io.lumeo.thin.repair.RecoveryReport.Loss;
-import io.lumeo.thin.volume.Catalogue;
+import io.lumeo.thin.volume.Catalog;
 import io.lumeo.thin.volume.VolumeRegistry;
 import io.lumeo.thin.volume.VolumeRules;
 import java.util.ArrayList;
@@ -14,15 +14,15 @@ import java.util.TreeMap;
 
 /// Collects what a recovery loses, and tells it as users know it: by name and in bytes.
 final class Losses {
-  private final Catalogue catalogue;
+  private final Catalog catalog;
   private final long dataBlockBytes;
   private final SortedMap<ThinId, List<Range>> ranges = new TreeMap<>();
 
   /// The virtual blocks `[begin, end)`.
   private record Range(Loss.Kind kind, long begin, long end) {}
 
-  Losses(Catalogue catalogue, long dataBlockBytes) {
-    this.catalogue = catalogue;
+  Losses(Catalog catalog, long dataBlockBytes) {
+    this.catalog = catalog;
     this.dataBlockBytes = dataBlockBytes;
   }
 
@@ -43,9 +43,9 @@ final class Losses {
     ranges.put(id, List.of(new Range(Loss.Kind.GONE, 0, Long.MAX_VALUE)));
   }
 
-  /// Every volume of the catalogue that is not among `devices` is gone.
+  /// Every volume of the catalog that is not among `devices` is gone.
   void goneExcept(Map<ThinId, DeviceDetails> devices) {
-    for (var entry : catalogue.entries()) {
+    for (var entry : catalog.entries()) {
       if (!VolumeRegistry.isSame(entry, devices.get(entry.volume().id()))) {
         gone(entry.volume().id());
       }
@@ -55,13 +55,13 @@ final class Losses {
   /// Without what was being deleted anyway.
   List<Loss> list() {
     return ranges.entrySet().stream()
-        .filter(device -> !catalogue.isBeingDeleted(device.getKey()))
+        .filter(device -> !catalog.isBeingDeleted(device.getKey()))
         .flatMap(device -> device.getValue().stream().map(range -> loss(device.getKey(), range)))
         .toList();
   }
 
   private Loss loss(ThinId id, Range range) {
-    var entry = catalogue.entry(id);
+    var entry = catalog.entry(id);
     long sizeBytes = entry == null ? Long.MAX_VALUE : entry.volume().sizeBytes();
     long begin = offsetBytes(range.begin(), sizeBytes);
     long end = offsetBytes(range.end(), sizeBytes);

@@ -64,23 +64,23 @@ final class MappingReader {
     }
 
     void read(long[] blocks, int[] indexes, @Nullable MappingNode[] nodes) {
-      int neighboursEnd = 0;
+      int neighborsEnd = 0;
       for (int i = 0; i < indexes.length; i++) {
         long block = blocks[indexes[i]];
-        while (neighboursEnd < indexes.length
-            && blocks[indexes[neighboursEnd]] == block + neighboursEnd - i) {
-          neighboursEnd++;
+        while (neighborsEnd < indexes.length
+            && blocks[indexes[neighborsEnd]] == block + neighborsEnd - i) {
+          neighborsEnd++;
         }
         try {
-          nodes[indexes[i]] = read(block, neighboursEnd - i);
+          nodes[indexes[i]] = read(block, neighborsEnd - i);
         } catch (IOException _) {
           // It stays null, so it is read again in its turn, and that says what is wrong.
         }
       }
     }
 
-    MappingNode read(long block, int neighbours) throws IOException {
-      var node = reader.read(block, neighbours);
+    MappingNode read(long block, int neighbors) throws IOException {
+      var node = reader.read(block, neighbors);
       int count = node.entryCount();
       if (node.isLeaf()) {
         count = joinRuns(reader.keys(), reader.values(), lengths, count);

@@ -17,7 +17,7 @@ import io.lumeo.thin.metadata.PoolMetadata;
 import io.lumeo.thin.metadata.Superblock;
 import io.lumeo.thin.repair.MappingNode.Place;
 import io.lumeo.thin.repair.RecoveryReport.Candidate;
-import io.lumeo.thin.volume.Catalogue;
+import io.lumeo.thin.volume.Catalog;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.util.Collection;
@@ -35,7 +35,7 @@ final class MetadataRepair {
 
   private final BlockDevice source;
   private final BlockDevice data;
-  private final Catalogue catalogue;
+  private final Catalog catalog;
   private final Progress progress;
   private final DeviceTrees trees;
   private final MappingReader reader;
@@ -61,7 +61,7 @@ final class MetadataRepair {
   /// @param givenBlockBytes the size of a data block as the user says it, or 0
   MetadataRepair(
       BlockDevice source,
-      Catalogue catalogue,
+      Catalog catalog,
       BlockDevice data,
       long givenBlockBytes,
       Progress progress)
@@ -72,7 +72,7 @@ final class MetadataRepair {
     }
     this.source = source;
     this.data = data;
-    this.catalogue = catalogue;
+    this.catalog = catalog;
     this.progress = progress;
     this.trees = new DeviceTrees(source, blocks);
     this.reader = new MappingReader(source, blocks);
@@ -81,13 +81,13 @@ final class MetadataRepair {
     this.dataBlockBytes =
         blockBytes(
             superblock == null
-                ? catalogue.dataBlockBytes()
+                ? catalog.dataBlockBytes()
                 : (long) superblock.dataBlockSectors() * BlockDevice.SECTOR_BYTES,
             givenBlockBytes);
     long room = data.sizeBytes() / dataBlockBytes;
     long claimed = superblock == null ? 0 : superblock.dataMap().blockCount();
     this.dataBlocks = claimed > 0 && claimed < room ? claimed : room;
-    this.losses = new Losses(catalogue, dataBlockBytes);
+    this.losses = new Losses(catalog, dataBlockBytes);
   }
 
   private static @Nullable Superblock readSuperblock(BlockDevice source, MemorySegment block)
@@ -169,14 +169,14 @@ final class MetadataRepair {
   private void search(long chosenRoot, @Nullable Map<ThinId, DeviceDetails> lastDetails)
       throws IOException {
     var named =
-        catalogue.entries().stream().map(entry -> entry.volume().id()).collect(Collectors.toSet());
+        catalog.entries().stream().map(entry -> entry.volume().id()).collect(Collectors.toSet());
     var evidence =
         new RootSearch.Evidence(
             Superblock.uncheckedMappingRoot(firstBlock),
             validNote(),
             lastDetails,
             named,
-            catalogue::countsAsDeleted);
+            catalog::countsAsDeleted);
     var ranked =
         new RootSearch(source, new DataHoles(data, dataBlockBytes), progress).run(evidence);
     if (ranked.isEmpty()) {
@@ -205,7 +205,7 @@ final class MetadataRepair {
 
   /// A superblock that can be read knows better than any note.
   private @Nullable ClosingNote validNote() {
-    var note = catalogue.note();
+    var note = catalog.note();
     return superblock == null && note != null && note.matches(source) ? note : null;
   }
 
@@ -232,7 +232,7 @@ final class MetadataRepair {
     return losses;
   }
 
-  /// Where details are lost, the catalogue knows what a device needs to keep its name.
+  /// Where details are lost, the catalog knows what a device needs to keep its name.
   private DeviceDetails details(ThinId id, long mapped) {
     var old = recorded.get(id);
     if (old != null) {
@@ -244,7 +244,7 @@ final class MetadataRepair {
             id, mapped, old.transactionId(), old.creationTime(), old.snapshotTime());
       }
     }
-    var entry = catalogue.entry(id);
+    var entry = catalog.entry(id);
     return entry == null
         ? new DeviceDetails(id, mapped, 0, 0, 0)
         : new DeviceDetails(id, mapped, entry.transactionId(), entry.creationTime(), 0);
@@ -274,8 +274,7 @@ final class MetadataRepair {
   /// Except where the old time has yet to tell whether an interrupted rollback was done.
   private DeviceDetails snapshotted(DeviceDetails old, int now) {
     boolean undecided =
-        catalogue.rollbacks().stream()
-            .anyMatch(each -> each.entry().volume().id().equals(old.id()));
+        catalog.rollbacks().stream().anyMatch(each -> each.entry().volume().id().equals(old.id()));
     return undecided && old.equals(recorded.get(old.id()))
         ? old
         : new DeviceDetails(

@@ -3,14 +3,14 @@ package io.lumeo.thin.repair;
 import io.lumeo.block.BlockDevice;
 import io.lumeo.block.FileDevice;
 import io.lumeo.block.StorageException;
-import io.lumeo.block.TrustedFolder;
+import io.lumeo.block.TrustedDirectory;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.thin.Pool;
 import io.lumeo.thin.PoolOptions;
 import io.lumeo.thin.Progress;
 import io.lumeo.thin.metadata.PoolMetadata;
 import io.lumeo.thin.metadata.Superblock;
-import io.lumeo.thin.volume.Catalogue;
+import io.lumeo.thin.volume.Catalog;
 import io.lumeo.thin.volume.PoolFiles;
 import io.lumeo.thin.volume.PoolMaker;
 import io.lumeo.thin.volume.Volumes;
@@ -64,7 +64,7 @@ public final class Recovery implements Closeable {
   /// Builds metadata from what can be read of the old.
   ///
   /// @param root the block of the [candidate][RecoveryReport.Candidate] to take; 0 for the best
-  /// @param dataBlockBytes needed if neither superblock nor catalogue tells it; else 0
+  /// @param dataBlockBytes needed if neither superblock nor catalog tells it; else 0
   /// @throws StorageException.Busy if somebody has the pool open
   /// @throws StorageException.AlreadyExists if what an earlier repair kept is still there
   /// @throws StorageException.Damaged if no root is left
@@ -73,8 +73,8 @@ public final class Recovery implements Closeable {
     var source = lock(files.metadata(), FileDevice.Access.READ_ONLY);
     var kept = placeToKeep(".damaged");
     var data = lock(files.data(), FileDevice.Access.READ_ONLY);
-    var catalogue = hold(Catalogue.open(files.catalogue()));
-    var repair = new MetadataRepair(source, catalogue, data, dataBlockBytes, progress);
+    var catalog = hold(Catalog.open(files.catalog()));
+    var repair = new MetadataRepair(source, catalog, data, dataBlockBytes, progress);
     var candidates = repair.findDevices(root);
     long sizeBytes = sizeLike(repair.metadataBytes(), repair.dataBlockBytes(), data.sizeBytes());
     return build(repair::writeTo, sizeBytes, kept, candidates, repair.candidateCount(), progress);
@@ -88,28 +88,28 @@ public final class Recovery implements Closeable {
   public RecoveryReport restore(Path dump, Progress progress) throws IOException {
     if (Files.isDirectory(dump)) {
       throw new StorageException.InvalidArgument(
-          "%s is a folder".formatted(dump),
+          "%s is a directory".formatted(dump),
           RemedyAction.DUMP_POOL
               .of()
               .withInstruction(
-                  "name the file that '{command}' wrote, and the pool's folder with --dir"));
+                  "name the file that '{command}' wrote, and the pool's directory with --dir"));
     }
     boolean hasOld = exists(files.metadata());
     long oldBytes = hasOld ? lock(files.metadata(), FileDevice.Access.READ_ONLY).sizeBytes() : 0;
     var kept = hasOld ? placeToKeep(".replaced") : null;
     long dataBytes = lock(files.data(), FileDevice.Access.READ_ONLY).sizeBytes();
-    var catalogue = hold(Catalogue.open(files.catalogue()));
+    var catalog = hold(Catalog.open(files.catalog()));
     var scanner = new DumpScanner(hold(Files.newInputStream(dump)), Files.size(dump), progress);
     var restore = new MetadataRestore(scanner, dataBytes);
     long blockBytes = restore.dataBlockBytes();
-    if (catalogue.dataBlockBytes() != 0 && catalogue.dataBlockBytes() != blockBytes) {
+    if (catalog.dataBlockBytes() != 0 && catalog.dataBlockBytes() != blockBytes) {
       throw scanner.mistake(
           "it has data blocks of %d bytes, and the pool of %d"
-              .formatted(blockBytes, catalogue.dataBlockBytes()));
+              .formatted(blockBytes, catalog.dataBlockBytes()));
     }
     Content content =
         target -> {
-          var losses = new Losses(catalogue, blockBytes);
+          var losses = new Losses(catalog, blockBytes);
           losses.goneExcept(restore.writeTo(target));
           return losses;
         };
@@ -153,9 +153,9 @@ public final class Recovery implements Closeable {
           "this was done before, and %s and %s are from then; move them away to go on from the pool as it is now. Only if nothing was written since, you can put them back as %s and %s and begin again"
               .formatted(
                   kept,
-                  PoolFiles.of(kept, files.data()).catalogue(),
+                  PoolFiles.of(kept, files.data()).catalog(),
                   files.metadata(),
-                  files.catalogue()));
+                  files.catalog()));
     }
     return kept;
   }
@@ -182,7 +182,7 @@ public final class Recovery implements Closeable {
         blank == null
             ? size(usualBytes, Long.MAX_VALUE)
             : size(blank.sizeBytes(), blank.sizeBytes());
-    var draft = draft(beside(blank == null ? target : files.catalogue(), ".rebuilding"), sizeBytes);
+    var draft = draft(beside(blank == null ? target : files.catalog(), ".rebuilding"), sizeBytes);
     Losses losses;
     try {
       losses = content.writeTo(draft);
@@ -234,8 +234,8 @@ public final class Recovery implements Closeable {
   }
 
   private FileDevice draft(Path path, long sizeBytes) throws IOException {
-    try (var folder = TrustedFolder.around(path)) {
-      folder.requireOwn(); // files are made, linked and renamed there by their paths
+    try (var directory = TrustedDirectory.around(path)) {
+      directory.requireOwn(); // files are made, linked and renamed there by their paths
     }
     Files.deleteIfExists(path); // of a recovery that was killed
     var draft = hold(FileDevice.create(path, sizeBytes));
@@ -245,17 +245,17 @@ public final class Recovery implements Closeable {
     return draft;
   }
 
-  /// The catalogue is kept too, because it forgets lost volumes when the pool is opened.
+  /// The catalog is kept too, because it forgets lost volumes when the pool is opened.
   private void rename(Path draft, Path target, @Nullable Path kept) throws IOException {
     if (into == null) {
       copyAccess(kept == null ? files.data() : target, draft);
     }
     if (into == null && kept != null) {
-      if (exists(files.catalogue())) {
+      if (exists(files.catalog())) {
         var copy =
             Files.copy(
-                files.catalogue(),
-                PoolFiles.of(kept, files.data()).catalogue(),
+                files.catalog(),
+                PoolFiles.of(kept, files.data()).catalog(),
                 StandardCopyOption.REPLACE_EXISTING,
                 LinkOption.NOFOLLOW_LINKS);
         try (var file = FileChannel.open(copy, LinkOption.NOFOLLOW_LINKS)) {
@@ -264,10 +264,10 @@ public final class Recovery implements Closeable {
       }
       Files.deleteIfExists(kept);
       Files.createLink(kept, target);
-      Catalogue.syncDirectory(kept);
+      Catalog.syncDirectory(kept);
     }
     Files.move(draft, target, StandardCopyOption.ATOMIC_MOVE);
-    Catalogue.syncDirectory(target);
+    Catalog.syncDirectory(target);
   }
 
   /// Who could use the old file can use the new one.

@@ -29,9 +29,9 @@ public record RecoveryReport(
   ///
   /// @param block its metadata block
   /// @param inSuperblock whether what is left of the superblock points to it
-  /// @param noted whether the catalogue noted it when the pool was last closed, and nothing shows a
+  /// @param noted whether the catalog noted it when the pool was last closed, and nothing shows a
   ///   change since
-  /// @param conflicts how often it contradicts the catalogue, the device details or itself
+  /// @param conflicts how often it contradicts the catalog, the device details or itself
   /// @param time the latest tick of the snapshot clock in its mappings
   /// @param mappedBlocks of all its devices together, as far as they can be read
   /// @param damagedNodes how many places in its trees cannot be read
@@ -47,7 +47,7 @@ public record RecoveryReport(
 
   /// Something that a volume has lost.
   ///
-  /// @param volume its name; `thin-<id>` if the catalogue has none
+  /// @param volume its name; `thin-<id>` if the catalog has none
   /// @param lengthBytes null for up to the end of a volume whose size is not known
   public record Loss(
       String volume, int thinId, Kind kind, long offsetBytes, @Nullable Long lengthBytes) {

@@ -59,7 +59,7 @@ final class RootSearch {
   /// @param mappingRoot what the superblock says, though it be damaged
   /// @param note of the last close; null if there is none that still holds
   /// @param details its device details; null if they are not whole
-  /// @param named the devices of the catalogue
+  /// @param named the devices of the catalog
   /// @param deleted whether a device that is not among them was deleted
   record Evidence(
       long mappingRoot,
@@ -282,13 +282,13 @@ final class RootSearch {
     var known = summaries[(int) block];
     if (known == null) {
       summaries[(int) block] = Summary.REUSED; // for who comes back here from below
-      known = summarise(block, new Place(0, Long.MAX_VALUE, place.depth()));
+      known = summarize(block, new Place(0, Long.MAX_VALUE, place.depth()));
       summaries[(int) block] = known;
     }
     return place.holds(known.firstKey(), known.lastKey()) ? known : Summary.REUSED;
   }
 
-  private Summary summarise(long block, Place place) {
+  private Summary summarize(long block, Place place) {
     MappingNode node;
     try {
       node = reader.read(block, place, null);

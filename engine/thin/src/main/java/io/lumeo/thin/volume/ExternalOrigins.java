@@ -30,8 +30,8 @@ final class ExternalOrigins implements Closeable {
     }
   }
 
-  /// @param foreignOwner the other user who can write the catalogue, if there is one: that user
-  ///   could name any file there, and have it copied into the pool with the caller's rights
+  /// @param foreignOwner the other user who can write the catalog, if there is one: that user could
+  ///   name any file there, and have it copied into the pool with the caller's rights
   FileDevice open(String path, Optional<String> foreignOwner) throws IOException {
     if (foreignOwner.isPresent()) {
       throw new StorageException.Denied(

@@ -2,7 +2,7 @@ package io.lumeo.thin.volume;
 
 import io.lumeo.block.FileDevice;
 import io.lumeo.block.StorageException;
-import io.lumeo.block.TrustedFolder;
+import io.lumeo.block.TrustedDirectory;
 import io.lumeo.problem.RemedyAction;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
@@ -11,22 +11,22 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
 
-/// Where a pool lives: its metadata and data (regular files or block devices) and the catalogue of
+/// Where a pool lives: its metadata and data (regular files or block devices) and the catalog of
 /// names beside them.
-public record PoolFiles(Path metadata, Path data, Path catalogue) {
+public record PoolFiles(Path metadata, Path data, Path catalog) {
 
   /// The files of a pool that has a directory to itself.
   public static PoolFiles in(Path directory) {
     return new PoolFiles(
         directory.resolve("pool.meta"),
         directory.resolve("pool.data"),
-        directory.resolve("pool.catalogue"));
+        directory.resolve("pool.catalog"));
   }
 
-  /// A pool whose metadata and data lie anywhere; the catalogue is put beside the metadata.
+  /// A pool whose metadata and data lie anywhere; the catalog is put beside the metadata.
   public static PoolFiles of(Path metadata, Path data) {
     return new PoolFiles(
-        metadata, data, metadata.resolveSibling(metadata.getFileName() + ".catalogue"));
+        metadata, data, metadata.resolveSibling(metadata.getFileName() + ".catalog"));
   }
 
   /// Metadata without a pool around it, for [io.lumeo.thin.repair.MetadataTools]. Its data is
@@ -35,13 +35,13 @@ public record PoolFiles(Path metadata, Path data, Path catalogue) {
     return of(metadata, Path.of("/dev/null"));
   }
 
-  /// The same pool with its catalogue elsewhere.
-  public PoolFiles withCatalogue(Path elsewhere) {
+  /// The same pool with its catalog elsewhere.
+  public PoolFiles withCatalog(Path elsewhere) {
     return new PoolFiles(metadata, data, elsewhere);
   }
 
-  /// Opens `file`, which is the metadata or the data. In a pool's own folder it is opened as
-  /// [TrustedFolder] does. Files that were named one by one may be links, as `/dev/vg/lv` is.
+  /// Opens `file`, which is the metadata or the data. In a pool's own directory it is opened as
+  /// [TrustedDirectory] does. Files that were named one by one may be links, as `/dev/vg/lv` is.
   ///
   /// @throws StorageException.NotFound if there is none
   /// @throws StorageException.Denied if it is not trusted
@@ -49,8 +49,8 @@ public record PoolFiles(Path metadata, Path data, Path catalogue) {
     if (!equals(in(metadata.resolveSibling("")))) {
       return FileDevice.open(file, access);
     }
-    try (var folder = TrustedFolder.around(file)) {
-      return folder.openDevice(String.valueOf(file.getFileName()), access);
+    try (var dir = TrustedDirectory.around(file)) {
+      return dir.openDevice(String.valueOf(file.getFileName()), access);
     } catch (NoSuchFileException _) {
       if (file.equals(metadata) && hasLostMetadata()) {
         throw new StorageException.NotFound(
@@ -66,25 +66,22 @@ public record PoolFiles(Path metadata, Path data, Path catalogue) {
     }
   }
 
-  /// Whether data and catalogue are there, and the metadata is not.
+  /// Whether data and catalog are there, and the metadata is not.
   public boolean hasLostMetadata() {
-    return Files.notExists(metadata) && Files.exists(data) && Files.exists(catalogue);
+    return Files.notExists(metadata) && Files.exists(data) && Files.exists(catalog);
   }
 
-  /// Refuses these files for a new pool if a catalogue shows that the metadata belongs to one.
+  /// Refuses these files for a new pool if a catalog shows that the metadata belongs to one.
   ///
-  /// @throws StorageException.AlreadyExists if there is this catalogue, or that of the folder whose
-  ///   metadata this is
-  public void requireNoCatalogue() throws IOException {
-    var folder = in(metadata.resolveSibling(""));
-    var places =
-        folder.metadata.equals(metadata)
-            ? List.of(catalogue, folder.catalogue)
-            : List.of(catalogue);
+  /// @throws StorageException.AlreadyExists if there is this catalog, or that of the directory
+  ///   whose metadata this is
+  public void requireNoCatalog() throws IOException {
+    var dir = in(metadata.resolveSibling(""));
+    var places = dir.metadata.equals(metadata) ? List.of(catalog, dir.catalog) : List.of(catalog);
     for (var place : places) {
       if (Files.exists(place) && Files.size(place) > 0) {
         throw new StorageException.AlreadyExists(
-            "there is a catalogue at %s already".formatted(place),
+            "there is a catalog at %s already".formatted(place),
             RemedyAction.REPAIR_POOL
                 .of()
                 .withInstruction(
@@ -93,10 +90,10 @@ public record PoolFiles(Path metadata, Path data, Path catalogue) {
     }
   }
 
-  /// Whether the catalogue would be made in a directory that is forgotten at the next start, as
-  /// that of a block device is.
-  public boolean isCatalogueVolatile() {
-    return catalogue.toAbsolutePath().normalize().startsWith("/dev")
-        && !catalogue.toAbsolutePath().normalize().startsWith("/dev/shm");
+  /// Whether the catalog would be made in a directory that is forgotten at the next start, as that
+  /// of a block device is.
+  public boolean isCatalogVolatile() {
+    return catalog.toAbsolutePath().normalize().startsWith("/dev")
+        && !catalog.toAbsolutePath().normalize().startsWith("/dev/shm");
   }
 }

@@ -25,7 +25,7 @@ public final class PoolMaker {
 
   static void make(PoolFiles files, Volumes.Format format, Instant now) throws IOException {
     DataBlocks.sectorsOf(format.dataBlockBytes());
-    files.requireNoCatalogue();
+    files.requireNoCatalog();
     var made = new ArrayList<Path>();
     try {
       try (var data = openOrMake(files, files.data(), format.dataBytes(), "data", made);
@@ -48,7 +48,7 @@ public final class PoolMaker {
         }
         try {
           Pool.format(metadata, data, format.dataBlockBytes());
-          beginCatalogue(files.catalogue(), format, now, made);
+          beginCatalog(files.catalog(), format, now, made);
         } catch (IOException | RuntimeException e) {
           unformat(metadata, e);
           throw e;
@@ -62,13 +62,13 @@ public final class PoolMaker {
     }
   }
 
-  private static void beginCatalogue(Path path, Volumes.Format format, Instant now, List<Path> made)
+  private static void beginCatalog(Path path, Volumes.Format format, Instant now, List<Path> made)
       throws IOException {
     if (!Files.exists(path)) {
       made.add(path);
     }
-    try (var catalogue = Catalogue.open(path)) {
-      catalogue.begin(format.options(), format.dataBlockBytes(), now);
+    try (var catalog = Catalog.open(path)) {
+      catalog.begin(format.options(), format.dataBlockBytes(), now);
     }
   }
 

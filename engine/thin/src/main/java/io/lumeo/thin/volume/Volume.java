@@ -5,7 +5,7 @@ import java.time.Instant;
 import java.util.SortedSet;
 import org.jspecify.annotations.Nullable;
 
-/// What the catalogue says of a thin device: its name, size, lineage and tags.
+/// What the catalog says of a thin device: its name, size, lineage and tags.
 ///
 /// @param name unique in the pool; `thin-<id>` for a device made outside Lumeo
 /// @param sizeBytes the size of the device as exported

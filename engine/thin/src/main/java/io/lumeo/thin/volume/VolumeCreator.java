@@ -17,13 +17,13 @@ import org.jspecify.annotations.Nullable;
 /// Creates volumes, snapshots and clones, by name or by the kernel's messages. Thread-safe.
 final class VolumeCreator {
   private final Pool pool;
-  private final Catalogue catalogue;
+  private final Catalog catalog;
   private final PoolClock clock;
   private final VolumeRegistry registry;
 
-  VolumeCreator(Pool pool, Catalogue catalogue, PoolClock clock, VolumeRegistry registry) {
+  VolumeCreator(Pool pool, Catalog catalog, PoolClock clock, VolumeRegistry registry) {
     this.pool = pool;
-    this.catalogue = catalogue;
+    this.catalog = catalog;
     this.clock = clock;
     this.registry = registry;
   }
@@ -56,7 +56,7 @@ final class VolumeCreator {
                   Collections.emptySortedSet(),
                   null,
                   from.externalOrigin());
-          catalogue.put(List.of(registry.entry(made, origin)));
+          catalog.put(List.of(registry.entry(made, origin)));
         }
         case PoolMessage.Delete(var id) -> {
           pool.message(message);
@@ -110,12 +110,12 @@ final class VolumeCreator {
   private void add(List<Volume> volumes, long creationTime, DeviceChange change)
       throws IOException {
     long transactionId = pool.status().transactionId();
-    var entries = new ArrayList<Catalogue.Entry>(volumes.size());
+    var entries = new ArrayList<Catalog.Entry>(volumes.size());
     for (var volume : volumes) {
       var originId = volume.origin() == null ? null : registry.names().id(volume.origin());
-      entries.add(new Catalogue.Entry(volume, transactionId, (int) creationTime, originId));
+      entries.add(new Catalog.Entry(volume, transactionId, (int) creationTime, originId));
     }
-    catalogue.put(entries);
+    catalog.put(entries);
     try {
       change.run();
       pool.commit();
@@ -133,7 +133,7 @@ final class VolumeCreator {
   private void takeBack(List<Volume> volumes, Exception cause) {
     try {
       if (registry.isIntact()) {
-        catalogue.drop(volumes.stream().map(Volume::id).toList());
+        catalog.drop(volumes.stream().map(Volume::id).toList());
       }
     } catch (IOException e) {
       cause.addSuppressed(e);

@@ -13,12 +13,12 @@ final class VolumeDeleter {
   private static final System.Logger LOG = System.getLogger(VolumeDeleter.class.getName());
 
   private final Pool pool;
-  private final Catalogue catalogue;
+  private final Catalog catalog;
   private final VolumeRegistry registry;
 
-  VolumeDeleter(Pool pool, Catalogue catalogue, VolumeRegistry registry) {
+  VolumeDeleter(Pool pool, Catalog catalog, VolumeRegistry registry) {
     this.pool = pool;
-    this.catalogue = catalogue;
+    this.catalog = catalog;
     this.registry = registry;
   }
 
@@ -36,7 +36,7 @@ final class VolumeDeleter {
       registry.requireWritable();
       requireDeletable(volume);
       if (isLarge(id)) {
-        catalogue.beginDeletion(registry.entry(volume));
+        catalog.beginDeletion(registry.entry(volume));
         registry.names().unname(id);
         return false;
       }

@@ -34,7 +34,7 @@ public final class VolumeRegistry implements Closeable {
   private static final System.Logger LOG = System.getLogger(VolumeRegistry.class.getName());
 
   private final Pool pool;
-  private final Catalogue catalogue;
+  private final Catalog catalog;
 
   private final ReentrantLock lock = new ReentrantLock();
 
@@ -54,9 +54,9 @@ public final class VolumeRegistry implements Closeable {
     void close();
   }
 
-  VolumeRegistry(Pool pool, Catalogue catalogue) {
+  VolumeRegistry(Pool pool, Catalog catalog) {
     this.pool = pool;
-    this.catalogue = catalogue;
+    this.catalog = catalog;
     pool.holdEventsWhile(lock::isHeldByCurrentThread);
   }
 
@@ -95,12 +95,12 @@ public final class VolumeRegistry implements Closeable {
     }
     var settled = settle(present);
     var gone = new ArrayList<ThinId>();
-    var grown = new ArrayList<Catalogue.Entry>();
-    for (var entry : catalogue.entries()) {
+    var grown = new ArrayList<Catalog.Entry>();
+    for (var entry : catalog.entries()) {
       var volume = entry.volume();
       if (!isSame(entry, present.get(volume.id()))) {
         gone.add(volume.id());
-      } else if (catalogue.isBeingDeleted(volume.id())) {
+      } else if (catalog.isBeingDeleted(volume.id())) {
         names.unname(volume.id());
         pendingDeletions.add(volume.id());
       } else if (!names.contains(volume.name())) {
@@ -111,9 +111,9 @@ public final class VolumeRegistry implements Closeable {
       }
     }
     if (pool.status().mode() == PoolMode.WRITE) {
-      catalogue.put(settled);
-      catalogue.drop(gone);
-      catalogue.put(grown);
+      catalog.put(settled);
+      catalog.drop(gone);
+      catalog.put(grown);
     }
     for (var details : present.values()) {
       if (!names.contains(details.id()) && !pendingDeletions.contains(details.id())) {
@@ -129,28 +129,28 @@ public final class VolumeRegistry implements Closeable {
   /// was done is seen by the tick on which its device last took part in a snapshot, which is told
   /// no more after the next.
   void settleRollbacks() throws IOException {
-    if (catalogue.rollbacks().isEmpty()) {
+    if (catalog.rollbacks().isEmpty()) {
       return;
     }
     var present = new HashMap<ThinId, DeviceDetails>();
-    for (var rollback : catalogue.rollbacks()) {
+    for (var rollback : catalog.rollbacks()) {
       var id = rollback.entry().volume().id();
       present.put(id, pool.details(id));
     }
-    catalogue.put(settle(present));
+    catalog.put(settle(present));
   }
 
   /// What holds of devices whose rollback was begun and is not known to have ended.
-  private List<Catalogue.Entry> settle(Map<ThinId, DeviceDetails> present) {
-    var settled = new ArrayList<Catalogue.Entry>();
-    for (var rollback : catalogue.rollbacks()) {
+  private List<Catalog.Entry> settle(Map<ThinId, DeviceDetails> present) {
+    var settled = new ArrayList<Catalog.Entry>();
+    for (var rollback : catalog.rollbacks()) {
       var id = rollback.entry().volume().id();
       var details = present.get(id);
-      var before = catalogue.entry(id);
+      var before = catalog.entry(id);
       if (before != null && details != null && isSame(before, details)) {
         boolean done = details.snapshotTime() == rollback.snapshotTime();
         var entry = done ? rollback.entry() : before;
-        catalogue.assume(entry);
+        catalog.assume(entry);
         settled.add(entry);
       }
     }
@@ -162,7 +162,7 @@ public final class VolumeRegistry implements Closeable {
     foreignSizes.remove(id);
   }
 
-  public static boolean isSame(Catalogue.Entry entry, @Nullable DeviceDetails details) {
+  public static boolean isSame(Catalog.Entry entry, @Nullable DeviceDetails details) {
     return details != null
         && details.creationTime() == entry.creationTime()
         && details.transactionId() == entry.transactionId();
@@ -199,7 +199,7 @@ public final class VolumeRegistry implements Closeable {
   }
 
   Volume volume(ThinId id) {
-    var entry = catalogue.entry(id);
+    var entry = catalog.entry(id);
     return entry != null && entry.volume().name().equals(names.name(id))
         ? entry.volume()
         : foreign(id);
@@ -261,10 +261,10 @@ public final class VolumeRegistry implements Closeable {
   }
 
   void forget(ThinId id) throws IOException {
-    var entry = catalogue.entry(id);
+    var entry = catalog.entry(id);
     unbind(id);
     pendingDeletions.remove(id); // who gets the number next keeps what it holds
-    catalogue.drop(List.of(id)); // also where it has no entry: a change that is counted
+    catalog.drop(List.of(id)); // also where it has no entry: a change that is counted
     if (entry != null) {
       closeIfUnused(entry.volume().externalOrigin());
     }
@@ -272,7 +272,7 @@ public final class VolumeRegistry implements Closeable {
 
   private void closeIfUnused(@Nullable String externalOrigin) throws IOException {
     if (externalOrigin != null
-        && catalogue.entries().stream()
+        && catalog.entries().stream()
             .noneMatch(entry -> externalOrigin.equals(entry.volume().externalOrigin()))) {
       externalOrigins.close(externalOrigin);
     }
@@ -281,31 +281,31 @@ public final class VolumeRegistry implements Closeable {
   Volume update(Volume before, UnaryOperator<Volume> change) throws IOException {
     requireWritable();
     var after = change.apply(before);
-    var changed = new ArrayList<Catalogue.Entry>();
+    var changed = new ArrayList<Catalog.Entry>();
     changed.add(entry(after));
     if (!after.name().equals(before.name())) {
       var origin = entry(before);
-      for (var entry : catalogue.entries()) {
+      for (var entry : catalog.entries()) {
         if (entry.isMadeFrom(origin)) {
           changed.add(entry.withOrigin(after.name()));
         }
       }
     }
-    catalogue.putTogether(changed);
+    catalog.putTogether(changed);
     unbind(before.id());
     names.bind(after.name(), after.id());
     return after;
   }
 
   /// With what was known of its origin.
-  Catalogue.Entry entry(Volume volume) throws IOException {
-    var known = catalogue.entry(volume.id());
+  Catalog.Entry entry(Volume volume) throws IOException {
+    var known = catalog.entry(volume.id());
     return entry(volume, known == null ? null : known.originId());
   }
 
-  Catalogue.Entry entry(Volume volume, @Nullable ThinId originId) throws IOException {
+  Catalog.Entry entry(Volume volume, @Nullable ThinId originId) throws IOException {
     var details = pool.details(volume.id());
-    return new Catalogue.Entry(volume, details.transactionId(), details.creationTime(), originId);
+    return new Catalog.Entry(volume, details.transactionId(), details.creationTime(), originId);
   }
 
   Volume rename(String name, String newName) throws IOException {
@@ -353,7 +353,7 @@ public final class VolumeRegistry implements Closeable {
   ThinDevice open(ThinId id) throws IOException {
     try (var _ = lock()) {
       var volume = known(id);
-      if (catalogue.entry(volume.id()) == null && pool.status().mode() == PoolMode.WRITE) {
+      if (catalog.entry(volume.id()) == null && pool.status().mode() == PoolMode.WRITE) {
         update(volume, UnaryOperator.identity());
       }
       var device =
@@ -366,7 +366,7 @@ public final class VolumeRegistry implements Closeable {
 
   @Nullable BlockDevice externalOrigin(Volume volume) throws IOException {
     var path = volume.externalOrigin();
-    return path == null ? null : externalOrigins.open(path, catalogue.foreignOwner());
+    return path == null ? null : externalOrigins.open(path, catalog.foreignOwner());
   }
 
   /// Closes the external origins.

@@ -76,7 +76,7 @@ final class VolumeResizer {
       Volume before, ThinDevice device, ThinDevice.Shrink shrink, long sizeBytes)
       throws IOException {
     try (var _ = registry.lock()) {
-      // A rollback to a snapshot of the old size changes nothing in the catalogue.
+      // A rollback to a snapshot of the old size changes nothing in the catalog.
       device.requireInForce(shrink);
       return record(before, sizeBytes);
     } catch (StorageException.Busy e) {
@@ -84,7 +84,7 @@ final class VolumeResizer {
     }
   }
 
-  /// A shrink failed: handles are as large again as the catalogue says.
+  /// A shrink failed: handles are as large again as the catalog says.
   private void openAsListed(ThinDevice device, ThinDevice.Shrink shrink, Exception cause) {
     try (var _ = registry.lock()) {
       device.takeBack(shrink, registry.known(device.id()).sizeBytes());

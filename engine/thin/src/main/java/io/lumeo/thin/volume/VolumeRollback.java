@@ -14,19 +14,15 @@ import org.jspecify.annotations.Nullable;
 /// any point. Thread-safe.
 final class VolumeRollback {
   private final Pool pool;
-  private final Catalogue catalogue;
+  private final Catalog catalog;
   private final PoolClock clock;
   private final VolumeRegistry registry;
   private final VolumeDeleter deleter;
 
   VolumeRollback(
-      Pool pool,
-      Catalogue catalogue,
-      PoolClock clock,
-      VolumeRegistry registry,
-      VolumeDeleter deleter) {
+      Pool pool, Catalog catalog, PoolClock clock, VolumeRegistry registry, VolumeDeleter deleter) {
     this.pool = pool;
-    this.catalogue = catalogue;
+    this.catalog = catalog;
     this.clock = clock;
     this.registry = registry;
     this.deleter = deleter;
@@ -50,7 +46,7 @@ final class VolumeRollback {
       var externalOrigin = registry.externalOrigin(source);
       var after = target.withSize(source.sizeBytes()).withExternalOrigin(source.externalOrigin());
       rollBackContent(target, after, source.id(), externalOrigin);
-      catalogue.assume(registry.entry(after)); // it is so, whether that can be written down or not
+      catalog.assume(registry.entry(after)); // it is so, whether that can be written down or not
       return registry.update(target, _ -> after);
     }
   }
@@ -62,7 +58,7 @@ final class VolumeRollback {
       throws IOException {
     if (registry.isIntact()) { // else the pool refuses
       int tick = Math.toIntExact(pool.status().snapshotTime() + 1);
-      catalogue.put(registry.entry(target), new Catalogue.Rollback(registry.entry(after), tick));
+      catalog.put(registry.entry(target), new Catalog.Rollback(registry.entry(after), tick));
     }
     var heir =
         registry.isIntact() && deleter.isLarge(target.id())
@@ -71,7 +67,7 @@ final class VolumeRollback {
     try {
       if (heir != null) {
         registry.names().unname(heir);
-        catalogue.beginDeletion(heirOf(target, heir));
+        catalog.beginDeletion(heirOf(target, heir));
       }
       pool.rollBack(target.id(), source, heir, after.sizeBytes(), externalOrigin);
     } catch (IOException | RuntimeException e) {
@@ -84,7 +80,7 @@ final class VolumeRollback {
   }
 
   /// A device for what a volume had before a rollback, which is deleted from the beginning.
-  private Catalogue.Entry heirOf(Volume target, ThinId id) {
+  private Catalog.Entry heirOf(Volume target, ThinId id) {
     var status = pool.status();
     var volume =
         new Volume(
@@ -97,7 +93,7 @@ final class VolumeRollback {
             Collections.emptySortedSet(),
             null,
             null);
-    return new Catalogue.Entry(
+    return new Catalog.Entry(
         volume, status.transactionId(), Math.toIntExact(status.snapshotTime() + 1), null);
   }
 

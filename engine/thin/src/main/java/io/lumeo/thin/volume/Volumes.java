@@ -44,7 +44,7 @@ public final class Volumes implements Closeable {
   private final BlockDevice metadataFile;
   private final BlockDevice dataFile;
   private final Pool pool;
-  private final Catalogue catalogue;
+  private final Catalog catalog;
   private final VolumeRegistry registry;
   private final VolumeCreator creator;
   private final VolumeDeleter deleter;
@@ -91,20 +91,20 @@ public final class Volumes implements Closeable {
       BlockDevice metadataFile,
       BlockDevice dataFile,
       Pool pool,
-      Catalogue catalogue,
+      Catalog catalog,
       PoolClock clock) {
     this.files = files;
     this.metadataFile = metadataFile;
     this.dataFile = dataFile;
     this.pool = pool;
-    this.catalogue = catalogue;
-    registry = new VolumeRegistry(pool, catalogue);
-    creator = new VolumeCreator(pool, catalogue, clock, registry);
-    deleter = new VolumeDeleter(pool, catalogue, registry);
-    rollback = new VolumeRollback(pool, catalogue, clock, registry, deleter);
+    this.catalog = catalog;
+    registry = new VolumeRegistry(pool, catalog);
+    creator = new VolumeCreator(pool, catalog, clock, registry);
+    deleter = new VolumeDeleter(pool, catalog, registry);
+    rollback = new VolumeRollback(pool, catalog, clock, registry, deleter);
     resizer = new VolumeResizer(pool, registry);
     comparer = new SnapshotComparer(registry);
-    pool.beforeFirstCommit(catalogue::withdrawNote);
+    pool.beforeFirstCommit(catalog::withdrawNote);
   }
 
   // Making, opening, closing
@@ -139,7 +139,7 @@ public final class Volumes implements Closeable {
 
   /// Opens a pool under an exclusive lock on its files.
   ///
-  /// @param options how it is to behave, or null for what was kept in its catalogue
+  /// @param options how it is to behave, or null for what was kept in its catalog
   /// @throws StorageException.Busy if another has it open; the message names the holder
   /// @throws StorageException.NotFound if a file is missing
   /// @throws StorageException.Damaged if what is there is not a pool's metadata, or not whole
@@ -153,10 +153,10 @@ public final class Volumes implements Closeable {
     return open(files, null, PoolClock.system(), (_, _) -> false);
   }
 
-  /// Opens a pool as [#open], never to be written, whatever its catalogue says.
+  /// Opens a pool as [#open], never to be written, whatever its catalog says.
   public static Volumes openReadOnly(PoolFiles files) throws IOException {
-    try (var catalogue = Catalogue.open(files.catalogue())) {
-      return open(files, catalogue.options().withReadOnly(true));
+    try (var catalog = Catalog.open(files.catalog())) {
+      return open(files, catalog.options().withReadOnly(true));
     }
   }
 
@@ -208,15 +208,15 @@ public final class Volumes implements Closeable {
     var opened = new ArrayList<Closeable>();
     try {
       PoolMetadata.readSuperblock(metadata, options == null || !options.readOnly());
-      var catalogue = keep(opened, Catalogue.open(files.catalogue()));
+      var catalog = keep(opened, Catalog.open(files.catalog()));
       var pool =
           keep(
               opened,
-              Pool.open(metadata, data, options == null ? catalogue.options() : options, clock));
+              Pool.open(metadata, data, options == null ? catalog.options() : options, clock));
       if (!pool.options().readOnly()) {
         allocateIfThereIsRoom(metadata);
       }
-      var volumes = new Volumes(files, metadata, data, pool, catalogue, clock);
+      var volumes = new Volumes(files, metadata, data, pool, catalog, clock);
       volumes.registry.reconcile();
       if (pool.mode() == PoolMode.WRITE) {
         volumes.giveBack(leftovers);
@@ -241,7 +241,7 @@ public final class Volumes implements Closeable {
     try (var _ = registry.lock();
         metadataFile;
         dataFile;
-        catalogue;
+        catalog;
         registry) {
       pool.close();
       noteLastCommit();
@@ -250,16 +250,16 @@ public final class Volumes implements Closeable {
 
   /// Only who has changed the pool writes a note. After a failure the last commit is in doubt.
   private void noteLastCommit() {
-    if (!catalogue.isNoteDue() || mode() == PoolMode.READ_ONLY || mode() == PoolMode.FAIL) {
+    if (!catalog.isNoteDue() || mode() == PoolMode.READ_ONLY || mode() == PoolMode.FAIL) {
       return;
     }
     try {
-      catalogue.writeNote(pool.closingNote());
+      catalog.writeNote(pool.closingNote());
     } catch (IOException e) {
       LOG.log(
           System.Logger.Level.WARNING,
           "the last commit could not be noted in {0}, so a repair without the superblock would have to guess it: {1}",
-          files.catalogue(),
+          files.catalog(),
           e.getMessage());
     }
   }
@@ -273,20 +273,20 @@ public final class Volumes implements Closeable {
 
   /// Who the pool is, whatever its files are called and wherever they are moved.
   public UUID uuid() {
-    return catalogue.uuid();
+    return catalog.uuid();
   }
 
   /// Who a volume is, whatever it is called. A volume that takes the number of a deleted one is
   /// another; of a device that others made, nothing but the number is known.
   public String uuid(Volume volume) {
-    return catalogue.uuid(volume);
+    return catalog.uuid(volume);
   }
 
   /// How often names, sizes, tags, lineage or options were changed, over all of the pool's life;
   /// not what is written to volumes. Who made a plan sees by it whether the plan still holds.
   public long changeCount() {
     try (var _ = registry.lock()) {
-      return catalogue.changeCount();
+      return catalog.changeCount();
     }
   }
 
@@ -298,7 +298,7 @@ public final class Volumes implements Closeable {
   /// How the pool will behave when it is opened next, unless its opener says otherwise.
   public PoolOptions keptOptions() {
     try (var _ = registry.lock()) {
-      return catalogue.options();
+      return catalog.options();
     }
   }
 
@@ -306,12 +306,12 @@ public final class Volumes implements Closeable {
   /// pool is read-only is only kept: it is decided when it is opened.
   public void setOptions(PoolOptions options) throws IOException {
     try (var _ = registry.lock()) {
-      var kept = catalogue.options();
+      var kept = catalog.options();
       if (!options.equals(kept.withReadOnly(options.readOnly()))) {
         registry.requireWritable();
       }
       if (!options.equals(kept)) {
-        catalogue.setOptions(options);
+        catalog.setOptions(options);
       }
       pool.setOptions(options);
     }

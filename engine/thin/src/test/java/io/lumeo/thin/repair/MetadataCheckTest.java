@@ -37,7 +37,7 @@ import io.lumeo.thin.SimulatedPoolClock;
 import io.lumeo.thin.ThinId;
 import io.lumeo.thin.metadata.Mapping;
 import io.lumeo.thin.metadata.PoolMetadata;
-import io.lumeo.thin.volume.Catalogue;
+import io.lumeo.thin.volume.Catalog;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -556,15 +556,15 @@ class MetadataCheckTest {
 
   @ParameterizedTest
   @MethodSource("repairable")
-  void damageIsRepaired(Damage damage, @TempDir Path folder) throws IOException {
+  void damageIsRepaired(Damage damage, @TempDir Path directory) throws IOException {
     var image = sound();
     damage.change().apply(image);
-    try (var catalogue = Catalogue.open(folder.resolve("none"));
+    try (var catalog = Catalog.open(directory.resolve("none"));
         var target = new MemoryDevice(2 << 20)) {
       var repair =
           new MetadataRepair(
               image.device(),
-              catalogue,
+              catalog,
               new CrashingDisk(DATA_BLOCKS * BLOCK_BYTES),
               BLOCK_BYTES,
               Progress.NONE);

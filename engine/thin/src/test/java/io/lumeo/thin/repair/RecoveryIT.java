@@ -23,7 +23,7 @@ import io.lumeo.thin.SimulatedPoolClock;
 import io.lumeo.thin.ThinDump;
 import io.lumeo.thin.repair.RecoveryReport.Candidate;
 import io.lumeo.thin.repair.RecoveryReport.Loss;
-import io.lumeo.thin.volume.Catalogue;
+import io.lumeo.thin.volume.Catalog;
 import io.lumeo.thin.volume.PoolFiles;
 import io.lumeo.thin.volume.Volumes;
 import java.io.IOException;
@@ -48,7 +48,7 @@ class RecoveryIT {
   private static final long BLOCK = 64 << 10;
   private static final int WRITTEN = 600;
 
-  @TempDir private Path folder;
+  @TempDir private Path directory;
   private PoolFiles files;
   private MetadataImage image;
   private String dump;
@@ -57,7 +57,7 @@ class RecoveryIT {
   /// `logs` its second block.
   @BeforeEach
   void makeAPoolWithAHistory() throws IOException {
-    files = PoolFiles.in(folder);
+    files = PoolFiles.in(directory);
     var format =
         new Volumes.Format(
             BLOCK, 3000 * BLOCK, 2 << 20, PoolOptions.DEFAULT.withZeroNewBlocks(false));
@@ -89,9 +89,9 @@ class RecoveryIT {
         .containsExactly(
             new Loss("db", 0, Loss.Kind.UNMAPPED, begin * BLOCK, (end - begin) * BLOCK),
             new Loss("monday", 1, Loss.Kind.UNMAPPED, begin * BLOCK, (end - begin) * BLOCK));
-    assertThat(Files.readAllBytes(folder.resolve("pool.meta.damaged"))).isEqualTo(damaged);
-    assertThat(folder.resolve("pool.meta.damaged.catalogue"))
-        .hasSameBinaryContentAs(files.catalogue());
+    assertThat(Files.readAllBytes(directory.resolve("pool.meta.damaged"))).isEqualTo(damaged);
+    assertThat(directory.resolve("pool.meta.damaged.catalog"))
+        .hasSameBinaryContentAs(files.catalog());
     try (var volumes = Volumes.open(files, null)) {
       for (long block = 1; block < WRITTEN; block++) {
         assertThat(read(volumes, "db", block)).isEqualTo(block >= begin && block < end ? 0 : 1);
@@ -152,7 +152,7 @@ class RecoveryIT {
   }
 
   @Test
-  void aDiscardAndADeviceThatTheCatalogueLacksSurviveTheLossOfTheSuperblock() throws IOException {
+  void aDiscardAndADeviceThatTheCatalogLacksSurviveTheLossOfTheSuperblock() throws IOException {
     try (var volumes = Volumes.open(files, null)) {
       volumes.message("create_thin 7");
       discard(volumes, 10, 300);
@@ -185,9 +185,9 @@ class RecoveryIT {
     try (var volumes = Volumes.open(files, null)) {
       volumes.delete("monday", Progress.NONE);
       volumes.message("create_thin 7");
-      crashed = Files.readAllBytes(files.catalogue());
+      crashed = Files.readAllBytes(files.catalog());
     }
-    Files.write(files.catalogue(), crashed);
+    Files.write(files.catalog(), crashed);
     image = MetadataImage.of(files.metadata());
 
     var best = bestWithoutSuperblock();
@@ -206,9 +206,9 @@ class RecoveryIT {
       write(volumes, "db", WRITTEN + 100, WRITTEN + 164, 4);
       discard(volumes, WRITTEN + 100, 32);
       write(volumes, "db", WRITTEN + 200, WRITTEN + 200 + writtenAfterwards, 5);
-      crashed = Files.readAllBytes(files.catalogue());
+      crashed = Files.readAllBytes(files.catalog());
     }
-    Files.write(files.catalogue(), crashed);
+    Files.write(files.catalog(), crashed);
     image = MetadataImage.of(files.metadata());
 
     var best = bestWithoutSuperblock();
@@ -219,12 +219,12 @@ class RecoveryIT {
 
   @Test
   void theNoteIsLeftAloneByReadersAndGoneBeforeACommitWrites() throws IOException {
-    var noted = Files.readString(files.catalogue());
+    var noted = Files.readString(files.catalog());
     try (var volumes = Volumes.open(files, null)) {
       read(volumes, "db", 0);
       volumes.flush();
     }
-    assertThat(files.catalogue()).content().contains(" closed ").isEqualTo(noted);
+    assertThat(files.catalog()).content().contains(" closed ").isEqualTo(noted);
 
     var metadata = new CrashingDisk(2 << 20);
     metadata.write(0, MemorySegment.ofArray(Files.readAllBytes(files.metadata())));
@@ -232,30 +232,30 @@ class RecoveryIT {
     try (var volumes = Volumes.open(files, metadata, data, null, new SimulatedPoolClock())) {
       metadata.inject((operation, _, _) -> {
         if (operation != Fault.Operation.READ) {
-          assertThat(files.catalogue()).content().doesNotContain(" closed ");
+          assertThat(files.catalog()).content().doesNotContain(" closed ");
         }
       });
       discard(volumes, 0, 1);
     }
-    assertThat(files.catalogue()).content().containsOnlyOnce(" closed ");
+    assertThat(files.catalog()).content().containsOnlyOnce(" closed ");
   }
 
   @Test
-  void aCatalogueThatIsLostFailsNeitherACommitNorTheClose() throws IOException {
+  void aCatalogThatIsLostFailsNeitherACommitNorTheClose() throws IOException {
     try (var volumes = Volumes.open(files, null)) {
-      Files.delete(files.catalogue());
+      Files.delete(files.catalog());
       discard(volumes, 0, 1);
     }
     try (var volumes = Volumes.open(files, null)) {
       volumes.message("set_transaction_id 0 1");
     }
-    assertThat(files.catalogue()).doesNotExist();
+    assertThat(files.catalog()).doesNotExist();
   }
 
   /// As by the kernel: one commit leaves the noted roots as they are.
   @Test
   void theNoteIsNotBelievedAfterACommitByOthers() throws IOException {
-    try (var volumes = Volumes.open(files.withCatalogue(folder.resolve("other")), null)) {
+    try (var volumes = Volumes.open(files.withCatalog(directory.resolve("other")), null)) {
       volumes.message("create_snap 7 0");
     }
     image = MetadataImage.of(files.metadata());
@@ -268,7 +268,7 @@ class RecoveryIT {
 
   @Test
   void theNoteIsNotBelievedAfterThinRestoreWroteOverTheMetadata() throws IOException {
-    var xml = Files.writeString(folder.resolve("dump.xml"), dump);
+    var xml = Files.writeString(directory.resolve("dump.xml"), dump);
     Tool.named("thin_restore").run("-i", xml, "-o", files.metadata()).expectSuccess();
     image = MetadataImage.of(files.metadata());
 
@@ -279,13 +279,11 @@ class RecoveryIT {
   private Candidate bestWithoutSuperblock() throws IOException {
     try (var device = new MemoryDevice(image.blocks() * MetadataImage.BLOCK);
         var data = FileDevice.open(files.data(), FileDevice.Access.READ_ONLY);
-        var catalogue = Catalogue.open(files.catalogue())) {
+        var catalog = Catalog.open(files.catalog())) {
       for (long block = 1; block < image.blocks(); block++) {
         device.write(block * MetadataImage.BLOCK, image.block(block));
       }
-      return new MetadataRepair(device, catalogue, data, 0, Progress.NONE)
-          .findDevices(0)
-          .getFirst();
+      return new MetadataRepair(device, catalog, data, 0, Progress.NONE).findDevices(0).getFirst();
     }
   }
 
@@ -356,7 +354,7 @@ class RecoveryIT {
   void theSizeOfADataBlockIsNeverGuessed() throws IOException {
     wipe(0);
     assertThatThrownBy(() -> repair(0, 2 * BLOCK)).hasMessageContaining("not of 131072");
-    Files.delete(files.catalogue());
+    Files.delete(files.catalog());
     assertThatThrownBy(() -> repair(0, 0)).hasMessageContaining("--block-size");
 
     repair(0, BLOCK);
@@ -367,8 +365,8 @@ class RecoveryIT {
   @Test
   void aSecondRepairIsRefusedButOneThatWasKilledIsDoneAgain() throws IOException {
     wipe(0);
-    Files.createLink(folder.resolve("pool.meta.damaged"), files.metadata());
-    Files.writeString(folder.resolve("pool.meta.rebuilding"), "half");
+    Files.createLink(directory.resolve("pool.meta.damaged"), files.metadata());
+    Files.writeString(directory.resolve("pool.meta.rebuilding"), "half");
     repair(0, 0);
 
     assertThatThrownBy(() -> repair(0, 0))
@@ -389,7 +387,7 @@ class RecoveryIT {
   @Test
   void aBlankDeviceTakesTheResultOnce() throws IOException {
     wipe(image.dataBitmap());
-    var spare = Files.write(folder.resolve("spare"), new byte[3 << 20]);
+    var spare = Files.write(directory.resolve("spare"), new byte[3 << 20]);
     try (var recovery = new Recovery(files, spare, 0)) {
       recovery.repair(0, 0, Progress.NONE);
       recovery.install(Progress.NONE);
@@ -410,7 +408,7 @@ class RecoveryIT {
     for (var xml : List.of(dump, ThinTools.dump(files.metadata()))) {
       restore(xml);
       assertThat(ThinDump.parse(ThinDump.ours(files.metadata()))).isEqualTo(ThinDump.parse(dump));
-      Files.delete(folder.resolve("pool.meta.replaced"));
+      Files.delete(directory.resolve("pool.meta.replaced"));
     }
   }
 
@@ -450,7 +448,7 @@ class RecoveryIT {
         .containsExactly("db", "monday", "logs");
 
     assertThat(ThinDump.ours(files.metadata())).contains("origin_begin=\"5000000000\"");
-    Files.delete(files.catalogue());
+    Files.delete(files.catalog());
     image = MetadataImage.of(files.metadata());
     wipe(0);
     assertThat(repair(0, BLOCK).deviceCount()).isEqualTo(300);
@@ -467,7 +465,7 @@ class RecoveryIT {
           </device>
         </superblock>
         """;
-    Files.delete(files.catalogue());
+    Files.delete(files.catalog());
     grow(files.data(), 2_100_000 * BLOCK);
     assertThatThrownBy(() -> restore(xml)).hasMessageContaining("--meta-size");
     grow(files.metadata(), 36 << 20);
@@ -502,13 +500,13 @@ class RecoveryIT {
                 .hasMessageContaining(why));
 
     assertThat(Files.readAllBytes(files.metadata())).isEqualTo(before);
-    assertThat(folder).isDirectoryNotContaining("glob:**/pool.meta.*");
+    assertThat(directory).isDirectoryNotContaining("glob:**/pool.meta.*");
   }
 
   /// The one on the path, which on Debian 12 is 0.9.0.
   @Test
   void whatTheDistributionsThinRepairWritesIsSoundAndServes() throws IOException {
-    var damaged = Files.move(files.metadata(), folder.resolve("damaged"));
+    var damaged = Files.move(files.metadata(), directory.resolve("damaged"));
     Files.write(files.metadata(), new byte[2 << 20]);
     Tool.named("thin_repair").run("-i", damaged, "-o", files.metadata()).expectSuccess();
 
@@ -527,7 +525,7 @@ class RecoveryIT {
       image = MetadataImage.of(device);
     }
     image.save(files.metadata());
-    Files.delete(files.catalogue());
+    Files.delete(files.catalog());
     dump = ThinDump.ours(files.metadata());
     grow(files.data(), ThinDump.parse(dump).dataBlocks() * BLOCK);
   }
@@ -555,7 +553,7 @@ class RecoveryIT {
     try (var recovery = new Recovery(files, null, 0)) {
       return installed(
           recovery,
-          recovery.restore(Files.writeString(folder.resolve("dump.xml"), xml), Progress.NONE));
+          recovery.restore(Files.writeString(directory.resolve("dump.xml"), xml), Progress.NONE));
     }
   }
 

@@ -35,14 +35,14 @@ class LargeDeletionIT {
   private static final int BLOCKS = 60_000;
   private static final int LARGE = 50_000;
 
-  @TempDir private Path folder;
+  @TempDir private Path directory;
 
   private PoolFiles files;
   private Volumes volumes;
 
   @BeforeEach
   void createALargeVolume() throws IOException {
-    files = PoolFiles.in(Files.createDirectory(folder.resolve("pool")));
+    files = PoolFiles.in(Files.createDirectory(directory.resolve("pool")));
     var format =
         new Volumes.Format(
             BLOCK, BLOCKS * BLOCK, 8 << 20, PoolOptions.DEFAULT.withErrorIfNoSpace(true));
@@ -186,8 +186,7 @@ class LargeDeletionIT {
     volumes.delete("large", steps);
     assertThat(cut).hasSizeGreaterThan(3);
     var beforeItsEndWasWrittenDown = copy("after");
-    Files.copy(
-        cut.getFirst().catalogue(), beforeItsEndWasWrittenDown.catalogue(), REPLACE_EXISTING);
+    Files.copy(cut.getFirst().catalog(), beforeItsEndWasWrittenDown.catalog(), REPLACE_EXISTING);
     cut.add(beforeItsEndWasWrittenDown);
     for (var pool : cut) {
       assertThatAllIsGivenBack(pool, 10);
@@ -195,9 +194,9 @@ class LargeDeletionIT {
   }
 
   private PoolFiles copy(String name) throws IOException {
-    var copy = PoolFiles.in(Files.createDirectory(folder.resolve(name)));
+    var copy = PoolFiles.in(Files.createDirectory(directory.resolve(name)));
     Files.copy(files.metadata(), copy.metadata());
-    Files.copy(files.catalogue(), copy.catalogue());
+    Files.copy(files.catalog(), copy.catalog());
     return copy;
   }
 

@@ -39,13 +39,13 @@ class VolumesBadInputTest {
   private static final long MIB = 1 << 20;
   private static final PoolOptions READ_ONLY = PoolOptions.DEFAULT.withReadOnly(true);
 
-  @TempDir private Path folder;
+  @TempDir private Path directory;
 
   private PoolFiles files;
 
   @BeforeEach
   void create() throws IOException {
-    files = PoolFiles.in(folder);
+    files = PoolFiles.in(directory);
     try (var volumes = Volumes.create(files, format(8 * MIB, MIB))) {
       volumes.createVolume("v", 4 * MIB, Set.of(), null, null);
       try (var device = volumes.open("v")) {
@@ -66,10 +66,10 @@ class VolumesBadInputTest {
         .isEqualTo(255L * 16_320 * 4096);
   }
 
-  /// Every file of the folder with what is in it.
-  private static Map<String, Integer> content(Path folder) throws IOException {
+  /// Every file of the directory with what is in it.
+  private static Map<String, Integer> content(Path directory) throws IOException {
     var content = new TreeMap<String, Integer>();
-    try (var paths = Files.walk(folder)) {
+    try (var paths = Files.walk(directory)) {
       for (var path : paths.filter(Files::isRegularFile).toList()) {
         content.put(path.toString(), Arrays.hashCode(Files.readAllBytes(path)));
       }
@@ -85,13 +85,13 @@ class VolumesBadInputTest {
 
   private void assertRefused(
       Class<? extends StorageException> type, String word, PoolOptions options) throws IOException {
-    var before = content(folder);
+    var before = content(directory);
     assertThatThrownBy(() -> Volumes.open(files, options))
         .isInstanceOf(type)
         .hasMessageContaining(word)
         .message()
         .doesNotContain("\n");
-    assertThat(content(folder)).isEqualTo(before);
+    assertThat(content(directory)).isEqualTo(before);
   }
 
   private void changeMetadata(int offset, int value) throws IOException {
@@ -108,7 +108,7 @@ class VolumesBadInputTest {
 
   @Test
   void missingFiles() throws IOException {
-    Files.move(files.data(), folder.resolve("elsewhere"));
+    Files.move(files.data(), directory.resolve("elsewhere"));
     assertRefused(StorageException.NotFound.class, "pool.data");
     Files.move(files.metadata(), files.data());
     assertRefused(StorageException.NotFound.class, "pool.meta");
@@ -149,11 +149,11 @@ class VolumesBadInputTest {
 
   @Test
   void theDataWhereTheMetadataBelongs() throws IOException {
-    var swapped = new PoolFiles(files.data(), files.metadata(), folder.resolve("none"));
+    var swapped = new PoolFiles(files.data(), files.metadata(), directory.resolve("none"));
 
     assertThatThrownBy(() -> Volumes.open(swapped, null))
         .isInstanceOf(StorageException.Damaged.class);
-    assertThat(folder.resolve("none")).doesNotExist();
+    assertThat(directory.resolve("none")).doesNotExist();
   }
 
   @Test
@@ -205,11 +205,11 @@ class VolumesBadInputTest {
   }
 
   @Test
-  void aForeignCatalogue() throws IOException {
-    Files.writeString(files.catalogue(), "my list of volumes\n");
+  void aForeignCatalog() throws IOException {
+    Files.writeString(files.catalog(), "my list of volumes\n");
 
-    assertRefused(StorageException.Damaged.class, "not a Lumeo catalogue");
-    Files.delete(files.catalogue());
+    assertRefused(StorageException.Damaged.class, "not a Lumeo catalog");
+    Files.delete(files.catalog());
     try (var volumes = Volumes.open(files, null)) {
       assertThat(volumes.list()).extracting(Volume::name).containsExactly("thin-0", "thin-1");
       assertThat(volumes.get("thin-0").sizeBytes()).isEqualTo(MIB);
@@ -238,17 +238,17 @@ class VolumesBadInputTest {
   /// Each of the two files is locked: another pool's metadata beside this data changes nothing.
   @Test
   void dataThatAnotherPoolHasOpenIsNotTaken() throws IOException {
-    var other = PoolFiles.in(Files.createDirectory(folder.resolve("other")));
+    var other = PoolFiles.in(Files.createDirectory(directory.resolve("other")));
     Volumes.create(other, format(8 * MIB, MIB)).close();
-    var mixed = new PoolFiles(other.metadata(), files.data(), other.catalogue());
-    var fresh = PoolFiles.of(folder.resolve("fresh.meta"), files.data());
+    var mixed = new PoolFiles(other.metadata(), files.data(), other.catalog());
+    var fresh = PoolFiles.of(directory.resolve("fresh.meta"), files.data());
 
     try (var first = Volumes.open(files, null)) {
-      var before = content(folder);
+      var before = content(directory);
       assertBusyData(() -> Volumes.open(mixed, null).close());
       assertBusyData(() -> Volumes.open(mixed, READ_ONLY).close());
       assertBusyData(() -> Volumes.create(fresh, format(8 * MIB, MIB)).close());
-      assertThat(content(folder)).isEqualTo(before);
+      assertThat(content(directory)).isEqualTo(before);
       assertThat(first.list()).hasSize(2);
     }
     Volumes.open(other, null).close();
@@ -263,7 +263,7 @@ class VolumesBadInputTest {
 
   @Test
   void openingAndClosingWritesNothing() throws IOException {
-    var before = content(folder);
+    var before = content(directory);
 
     try (var volumes = Volumes.open(files, null)) {
       assertThat(volumes.list()).hasSize(2);
@@ -275,13 +275,13 @@ class VolumesBadInputTest {
     Volumes.check(files, Progress.NONE);
     MetadataTools.dump(files, OutputStream.nullOutputStream(), Progress.NONE);
 
-    assertThat(content(folder)).isEqualTo(before);
+    assertThat(content(directory)).isEqualTo(before);
   }
 
   @Test
   void aPoolOpenedReadOnlyRefusesEveryChangeAndWritesNothing() throws IOException {
-    Files.delete(files.catalogue());
-    var before = content(folder);
+    Files.delete(files.catalog());
+    var before = content(directory);
 
     try (var volumes = Volumes.open(files, READ_ONLY)) {
       assertReadOnly(() -> volumes.createVolume("w", MIB, Set.of(), null, null));
@@ -304,7 +304,7 @@ class VolumesBadInputTest {
       }
     }
 
-    assertThat(content(folder)).isEqualTo(before);
+    assertThat(content(directory)).isEqualTo(before);
   }
 
   private interface Step {
@@ -316,9 +316,9 @@ class VolumesBadInputTest {
   }
 
   @Test
-  void aPoolThatNeedsACheckKeepsItsCatalogue() throws IOException {
+  void aPoolThatNeedsACheckKeepsItsCatalog() throws IOException {
     changeMetadata(MetadataImage.FLAGS, 1);
-    var old = folder.resolve("old");
+    var old = directory.resolve("old");
     try (var metadata = FileDevice.open(files.metadata(), FileDevice.Access.READ_ONLY)) {
       assertThat(metadata.sizeBytes()).isEqualTo(MIB);
     }
@@ -350,24 +350,24 @@ class VolumesBadInputTest {
 
   @Test
   void aPoolIsNotMadeOverAnother() throws IOException {
-    var before = content(folder);
+    var before = content(directory);
     assertThatThrownBy(() -> Volumes.create(files, format(100 * MIB, 2 * MIB)))
         .isInstanceOf(StorageException.AlreadyExists.class)
-        .hasMessageContaining("pool.catalogue");
-    assertThat(content(folder)).isEqualTo(before);
+        .hasMessageContaining("pool.catalog");
+    assertThat(content(directory)).isEqualTo(before);
 
-    Files.delete(files.catalogue());
-    before = content(folder);
+    Files.delete(files.catalog());
+    before = content(directory);
     assertThatThrownBy(() -> Volumes.create(files, format(100 * MIB, 2 * MIB)))
         .isInstanceOf(StorageException.AlreadyExists.class)
         .hasMessageContaining("pool.meta");
-    assertThat(content(folder)).as("not even grown").isEqualTo(before);
+    assertThat(content(directory)).as("not even grown").isEqualTo(before);
     assertThat(Files.size(files.data())).isEqualTo(8 * MIB);
   }
 
   @Test
   void aPoolThatCannotBeMadeLeavesNothing() throws IOException {
-    var empty = Files.createDirectory(folder.resolve("empty"));
+    var empty = Files.createDirectory(directory.resolve("empty"));
     var there = PoolFiles.in(empty);
     for (long block : new long[] {0, -1, 512, 32 << 10, (64 << 10) + 512, 96 << 10, 2L << 30}) {
       assertThatThrownBy(
@@ -389,30 +389,30 @@ class VolumesBadInputTest {
     }
     assertThat(empty).isEmptyDirectory();
     assertThatThrownBy(
-            () -> Volumes.create(PoolFiles.in(folder.resolve("missing")), format(MIB, MIB)))
+            () -> Volumes.create(PoolFiles.in(directory.resolve("missing")), format(MIB, MIB)))
         .isInstanceOf(StorageException.NotFound.class);
   }
 
   @Test
   void aPoolIsMadeOnFilesThatAreThere() throws IOException {
-    var other = Files.createDirectory(folder.resolve("other"));
+    var other = Files.createDirectory(directory.resolve("other"));
     var there = PoolFiles.of(other.resolve("m"), other.resolve("d"));
     Files.write(there.metadata(), new byte[(int) MIB]);
     Files.write(there.data(), new byte[(int) (5 * MIB)]);
     var format = new Volumes.Format(BLOCK, 0, 0, PoolOptions.DEFAULT);
-    var nowhere = there.withCatalogue(other.resolve("missing/catalogue"));
+    var nowhere = there.withCatalog(other.resolve("missing/catalog"));
     assertThatThrownBy(() -> Volumes.create(nowhere, format)).isInstanceOf(IOException.class);
 
     try (var volumes = Volumes.create(there, format)) {
       assertThat(volumes.status().dataTotalBytes()).isEqualTo(5 * MIB);
       assertThat(volumes.status().metadataTotalBytes()).isEqualTo(MIB);
     }
-    assertThat(other.toFile().list()).containsExactlyInAnyOrder("m", "d", "m.catalogue");
+    assertThat(other.toFile().list()).containsExactlyInAnyOrder("m", "d", "m.catalog");
   }
 
   @Test
   void theMetadataIsAsLargeAsTheDataWillNeed() throws IOException {
-    var other = Files.createDirectory(folder.resolve("other"));
+    var other = Files.createDirectory(directory.resolve("other"));
     var options = PoolOptions.DEFAULT.withAutoExtension(new AutoExtension(MIB, (1L << 20) * BLOCK));
     try (var volumes =
         Volumes.create(PoolFiles.in(other), new Volumes.Format(BLOCK, 8 * MIB, 0, options))) {
@@ -423,12 +423,12 @@ class VolumesBadInputTest {
 
   // Crashes between the two files
 
-  /// The catalogue is cut at every byte, as the machine can stop while it is written; the metadata
-  /// is that of before the batch, or of after it.
+  /// The catalog is cut at every byte, as the machine can stop while it is written; the metadata is
+  /// that of before the batch, or of after it.
   @Test
   void aBatchIsThereWholeOrNotAtAllWhereverTheMachineStopped() throws IOException {
     var before = Files.readAllBytes(files.metadata());
-    long begin = Files.size(files.catalogue());
+    long begin = Files.size(files.catalog());
     try (var volumes = Volumes.open(files, null)) {
       volumes.createSnapshots(
           java.util.List.of(
@@ -437,17 +437,17 @@ class VolumesBadInputTest {
               new Volumes.SnapshotRequest("c", volumes.get("v").id(), Set.of())));
     }
     var after = Files.readAllBytes(files.metadata());
-    var catalogue = Files.readAllBytes(files.catalogue());
-    for (int length = (int) begin; length <= catalogue.length; length++) {
+    var catalog = Files.readAllBytes(files.catalog());
+    for (int length = (int) begin; length <= catalog.length; length++) {
       Files.write(files.metadata(), before);
-      Files.write(files.catalogue(), Arrays.copyOf(catalogue, length));
+      Files.write(files.catalog(), Arrays.copyOf(catalog, length));
       try (var volumes = Volumes.open(files, null)) {
         assertThat(volumes.list()).extracting(Volume::name).containsExactly("v", "s");
         assertThat(volumes.createVolume("a", MIB, Set.of(), null, null).name()).isEqualTo("a");
       }
     }
     Files.write(files.metadata(), after);
-    Files.write(files.catalogue(), catalogue);
+    Files.write(files.catalog(), catalog);
     try (var volumes = Volumes.open(files, null)) {
       assertThat(volumes.list()).extracting(Volume::name).containsExactly("v", "s", "a", "b", "c");
     }
@@ -455,11 +455,11 @@ class VolumesBadInputTest {
 
   @Test
   void aDeletionThatWasCommittedIsOneThoughItsEntryIsThere() throws IOException {
-    var catalogue = Files.readAllBytes(files.catalogue());
+    var catalog = Files.readAllBytes(files.catalog());
     try (var volumes = Volumes.open(files, null)) {
       volumes.delete("v", Progress.NONE);
     }
-    Files.write(files.catalogue(), catalogue);
+    Files.write(files.catalog(), catalog);
 
     try (var volumes = Volumes.open(files, null)) {
       assertThat(volumes.list()).extracting(Volume::name).containsExactly("s");

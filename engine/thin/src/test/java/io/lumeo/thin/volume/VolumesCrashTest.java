@@ -7,8 +7,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.lumeo.testing.CrashingDisk;
 import io.lumeo.testing.Fault;
 import io.lumeo.testing.SeededTest;
+import io.lumeo.thin.CrashingDirectory;
 import io.lumeo.thin.CrashingFileSystem;
-import io.lumeo.thin.CrashingFolder;
 import io.lumeo.thin.Pool;
 import io.lumeo.thin.PoolOptions;
 import io.lumeo.thin.Progress;
@@ -29,9 +29,9 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// Cuts the power at every operation on metadata, data and catalogue together, under random
-/// histories of what is done to named volumes: each change is found whole or not at all, and once
-/// it was answered it is found.
+/// Cuts the power at every operation on metadata, data and catalog together, under random histories
+/// of what is done to named volumes: each change is found whole or not at all, and once it was
+/// answered it is found.
 class VolumesCrashTest {
   private static final int MAX_BLOCKS = 8;
   private static final int DATA_BLOCKS = 200;
@@ -39,7 +39,7 @@ class VolumesCrashTest {
   private static final int MANY = 10;
   private static final int CRASHES_AT_EACH = 3;
 
-  /// Names are short, so this many changes of tags make the catalogue be written anew soon.
+  /// Names are short, so this many changes of tags make the catalog be written anew soon.
   private static final int HISTORY = 240;
 
   /// A volume as it is found: what is in the first bytes of each block that it could have, beyond
@@ -90,7 +90,7 @@ class VolumesCrashTest {
     private final Random random;
     private final CrashingDisk metadata = new CrashingDisk(1 << 20);
     private final CrashingDisk data = new CrashingDisk((long) DATA_BLOCKS * BLOCK);
-    private final CrashingFolder folder = new CrashingFolder();
+    private final CrashingDirectory directory = new CrashingDirectory();
     private final List<String> log = new ArrayList<>();
 
     /// What the volumes are, and what may be found of them after a crash now.
@@ -107,11 +107,11 @@ class VolumesCrashTest {
 
     void run() throws IOException {
       Pool.format(metadata, data, BLOCK);
-      var files = files(folder);
-      try (var catalogue = Catalogue.open(files.catalogue())) {
-        catalogue.begin(PoolOptions.DEFAULT, 64 << 10, Instant.EPOCH);
+      var files = files(directory);
+      try (var catalog = Catalog.open(files.catalog())) {
+        catalog.begin(PoolOptions.DEFAULT, 64 << 10, Instant.EPOCH);
       }
-      try (var volumes = open(folder, metadata, data)) {
+      try (var volumes = open(directory, metadata, data)) {
         settle(now);
         create(volumes);
         var first = now.keySet().iterator().next();
@@ -129,30 +129,30 @@ class VolumesCrashTest {
         inject(Fault.NONE);
       }
       assertThat(crashes).as("crashes").isGreaterThan(500);
-      assertThat(look(folder, metadata.copy(), data.copy())).isEqualTo(now);
+      assertThat(look(directory, metadata.copy(), data.copy())).isEqualTo(now);
     }
 
     private void inject(Fault fault) {
       metadata.inject(fault);
       data.inject(fault);
-      folder.inject(fault);
+      directory.inject(fault);
     }
 
-    private static PoolFiles files(CrashingFolder folder) {
+    private static PoolFiles files(CrashingDirectory directory) {
       return PoolFiles.of(Path.of("pool.meta"), Path.of("pool.data"))
-          .withCatalogue(new CrashingFileSystem(folder).path("pool.catalogue"));
+          .withCatalog(new CrashingFileSystem(directory).path("pool.catalog"));
     }
 
-    private static Volumes open(CrashingFolder folder, CrashingDisk metadata, CrashingDisk data)
-        throws IOException {
-      return Volumes.open(files(folder), metadata, data, null, new SimulatedPoolClock());
+    private static Volumes open(
+        CrashingDirectory directory, CrashingDisk metadata, CrashingDisk data) throws IOException {
+      return Volumes.open(files(directory), metadata, data, null, new SimulatedPoolClock());
     }
 
     private void crash() {
       crashes++;
       var chance = new Random(random.nextLong());
       try {
-        var found = look(folder.crash(chance), metadata.crash(chance), data.crash(chance));
+        var found = look(directory.crash(chance), metadata.crash(chance), data.crash(chance));
         if (!possible.contains(found)) {
           throw new AssertionError("%s is found, possible are %s".formatted(found, possible));
         }
@@ -163,9 +163,9 @@ class VolumesCrashTest {
 
     /// What is found of every volume, by a Lumeo that makes each as large as it can be.
     private static Map<String, Found> look(
-        CrashingFolder folder, CrashingDisk metadata, CrashingDisk data) throws IOException {
+        CrashingDirectory directory, CrashingDisk metadata, CrashingDisk data) throws IOException {
       var found = new TreeMap<String, Found>();
-      try (var volumes = open(folder, metadata, data)) {
+      try (var volumes = open(directory, metadata, data)) {
         for (var volume : volumes.list()) {
           int blocks = (int) (volume.sizeBytes() / BLOCK);
           if (!volume.isSnapshot()) {

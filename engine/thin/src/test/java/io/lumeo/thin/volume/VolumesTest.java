@@ -54,7 +54,7 @@ class VolumesTest {
   private static final long BLOCK = 64 << 10;
   private static final long MIB = 1 << 20;
 
-  @TempDir private Path folder;
+  @TempDir private Path directory;
 
   PoolFiles files;
   private Volumes volumes;
@@ -62,7 +62,7 @@ class VolumesTest {
 
   @BeforeEach
   void create() throws IOException {
-    files = PoolFiles.in(folder);
+    files = PoolFiles.in(directory);
     volumes = Volumes.create(files, format(), clock);
   }
 
@@ -969,7 +969,7 @@ class VolumesTest {
 
   @Test
   void anExternalOriginShowsThroughUntilItIsWrittenOver() throws IOException {
-    var base = folder.resolve("base.img");
+    var base = directory.resolve("base.img");
     Files.write(base, filled(MIB + 700, 6).toArray(ValueLayout.JAVA_BYTE));
     volumes.createVolume("v", 2 * MIB, Set.of(), null, base.toString());
     assertThat(byteAt("v", MIB + 699)).isEqualTo(6);
@@ -1008,7 +1008,7 @@ class VolumesTest {
 
   @Test
   void rollingBackToAnotherVolumesSnapshotTakesOverItsExternalOrigin() throws IOException {
-    var base = folder.resolve("base.img");
+    var base = directory.resolve("base.img");
     Files.write(base, filled(MIB, 6).toArray(ValueLayout.JAVA_BYTE));
     volumes.createVolume("v", MIB, Set.of(), null, base.toString());
     snapshot("s", "v");
@@ -1024,17 +1024,17 @@ class VolumesTest {
 
   /// As a power cut leaves it just before a rollback would be written down as done.
   private void forgetTheLastChange() throws IOException {
-    try (var catalogue = Catalogue.open(files.catalogue())) {
-      catalogue.withdrawNote();
+    try (var catalog = Catalog.open(files.catalog())) {
+      catalog.withdrawNote();
     }
-    var lines = Files.readAllLines(files.catalogue());
-    Files.write(files.catalogue(), lines.subList(0, lines.size() - 1));
+    var lines = Files.readAllLines(files.catalog());
+    Files.write(files.catalog(), lines.subList(0, lines.size() - 1));
   }
 
   @Test
   void whoseRollbackWasDoneWhenThePowerWasCutHasTheSizeAndTheExternalOriginOfItsContent()
       throws IOException {
-    var base = folder.resolve("base.img");
+    var base = directory.resolve("base.img");
     Files.write(base, filled(MIB, 6).toArray(ValueLayout.JAVA_BYTE));
     volumes.createVolume("v", MIB, Set.of(), null, base.toString());
     snapshot("s", "v");
@@ -1056,7 +1056,7 @@ class VolumesTest {
 
   @Test
   void whoseRollbackWasNotDoneWhenThePowerWasCutIsWhatItWas() throws IOException {
-    var base = folder.resolve("base.img");
+    var base = directory.resolve("base.img");
     Files.write(base, filled(4 * MIB, 6).toArray(ValueLayout.JAVA_BYTE));
     volumes.createVolume("v", 4 * MIB, Set.of(), null, base.toString());
     snapshot("s", "v");
@@ -1083,7 +1083,7 @@ class VolumesTest {
 
   @Test
   void aRollbackToWhatMissesItsExternalOriginChangesNothing() throws IOException {
-    var base = folder.resolve("base.img");
+    var base = directory.resolve("base.img");
     Files.write(base, filled(MIB, 6).toArray(ValueLayout.JAVA_BYTE));
     volumes.createVolume("v", 2 * MIB, Set.of(), null, base.toString());
     snapshot("s", "v");
@@ -1101,8 +1101,8 @@ class VolumesTest {
 
   @Test
   void aMissingExternalOriginIsToldAtOnce() throws IOException {
-    assertThatThrownBy(
-            () -> volumes.createVolume("v", MIB, Set.of(), null, folder.resolve("no").toString()))
+    assertThatThrownBy(() ->
+            volumes.createVolume("v", MIB, Set.of(), null, directory.resolve("no").toString()))
         .isInstanceOf(StorageException.NotFound.class);
     assertThat(names()).isEmpty();
   }
@@ -1140,7 +1140,7 @@ class VolumesTest {
   void twoPoolsMadeInOnePlaceAreNotTheSame() throws IOException {
     var first = volumes.uuid();
     volumes.close();
-    for (var file : List.of(files.metadata(), files.data(), files.catalogue())) {
+    for (var file : List.of(files.metadata(), files.data(), files.catalog())) {
       Files.delete(file);
     }
     clock.advance(Duration.ofSeconds(1));

@@ -9,7 +9,7 @@ import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.util.Arrays;
 
-/// The answer to a BLOCK_STATUS in one metadata context: neighbours of equal flags are told as one.
+/// The answer to a BLOCK_STATUS in one metadata context: neighbors of equal flags are told as one.
 final class BlockStatus {
   /// The answer may be shorter than the question; with so many it fits into the smallest buffer
   /// that a connection has for its replies.

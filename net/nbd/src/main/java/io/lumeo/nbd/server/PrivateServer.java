@@ -17,11 +17,11 @@ public final class PrivateServer implements Closeable {
   private static final String EXPORT = "clone";
   private static final String SOCKET = "nbd.sock";
 
-  private final Path folder;
+  private final Path directory;
   private final NbdServer server;
 
-  private PrivateServer(Path folder, NbdServer server) {
-    this.folder = folder;
+  private PrivateServer(Path directory, NbdServer server) {
+    this.directory = directory;
     this.server = server;
   }
 
@@ -30,24 +30,25 @@ public final class PrivateServer implements Closeable {
   /// @param device which the caller closes, after this
   public static PrivateServer start(BlockDevice device) throws IOException {
     // Mode 0700, and a path that is short enough for a socket.
-    var parent = parentFolder(System.getenv("RUNTIME_DIRECTORY"));
-    var folder = Files.createTempDirectory(parent, "lumeo-inspect-").toAbsolutePath();
+    var parent = parentDirectory(System.getenv("RUNTIME_DIRECTORY"));
+    var directory = Files.createTempDirectory(parent, "lumeo-inspect-").toAbsolutePath();
     try {
-      var socket = UnixDomainSocketAddress.of(folder.resolve(SOCKET));
+      var socket = UnixDomainSocketAddress.of(directory.resolve(SOCKET));
       return new PrivateServer(
-          folder, NbdServer.builder(new OnlyExport(EXPORT, device)).listen(socket).start());
+          directory, NbdServer.builder(new OnlyExport(EXPORT, device)).listen(socket).start());
     } catch (IOException e) {
-      Files.deleteIfExists(folder);
+      Files.deleteIfExists(directory);
       throw e;
     }
   }
 
   /// A service of systemd may have a `/tmp` of its own, where the root helper would find no socket.
-  /// Its runtime folder is seen by both.
+  /// Its runtime directory is seen by both.
   ///
-  /// @param runtimeFolders as systemd.exec(5) names them, between colons; null outside a service
-  static Path parentFolder(@Nullable String runtimeFolders) {
-    var first = Path.of(runtimeFolders == null ? "" : runtimeFolders.split(":", -1)[0]);
+  /// @param runtimeDirectories as systemd.exec(5) names them, between colons; null outside a
+  ///   service
+  static Path parentDirectory(@Nullable String runtimeDirectories) {
+    var first = Path.of(runtimeDirectories == null ? "" : runtimeDirectories.split(":", -1)[0]);
     return first.isAbsolute() && Files.isWritable(first)
         ? first
         : Path.of(System.getProperty("java.io.tmpdir"));
@@ -55,7 +56,7 @@ public final class PrivateServer implements Closeable {
 
   /// As NBD clients write it.
   public String address() {
-    return "nbd+unix:///" + EXPORT + "?socket=" + folder.resolve(SOCKET);
+    return "nbd+unix:///" + EXPORT + "?socket=" + directory.resolve(SOCKET);
   }
 
   @Override
@@ -63,7 +64,7 @@ public final class PrivateServer implements Closeable {
     try {
       server.close();
     } finally {
-      Files.deleteIfExists(folder);
+      Files.deleteIfExists(directory);
     }
   }
 

@@ -8,12 +8,12 @@ import org.junit.jupiter.api.io.TempDir;
 
 class PrivateServerTest {
   @Test
-  void theSocketOfAServiceIsInItsRuntimeFolder(@TempDir Path runtime) {
+  void theSocketOfAServiceIsInItsRuntimeDirectory(@TempDir Path runtime) {
     var temporary = Path.of(System.getProperty("java.io.tmpdir"));
 
-    assertThat(PrivateServer.parentFolder(runtime + ":/run/other")).isEqualTo(runtime);
-    assertThat(PrivateServer.parentFolder(runtime + "/gone")).isEqualTo(temporary);
-    assertThat(PrivateServer.parentFolder("")).isEqualTo(temporary);
-    assertThat(PrivateServer.parentFolder(null)).isEqualTo(temporary);
+    assertThat(PrivateServer.parentDirectory(runtime + ":/run/other")).isEqualTo(runtime);
+    assertThat(PrivateServer.parentDirectory(runtime + "/gone")).isEqualTo(temporary);
+    assertThat(PrivateServer.parentDirectory("")).isEqualTo(temporary);
+    assertThat(PrivateServer.parentDirectory(null)).isEqualTo(temporary);
   }
 }

@@ -342,17 +342,17 @@ class ProviderTest {
   }
 
   @Test
-  void aHousesOwnAuthorityIsBelievedWhenItIsNamed(@TempDir Path folder) throws Exception {
+  void aHousesOwnAuthorityIsBelievedWhenItIsNamed(@TempDir Path directory) throws Exception {
     other.close();
-    other = OpenIdProvider.startWithTls(folder);
+    other = OpenIdProvider.startWithTls(directory);
     provider = provider("groups", PATIENCE);
     assertUnavailable("cannot be asked");
 
-    authority = folder.resolve(OpenIdProvider.CERTIFICATE);
+    authority = directory.resolve(OpenIdProvider.CERTIFICATE);
     provider = provider("groups", PATIENCE);
     assertThat(provider.begin(Attempt.begin(random), BACK)).hasScheme("https");
 
-    authority = folder.resolve("none");
+    authority = directory.resolve("none");
     provider = provider("groups", PATIENCE);
     assertUnavailable("whose certificates it is to believe");
   }

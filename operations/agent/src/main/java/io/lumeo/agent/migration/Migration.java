@@ -54,7 +54,8 @@ public record Migration(PolicySettings policy, MigrationSettings settings) {
     for (var bringing : allOf(configuration)) {
       if (volume.tags().contains(bringing.tag())) {
         var host = bringing.sourceHost(configuration);
-        var system = host.location().directory().map(Address::systemOf).orElse(host.name());
+        var system =
+            host.location().selectingDirectory().map(Address::systemOf).orElse(host.name());
         throw new StorageFailure.Refused(
             "the migration that brought %s here is not finished".formatted(volume.name()),
             RemedyAction.FINISH_MIGRATION

@@ -53,9 +53,10 @@ public record MovedVolume(
         notes);
   }
 
-  /// A host's folder, if it has one, is understood in any configuration.
+  /// A host's directory, if it has one, is understood in any configuration.
   private static NameResolver names(HostSetup host, Inventory seen, String name) {
-    var system = host.settings().location().directory().map(Address::systemOf).orElse(name);
+    var system =
+        host.settings().location().selectingDirectory().map(Address::systemOf).orElse(name);
     return new NameResolver(seen, system);
   }
 

@@ -64,17 +64,18 @@ public record SnapshotOperations(
     return changes.attempt(host.system(), intent, change, reason, progress);
   }
 
-  /// Copies files and folders out of a snapshot.
+  /// Copies files and directories out of a snapshot.
   ///
   /// @param files from the root of its file system
-  /// @param folder where they are copied to, on the host that has the snapshot
+  /// @param directory where they are copied to, on the host that has the snapshot
   /// @throws StorageFailure if the snapshot cannot be looked into
   /// @throws IOException if it cannot be recorded; before it, nothing is copied then
   public Inspection files(
-      HostSetup host, Volume snapshot, List<String> files, Path folder, Progress progress)
+      HostSetup host, Volume snapshot, List<String> files, Path directory, Progress progress)
       throws StorageFailure, IOException {
-    var request = new InspectionRequest(snapshot.uuid(), false, List.of(), Map.of(), files, folder);
-    var what = "%s out of %s to %s".formatted(String.join(", ", files), snapshot.name(), folder);
+    var request =
+        new InspectionRequest(snapshot.uuid(), false, List.of(), Map.of(), files, directory);
+    var what = "%s out of %s to %s".formatted(String.join(", ", files), snapshot.name(), directory);
     return copyOut(host, request, what, progress);
   }
 

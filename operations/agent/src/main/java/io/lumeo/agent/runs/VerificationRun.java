@@ -33,9 +33,9 @@ import java.util.stream.Collectors;
 /// Verifies a policy's newest snapshot of each volume: checks its file system, sentinel files and
 /// checksums.
 public final class VerificationRun {
-  private static final String FOLDER = "lumeo-manifest-";
-  private static final Pattern OWN_FOLDER =
-      Pattern.compile("/(?:.+/)?" + FOLDER + "[A-Za-z0-9]{10}");
+  private static final String DIRECTORY = "lumeo-manifest-";
+  private static final Pattern OWN_DIRECTORY =
+      Pattern.compile("/(?:.+/)?" + DIRECTORY + "[A-Za-z0-9]{10}");
 
   private final RunContext context;
   private final Progress progress;
@@ -169,7 +169,7 @@ public final class VerificationRun {
     var request = new InspectionRequest(uuid, true, sentinels, sums, List.of(), null);
     var inspection = context.system().inspect(request, progress);
     findings.addAll(inspection.findings());
-    if (inspection.recognisedNothing() && inspection.verdict() != Verdict.FAILED) {
+    if (inspection.recognizedNothing() && inspection.verdict() != Verdict.FAILED) {
       lostSinceEarlier(uuid).ifPresent(findings::add);
     }
     return judged(name, new Inspection(findings, List.of()));
@@ -210,11 +210,11 @@ public final class VerificationRun {
   }
 
   private boolean hasSignature(String uuid) throws StorageFailure {
-    // Any path will do: whether it is there or not, the answer says if something was recognised.
+    // Any path will do: whether it is there or not, the answer says if something was recognized.
     var request = new InspectionRequest(uuid, false, List.of("/etc"), Map.of(), List.of(), null);
     boolean isNotedHere = context.inspected().add(uuid);
     try {
-      return !context.system().inspect(request, progress).recognisedNothing();
+      return !context.system().inspect(request, progress).recognizedNothing();
     } catch (StorageFailure.Unsupported encrypted) {
       return true;
     } catch (StorageFailure.Cancelled e) {
@@ -261,14 +261,14 @@ public final class VerificationRun {
         .collect(Collectors.joining("; "));
   }
 
-  /// Reads a file of the snapshot through a temporary folder on the host.
+  /// Reads a file of the snapshot through a temporary directory on the host.
   private String copiedOut(String uuid, Path file) throws StorageFailure, InterruptedException {
-    var folder = answer(Command.of("mktemp", "-d", "-t", FOLDER + "XXXXXXXXXX")).strip();
-    if (!OWN_FOLDER.matcher(folder).matches()) {
+    var directory = answer(Command.of("mktemp", "-d", "-t", DIRECTORY + "XXXXXXXXXX")).strip();
+    if (!OWN_DIRECTORY.matcher(directory).matches()) {
       // It is removed afterwards, so it must be the one that was asked for.
       throw new StorageFailure.CommandFailed(
-          "mktemp on %s made no folder of its own but says: %s"
-              .formatted(context.name(), Words.printable(folder)));
+          "mktemp on %s made no directory of its own but says: %s"
+              .formatted(context.name(), Words.printable(directory)));
     }
     try {
       var inspection =
@@ -276,7 +276,12 @@ public final class VerificationRun {
               .system()
               .inspect(
                   new InspectionRequest(
-                      uuid, false, List.of(), Map.of(), List.of(file.toString()), Path.of(folder)),
+                      uuid,
+                      false,
+                      List.of(),
+                      Map.of(),
+                      List.of(file.toString()),
+                      Path.of(directory)),
                   progress);
       if (inspection.verdict() == Verdict.NOT_VERIFIABLE) {
         throw new StorageFailure.Unsupported(words(inspection.findings()));
@@ -287,7 +292,7 @@ public final class VerificationRun {
       }
       return answer(Command.of("cat", "--", inspection.copied().getFirst()));
     } finally {
-      answer(Command.of("rm", "-rf", "--", folder));
+      answer(Command.of("rm", "-rf", "--", directory));
     }
   }
 

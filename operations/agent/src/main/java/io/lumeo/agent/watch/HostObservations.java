@@ -162,7 +162,7 @@ final class HostObservations {
     return Optional.ofNullable(volume.fileSystem())
         .filter(fileSystem -> fileSystem.usage() != null)
         .map(FileSystem::mountPoint)
-        .map(folder -> with(labels(inventory, volume), "mountpoint", folder))
+        .map(directory -> with(labels(inventory, volume), "mountpoint", directory))
         .map(labels ->
             new Filling(
                 FILESYSTEM_BURN_TIME_TO_FULL_SECONDS, FILESYSTEM_TIME_TO_FULL_SECONDS, labels));

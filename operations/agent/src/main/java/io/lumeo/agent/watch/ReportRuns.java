@@ -128,7 +128,7 @@ final class ReportRuns implements PeriodicJob {
           case HTML -> html;
           case MARKDOWN -> markdown;
         };
-    var file = folder(current).write(run, report.format(), text).toString();
+    var file = directory(current).write(run, report.format(), text).toString();
     var posts = new ArrayList<PendingDelivery>();
     for (var channel : report.channels()) {
       posts.add(
@@ -167,7 +167,7 @@ final class ReportRuns implements PeriodicJob {
                         "the configuration has no report '%s'".formatted(name.get())));
     var text = HtmlReport.of(make(current, settings, now.minus(period), now));
     var run = new RunKey(settings.name(), now.truncatedTo(ChronoUnit.MILLIS));
-    var file = folder(current).write(run, ReportSettings.Format.HTML, text);
+    var file = directory(current).write(run, ReportSettings.Format.HTML, text);
     store.made(
         settings.name(),
         run.scheduledAt(),
@@ -178,8 +178,8 @@ final class ReportRuns implements PeriodicJob {
     return new MadeReport(settings.name(), now.minus(period), run.scheduledAt(), file);
   }
 
-  private static ReportFolder folder(Configuration current) {
-    return new ReportFolder(current.state().resolve("reports"));
+  private static ReportDirectory directory(Configuration current) {
+    return new ReportDirectory(current.state().resolve("reports"));
   }
 
   /// A report of this moment.

@@ -44,14 +44,14 @@ import org.junit.jupiter.api.io.TempDir;
 class ChangeServiceTest {
   private static final Author ANNA = Author.byHand("uid:0", "anna", "local");
 
-  @TempDir Path folder;
+  @TempDir Path directory;
   private Workplace place;
   private MemorySystem system;
   private String home;
 
   @BeforeEach
   void open() throws IOException {
-    place = new Workplace(folder);
+    place = new Workplace(directory);
     system = new MemorySystem("host", place.time).group("vg0", 100 * GIB);
     system.thinPool("vg0", "thin", 50 * GIB, GIB);
     home = system.thinVolume("thin", "home", 10 * GIB);
@@ -346,7 +346,7 @@ class ChangeServiceTest {
 
     assertThatThrownBy(() -> attempt(snapshot("one"))).isInstanceOf(IOException.class);
     assertThat(system.applied()).isEmpty();
-    place = new Workplace(folder);
+    place = new Workplace(directory);
     assertThat(place.recorder().open("host")).isEmpty();
   }
 

@@ -23,9 +23,9 @@ import org.junit.jupiter.api.io.TempDir;
 
 class PendingChangeTest {
   @Test
-  void onlyWhatAnEndedProcessLeftIsSettledAndOnlyOnce(@TempDir Path folder) throws IOException {
-    var place = new AuditLocation(folder.resolve("audit.jsonl"), Optional.empty(), 1 << 20);
-    try (var state = Database.open(folder.resolve("state.db"));
+  void onlyWhatAnEndedProcessLeftIsSettledAndOnlyOnce(@TempDir Path directory) throws IOException {
+    var place = new AuditLocation(directory.resolve("audit.jsonl"), Optional.empty(), 1 << 20);
+    try (var state = Database.open(directory.resolve("state.db"));
         var audit =
             AuditLog.open(place, state, InstantSource.system(), new Random(1), Redaction.none())) {
       var parent = ProcessIdentity.of(ProcessHandle.current().parent().orElseThrow().pid());

@@ -73,7 +73,7 @@ class UnreliableHostTest {
 
   /// One host and the agents that look after it one after the other.
   private static final class Story implements AutoCloseable {
-    private final Path folder;
+    private final Path directory;
     private final Workplace place;
     private final MemorySystem system;
     private final List<String> written;
@@ -85,11 +85,11 @@ class UnreliableHostTest {
 
     Story() throws IOException {
       var memory = Path.of("/dev/shm");
-      folder =
+      directory =
           Files.isWritable(memory)
               ? Files.createTempDirectory(memory, "story")
               : Files.createTempDirectory("story");
-      place = new Workplace(folder);
+      place = new Workplace(directory);
       policies = place.configure(RULES).policies().stream().map(ResolvedPolicy::of).toList();
       system = new MemorySystem("host", place.time).group("vg0", 100 * GIB);
       system.thinPool("vg0", "thin", 20 * GIB, GIB);
@@ -136,7 +136,7 @@ class UnreliableHostTest {
     @Override
     public void close() throws IOException {
       place.close();
-      try (var files = Files.walk(folder)) {
+      try (var files = Files.walk(directory)) {
         for (var file : files.sorted(Comparator.reverseOrder()).toList()) {
           Files.delete(file);
         }

@@ -39,7 +39,7 @@ import org.junit.jupiter.api.io.TempDir;
 class ForecastsTest {
   private static final Instant NOW = Instant.parse("2026-03-31T00:00:00Z");
 
-  @TempDir Path folder;
+  @TempDir Path directory;
   private Database database;
   private Samples samples;
   private ChangeRates changes;
@@ -52,7 +52,7 @@ class ForecastsTest {
 
   @BeforeEach
   void open() throws StateException {
-    database = Database.open(folder.resolve("state.db"));
+    database = Database.open(directory.resolve("state.db"));
     samples = Samples.open(database);
     changes = ChangeRates.open(database);
     monitors = new Monitors(samples, (host, inventoryAt) -> Map.of());

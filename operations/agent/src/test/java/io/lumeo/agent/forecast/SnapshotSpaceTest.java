@@ -105,44 +105,44 @@ class SnapshotSpaceTest {
   }
 
   @Test
-  void whatAListHasCountedOfTheTrashReachesTheAdvice(@TempDir Path folder) throws Exception {
+  void whatAListHasCountedOfTheTrashReachesTheAdvice(@TempDir Path directory) throws Exception {
     var trashed =
         Fleet.thinSnapshot("old", "a-uuid", NOW)
             .withTags(new TreeSet<>(Set.of(OwnTags.trash("b"))));
     var seen = Fleet.host("db1").with(trashed).inventory(NOW);
     new SpaceCounts(SpaceCounts.at(Map.of("old-uuid", 7L, "a-uuid", 9L), NOW), Map.of())
-        .write(folder, Fleet.POOL);
+        .write(directory, Fleet.POOL);
 
-    assertThat(SpaceCounts.snapshots(folder, seen).values())
+    assertThat(SpaceCounts.snapshots(directory, seen).values())
         .containsExactly(new SnapshotSpace("old-uuid", 7, 7));
   }
 
   @Test
-  void whatSnapshotsHoldIsReadAndKept(@TempDir Path folder) throws Exception {
+  void whatSnapshotsHoldIsReadAndKept(@TempDir Path directory) throws Exception {
     var host = Fleet.host("db1").with(Fleet.thinSnapshot("a-1", "a-uuid", NOW));
     host.spaces = List.of(new SnapshotSpace("a-1-uuid", 3, 4));
-    try (var database = Database.open(folder.resolve("state.db"))) {
+    try (var database = Database.open(directory.resolve("state.db"))) {
       var monitors = new Monitors(Samples.open(database), (settings, at) -> Map.of());
       monitors.look(host.seen(NOW));
-      try (var round = new SnapshotSpaceRound(monitors, () -> folder)) {
+      try (var round = new SnapshotSpaceRound(monitors, () -> directory)) {
         assertThat(round.perform(NOW)).isAfter(NOW);
-        await().until(() -> !SpaceCounts.read(folder, Fleet.POOL).byUuid().isEmpty());
+        await().until(() -> !SpaceCounts.read(directory, Fleet.POOL).byUuid().isEmpty());
       }
       var seen = host.inventory(NOW);
-      var kept = SpaceCounts.read(folder, Fleet.POOL);
+      var kept = SpaceCounts.read(directory, Fleet.POOL);
       assertThat(kept.byUuid()).containsEntry("a-1-uuid", new SpaceCounts.Count(3, NOW));
-      assertThat(SpaceCounts.snapshots(folder, seen).values())
+      assertThat(SpaceCounts.snapshots(directory, seen).values())
           .containsExactlyElementsOf(host.spaces);
 
       kept.with(SpaceCounts.at(Map.of("a-1-uuid", 2L, "gone", 9L), NOW), seen, Fleet.POOL)
-          .write(folder, Fleet.POOL);
+          .write(directory, Fleet.POOL);
       host.spaces = null;
       monitors.look(host.seen(NOW));
-      try (var failing = new SnapshotSpaceRound(monitors, () -> folder)) {
+      try (var failing = new SnapshotSpaceRound(monitors, () -> directory)) {
         failing.perform(NOW);
       }
-      assertThat(SpaceCounts.read(folder, Fleet.POOL).byUuid()).containsOnlyKeys("a-1-uuid");
-      assertThat(SpaceCounts.snapshots(folder, seen).values())
+      assertThat(SpaceCounts.read(directory, Fleet.POOL).byUuid()).containsOnlyKeys("a-1-uuid");
+      assertThat(SpaceCounts.snapshots(directory, seen).values())
           .as("a list's count reaches forecasts, and a failed count leaves it")
           .containsExactly(new SnapshotSpace("a-1-uuid", 2, 4));
     }

@@ -59,7 +59,7 @@ class MigrationTest {
           migration: {volume: '%s', name: home}
       """;
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private Workplace place;
   private Configuration configuration;
@@ -87,7 +87,7 @@ class MigrationTest {
 
   @BeforeEach
   void begin() throws IOException {
-    place = new Workplace(folder);
+    place = new Workplace(directory);
     newSystems();
   }
 

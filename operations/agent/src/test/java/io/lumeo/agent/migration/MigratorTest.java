@@ -51,7 +51,7 @@ import org.junit.jupiter.api.io.TempDir;
 class MigratorTest implements Migrator.Site {
   private static final String FAR = "  - {name: far, kind: lvm, ssh: far}\n";
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private Workplace place;
   private List<SourceText> sources;
@@ -86,9 +86,9 @@ class MigratorTest implements Migrator.Site {
 
   @BeforeEach
   void begin() throws IOException {
-    place = new Workplace(folder);
+    place = new Workplace(directory);
     configuration = place.configure(FAR);
-    var main = "state: %s\nhosts:\n  - {name: host, kind: lvm}\n%s".formatted(folder, FAR);
+    var main = "state: %s\nhosts:\n  - {name: host, kind: lvm}\n%s".formatted(directory, FAR);
     sources = List.of(new SourceText("lumeo.yaml", main));
     near = system("host");
     far = system("far");
@@ -125,7 +125,7 @@ class MigratorTest implements Migrator.Site {
     assertThat(configuration.policies()).isEmpty();
     assertThat(names(near)).hasSize(2).allMatch(name -> name.matches("home-(moved|last)-.*"));
     assertThat(names(far)).hasSize(2).contains("home");
-    assertThat(folder).isDirectoryNotContaining("glob:**/move-*");
+    assertThat(directory).isDirectoryNotContaining("glob:**/move-*");
   }
 
   @Test
@@ -240,7 +240,7 @@ class MigratorTest implements Migrator.Site {
 
     assertThat(names(near)).containsExactly("home");
     assertThat(names(far)).isEmpty();
-    assertThat(folder).isDirectoryNotContaining("glob:**/move-*");
+    assertThat(directory).isDirectoryNotContaining("glob:**/move-*");
   }
 
   @Test

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 class CopyRunTest {
   private static final long MIB = 1L << 20;
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private Workplace place;
   private MemorySystem alpha;
@@ -38,7 +38,7 @@ class CopyRunTest {
 
   @BeforeEach
   void twoHosts() throws IOException {
-    place = new Workplace(folder);
+    place = new Workplace(directory);
     alpha =
         new MemorySystem("alpha", place.time)
             .group("vg0", 100 * GIB)

@@ -41,7 +41,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class GrowthRunTest {
-  @TempDir Path folder;
+  @TempDir Path directory;
   private Workplace place;
   private MemorySystem system;
   private String home;
@@ -50,7 +50,7 @@ class GrowthRunTest {
 
   @BeforeEach
   void open() throws IOException {
-    place = new Workplace(folder);
+    place = new Workplace(directory);
     system = new MemorySystem("host", place.time).group("vg0", 100 * GIB);
     system.thinPool("vg0", "thin", 10 * GIB, GIB);
     home = system.thinVolume("thin", "home", 20 * GIB);

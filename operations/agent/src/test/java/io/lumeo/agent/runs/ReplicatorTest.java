@@ -66,7 +66,7 @@ class ReplicatorTest {
               retention: {daily: 5, weekly: 0, monthly: 3}
       """;
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private Workplace place;
   private Configuration configuration;
@@ -80,7 +80,7 @@ class ReplicatorTest {
 
   @BeforeEach
   void begin() throws IOException {
-    place = new Workplace(folder);
+    place = new Workplace(directory);
     source =
         new MemorySystem("host", place.time)
             .group("vg0", 100 * GIB)

@@ -50,19 +50,19 @@ import org.junit.jupiter.params.provider.CsvSource;
 class ScheduledMaintenanceTest {
   private static final String SUM = "a".repeat(64);
 
-  @TempDir Path folder;
+  @TempDir Path directory;
   private Workplace place;
   private MemorySystem system;
   private String home;
   private String manifest = SUM + "  etc/passwd\n";
-  private String madeFolder = "/tmp/lumeo-manifest-0123456789";
+  private String madeDirectory = "/tmp/lumeo-manifest-0123456789";
   private final List<String> removed = new ArrayList<>();
   private boolean stopping;
   private final Set<String> inspected = ConcurrentHashMap.newKeySet();
 
   @BeforeEach
   void open() throws IOException {
-    place = new Workplace(folder);
+    place = new Workplace(directory);
     system = new MemorySystem("host", place.time).group("vg0", 100 * GIB);
     system.thinPool("vg0", "thin", 50 * GIB, GIB);
     home = system.thinVolume("thin", "home", 10 * GIB);
@@ -78,7 +78,7 @@ class ScheduledMaintenanceTest {
         system,
         ScriptedCommands.answering(command ->
             switch (command.program()) {
-              case "mktemp" -> ScriptedCommands.success(madeFolder + "\n");
+              case "mktemp" -> ScriptedCommands.success(madeDirectory + "\n");
               case "rm" -> {
                 removed.add(command.arguments().getLast());
                 yield ScriptedCommands.success("");
@@ -314,15 +314,15 @@ class ScheduledMaintenanceTest {
   void nothingIsRemovedThatWasNotMadeForTheManifest() throws Exception {
     var configuration = verified("      manifest: /SHA256SUMS");
     untilVerification(configuration);
-    madeFolder = "/srv";
+    madeDirectory = "/srv";
     upkeep().round(terms(configuration), configuration.trim());
-    assertThat(lastVerification().detail()).contains("made no folder of its own but says: /srv");
+    assertThat(lastVerification().detail()).contains("made no directory of its own but says: /srv");
     assertThat(removed).isEmpty();
 
-    madeFolder = "/tmp/lumeo-manifest-0123456789";
+    madeDirectory = "/tmp/lumeo-manifest-0123456789";
     place.time.passUntil(Instant.parse("2026-03-03T04:00:00Z"));
     upkeep().round(terms(configuration), configuration.trim());
-    assertThat(removed).containsExactly(madeFolder);
+    assertThat(removed).containsExactly(madeDirectory);
   }
 
   @Test

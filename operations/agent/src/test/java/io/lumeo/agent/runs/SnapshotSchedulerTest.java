@@ -56,7 +56,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// Snapshots and retention of one host, from the configuration to what is on the host.
 class SnapshotSchedulerTest {
-  @TempDir Path folder;
+  @TempDir Path directory;
   private Workplace place;
   private MemorySystem system;
   private String home;
@@ -68,7 +68,7 @@ class SnapshotSchedulerTest {
 
   @BeforeEach
   void open() throws IOException {
-    place = new Workplace(folder);
+    place = new Workplace(directory);
     system = new MemorySystem("host", place.time).group("vg0", 100 * GIB);
     system.thinPool("vg0", "thin", 50 * GIB, GIB);
     home = system.thinVolume("thin", "home", 10 * GIB);

@@ -52,9 +52,9 @@ class TenYearsTest {
   private static final Instant END =
       Workplace.START.plus(Duration.ofDays(Repetitions.of(550, 3653)));
 
-  /// Ten years in one folder.
+  /// Ten years in one directory.
   private static final class History implements AutoCloseable {
-    private final Path folder;
+    private final Path directory;
     private final Workplace place;
     private final MemorySystem system;
     private final HostSetup host;
@@ -64,13 +64,13 @@ class TenYearsTest {
     private SnapshotScheduler protection;
 
     History(String schedule, String zone) throws IOException {
-      // A folder in memory, where there is one: each of some ten thousand records is synced.
+      // A directory in memory, where there is one: each of some ten thousand records is synced.
       var memory = Path.of("/dev/shm");
-      folder =
+      directory =
           Files.isWritable(memory)
               ? Files.createTempDirectory(memory, "ten-years")
               : Files.createTempDirectory("ten-years");
-      place = new Workplace(folder);
+      place = new Workplace(directory);
       system = new MemorySystem("host", place.time).group("vg0", 100 * GIB);
       system.thinPool("vg0", "thin", 50 * GIB, GIB);
       system.thinVolume("thin", "home", 10 * GIB);
@@ -166,7 +166,7 @@ class TenYearsTest {
     @Override
     public void close() throws IOException {
       place.close();
-      try (var files = Files.walk(folder)) {
+      try (var files = Files.walk(directory)) {
         for (var file : files.sorted(Comparator.reverseOrder()).toList()) {
           Files.delete(file);
         }

@@ -168,7 +168,7 @@ class AlertMappingTest {
         Configured.by(
                 """
                 state: /srv/my pool/state
-                hosts: [{name: local, kind: pool, folder: /srv/my pool}]
+                hosts: [{name: local, kind: pool, directory: /srv/my pool}]
                 """)
             .readFrom(Path.of("/srv/my pool/./lumeo.yaml"));
     assertThat(own.readFrom(Configuration.USUAL_FILE).commandOptions()).isEmpty();

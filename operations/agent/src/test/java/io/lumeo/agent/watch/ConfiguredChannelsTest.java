@@ -23,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 class ConfiguredChannelsTest {
   private static final Instant NOW = Instant.parse("2026-03-01T00:00:00Z");
 
-  @TempDir Path folder;
+  @TempDir Path directory;
   private final Map<String, String> environment = new HashMap<>();
   private ScriptedCommands programs =
       ScriptedCommands.answering(command -> ScriptedCommands.success(""));
@@ -32,7 +32,7 @@ class ConfiguredChannelsTest {
   void aWebhookIsSignedWithTheSecretAsItIsNow() throws IOException {
     try (var receiver = Pings.open()) {
       environment.put("TOKEN", "t0ken");
-      var key = folder.resolve("key");
+      var key = directory.resolve("key");
       var configuration =
           channel(
               "kind: webhook, urlFile: %s, secretFile: %s, token: env:TOKEN, allowPrivate: true"
@@ -133,7 +133,7 @@ class ConfiguredChannelsTest {
   }
 
   private Path secret(String name, String text) throws IOException {
-    var file = folder.resolve(name);
+    var file = directory.resolve(name);
     Files.writeString(file, text + "\n");
     Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-------"));
     return file;

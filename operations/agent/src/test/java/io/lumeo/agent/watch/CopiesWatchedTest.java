@@ -35,14 +35,14 @@ class CopiesWatchedTest {
   private static final Map<String, String> ROUTE =
       Map.of("host", "host", "policy", "p", "target", "backup");
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private Workplace place;
   private Configuration configuration;
 
   @BeforeEach
   void begin() throws IOException {
-    place = new Workplace(folder);
+    place = new Workplace(directory);
     configuration =
         place.configure(
             """

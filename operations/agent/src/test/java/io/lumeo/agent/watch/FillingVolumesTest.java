@@ -29,13 +29,13 @@ import org.junit.jupiter.api.io.TempDir;
 class FillingVolumesTest {
   private static final Instant NOW = Instant.parse("2026-03-31T00:00:00Z");
 
-  @TempDir Path folder;
+  @TempDir Path directory;
   private Database database;
   private Monitors monitors;
 
   @BeforeEach
   void open() throws Exception {
-    database = Database.open(folder.resolve("state.db"));
+    database = Database.open(directory.resolve("state.db"));
     monitors = new Monitors(Samples.open(database), (host, inventoryAt) -> Map.of());
   }
 

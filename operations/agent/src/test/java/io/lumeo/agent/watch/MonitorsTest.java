@@ -27,7 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 class MonitorsTest {
   private static final Instant START = Instant.parse("2026-03-01T00:00:00Z");
 
-  @TempDir Path folder;
+  @TempDir Path directory;
   private Database database;
   private Samples samples;
   private Monitors monitors;
@@ -36,7 +36,7 @@ class MonitorsTest {
 
   @BeforeEach
   void open() throws StateException {
-    database = Database.open(folder.resolve("state.db"));
+    database = Database.open(directory.resolve("state.db"));
     samples = Samples.open(database);
     monitors = new Monitors(samples, (host, inventoryAt) -> counters());
   }

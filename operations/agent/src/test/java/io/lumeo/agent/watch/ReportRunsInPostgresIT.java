@@ -20,6 +20,6 @@ class ReportRunsInPostgresIT extends ReportRunsTest {
 
   @Override
   Station station(String yaml) throws IOException {
-    return new Station(folder, place, yaml);
+    return new Station(directory, place, yaml);
   }
 }

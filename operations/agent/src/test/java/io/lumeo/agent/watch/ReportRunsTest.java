@@ -40,10 +40,10 @@ class ReportRunsTest {
   private static final String WEEKLY =
       "reports: [{name: weekly, schedule: 0 7 * * 1, channels: [team]}]\n";
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   Station station(String yaml) throws IOException {
-    return new Station(folder, yaml);
+    return new Station(directory, yaml);
   }
 
   /// Monday at seven: one report, whatever happens around it, with every host in it.
@@ -360,7 +360,7 @@ class ReportRunsTest {
   }
 
   private List<Path> reports() throws IOException {
-    var reports = folder.resolve("reports");
+    var reports = directory.resolve("reports");
     if (!Files.isDirectory(reports)) {
       return List.of();
     }

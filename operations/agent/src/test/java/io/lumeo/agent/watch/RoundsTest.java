@@ -24,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 class RoundsTest {
   private static final Instant NOW = Instant.parse("2026-03-30T10:00:00Z");
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @Test
   void aJobRunsOnceAnIntervalAndAfterTheClockWasSetBack() throws IOException {
@@ -42,7 +42,7 @@ class RoundsTest {
   /// while requests wait.
   @Test
   void whatIsUsualIsLearntAndAFallIsSeen() throws IOException {
-    try (var database = Database.open(folder.resolve("state.db"))) {
+    try (var database = Database.open(directory.resolve("state.db"))) {
       var samples = Samples.open(database);
       var polls = new ArrayList<Poll>();
       for (var quarter = 0; quarter < 20 * 96; quarter++) {

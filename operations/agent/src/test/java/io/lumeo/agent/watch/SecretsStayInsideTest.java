@@ -27,7 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 class SecretsStayInsideTest {
   private static final String SECRET = "hunter2";
 
-  @TempDir Path folder;
+  @TempDir Path directory;
   private final List<String> logged = new CopyOnWriteArrayList<>();
 
   @Test
@@ -37,7 +37,7 @@ class SecretsStayInsideTest {
     log.addHandler(listener);
     log.setLevel(Level.ALL);
     try (var receiver = Pings.open();
-        var station = new Station(Files.createDirectory(folder.resolve("state")), "")) {
+        var station = new Station(Files.createDirectory(directory.resolve("state")), "")) {
       receiver.echoes = true;
       station.configuration = station.configured(yaml(receiver.address()));
       var host = Fleet.host("db1");
@@ -67,7 +67,7 @@ class SecretsStayInsideTest {
       log.removeHandler(listener);
       log.setLevel(null);
     }
-    try (var files = Files.walk(folder.resolve("state"))) {
+    try (var files = Files.walk(directory.resolve("state"))) {
       for (var file : files.filter(Files::isRegularFile).toList()) {
         assertThat(Files.readString(file, StandardCharsets.ISO_8859_1))
             .as(file.toString())
@@ -98,7 +98,7 @@ class SecretsStayInsideTest {
   }
 
   private Path secret(String name, String text) throws IOException {
-    var file = Files.writeString(folder.resolve(name), text);
+    var file = Files.writeString(directory.resolve(name), text);
     return Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-------"));
   }
 

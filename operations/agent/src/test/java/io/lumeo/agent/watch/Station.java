@@ -57,30 +57,30 @@ final class Station implements AutoCloseable {
   AuditLog audit;
   Watch watch;
   Database database;
-  private final Path folder;
+  private final Path directory;
   private final StateLocation place;
 
-  Station(Path folder, String yaml) throws IOException {
-    this(folder, new SqliteFile(folder.resolve("state.db")), yaml);
+  Station(Path directory, String yaml) throws IOException {
+    this(directory, new SqliteFile(directory.resolve("state.db")), yaml);
   }
 
-  Station(Path folder, StateLocation place, String yaml) throws IOException {
-    this.folder = folder;
+  Station(Path directory, StateLocation place, String yaml) throws IOException {
+    this.directory = directory;
     this.place = place;
     this.configuration = configured(yaml);
     open();
   }
 
-  /// The two hosts of [Configured], state in the test's folder, and what else is said.
+  /// The two hosts of [Configured], state in the test's directory, and what else is said.
   Configuration configured(String yaml) {
-    return Configured.with("state: %s\n%s".formatted(folder, yaml));
+    return Configured.with("state: %s\n%s".formatted(directory, yaml));
   }
 
   private void open() throws IOException {
     database = Database.open(place);
     audit =
         AuditLog.open(
-            new AuditLocation(folder.resolve("audit.jsonl"), Optional.empty(), 1 << 20),
+            new AuditLocation(directory.resolve("audit.jsonl"), Optional.empty(), 1 << 20),
             database,
             () -> now,
             new Random(1),

@@ -47,10 +47,10 @@ import org.junit.jupiter.api.io.TempDir;
 class WatchTest {
   private static final String TOLD = Station.CHANNEL + "alerts: {channels: [team]}\n";
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   Station station(String yaml) throws IOException {
-    return new Station(folder, yaml);
+    return new Station(directory, yaml);
   }
 
   /// A writer runs away with a pool that is half empty: people hear of it, with the time that is
@@ -497,7 +497,7 @@ class WatchTest {
       }
       station.poll();
       assertThat(station.told()).isEmpty();
-      var log = folder.resolve("audit.jsonl");
+      var log = directory.resolve("audit.jsonl");
       Files.writeString(log, Files.readString(log).replace("first", "frost"));
       station.now = station.now.plus(Duration.ofDays(1));
       station.poll();

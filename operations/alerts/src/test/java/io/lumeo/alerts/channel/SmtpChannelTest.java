@@ -38,7 +38,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class SmtpChannelTest {
   private static final String PASSWORD = "s3same-0pen";
 
-  @TempDir static Path folder;
+  @TempDir static Path directory;
   private static Certificate certificate;
 
   private static final List<String> RECEIVERS =
@@ -48,7 +48,7 @@ class SmtpChannelTest {
 
   @BeforeAll
   static void certify() throws Exception {
-    certificate = Certificate.in(folder);
+    certificate = Certificate.in(directory);
     System.setProperty("greenmail.tls.keystore.file", certificate.file().toString());
     System.setProperty("greenmail.tls.keystore.password", Certificate.PASSWORD);
   }

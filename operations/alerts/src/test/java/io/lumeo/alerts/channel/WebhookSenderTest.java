@@ -317,8 +317,8 @@ class WebhookSenderTest {
   }
 
   @Test
-  void tlsProvesTheName(@TempDir Path folder) throws Exception {
-    var context = Certificate.in(folder).context();
+  void tlsProvesTheName(@TempDir Path directory) throws Exception {
+    var context = Certificate.in(directory).context();
     try (var server =
         context
             .getServerSocketFactory()

@@ -40,10 +40,13 @@ public record HostSettings(String name, Location location) {
         && driver.isThatOfThisHost(options);
   }
 
-  /// How commands reach it: by its folder if it has one, else by these options.
+  /// How commands reach it: by its directory if it has one, else by these options.
   public CommandTarget commandTarget(List<String> options) {
     return new CommandTarget(
-        location.directory().map(folder -> List.of("--dir", folder.toString())).orElse(options),
+        location
+            .selectingDirectory()
+            .map(directory -> List.of("--dir", directory.toString()))
+            .orElse(options),
         location.shell());
   }
 
@@ -76,14 +79,14 @@ public record HostSettings(String name, Location location) {
       return false;
     }
 
-    /// The folder by which commands can name it, if it has one.
-    default Optional<Path> directory() {
+    /// The directory by which commands can name it, if it has one.
+    default Optional<Path> selectingDirectory() {
       return Optional.empty();
     }
 
-    /// The folder on this machine through which its volumes are mounted, if it has one.
-    default Optional<Path> mountFolder() {
-      return directory();
+    /// The directory on this machine through which its volumes are mounted, if it has one.
+    default Optional<Path> mountDirectory() {
+      return selectingDirectory();
     }
 
     /// How a person runs a program on the machine that has it.
@@ -147,8 +150,8 @@ public record HostSettings(String name, Location location) {
 
   /// A pool of Lumeo's own.
   ///
-  /// @param folder where its files are
-  public record LumeoPool(Path folder) implements Location {
+  /// @param directory where its files are
+  public record LumeoPool(Path directory) implements Location {
     @Override
     public String kind() {
       return "pool";
@@ -156,12 +159,12 @@ public record HostSettings(String name, Location location) {
 
     @Override
     public String where() {
-      return folder.toString();
+      return directory.toString();
     }
 
     @Override
-    public Optional<Path> directory() {
-      return Optional.of(folder);
+    public Optional<Path> selectingDirectory() {
+      return Optional.of(directory);
     }
   }
 
@@ -180,8 +183,8 @@ public record HostSettings(String name, Location location) {
     }
 
     @Override
-    public Optional<Path> mountFolder() {
-      return driver.mountFolder(options);
+    public Optional<Path> mountDirectory() {
+      return driver.mountDirectory(options);
     }
 
     /// Not its options: only the driver knows which are confidential.
@@ -201,7 +204,7 @@ public record HostSettings(String name, Location location) {
             switch (location) {
               case LocalLvm local -> Map.of("sudo", local.sudo());
               case RemoteLvm remote -> Map.of("ssh", remote.destination(), "sudo", remote.sudo());
-              case LumeoPool pool -> Map.of("folder", pool.folder().toString());
+              case LumeoPool pool -> Map.of("directory", pool.directory().toString());
               case Provided provided -> provided.options();
             }));
     return keys;
@@ -233,7 +236,7 @@ public record HostSettings(String name, Location location) {
     sections.put(
         "pool",
         section("pool", "A pool of Lumeo's own")
-            .required("folder", Scalars.PATH, "the folder of the pool's files")
+            .required("directory", Scalars.PATH, "the directory of the pool's files")
             .computed("location", values -> values.bind(LumeoPool.class)));
     var drivers = new ArrayList<StorageDriver>();
     ServiceLoader.load(StorageDriver.class).forEach(drivers::add);

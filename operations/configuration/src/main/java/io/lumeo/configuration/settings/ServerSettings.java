@@ -50,13 +50,14 @@ public record ServerSettings(
               ServedPool.class,
               "servedPool",
               "A pool of Lumeo's own that the server has open and serves over NBD")
-          .required("folder", Scalars.PATH, "the pool's files; made if there are none")
+          .required("directory", Scalars.PATH, "the pool's files; made if there are none")
           .defaulting(
               "nbd",
               NBD,
               "unix",
               "where its volumes are served: none, unix, or besides the socket an address of this machine, where no password is asked for")
-          .optional("socket", Scalars.PATH, "the Unix socket; without it, nbd.sock in the folder")
+          .optional(
+              "socket", Scalars.PATH, "the Unix socket; without it, nbd.sock in the directory")
           .checked(ServerSettings::checkNbd);
 
   public static final Section<ServerSettings> SECTION =
@@ -92,7 +93,7 @@ public record ServerSettings(
   public record Tls(Path certificate, Path key) {}
 
   /// A pool of Lumeo's own that is served over NBD.
-  public record ServedPool(Path folder, Nbd nbd, Optional<Path> socket) {}
+  public record ServedPool(Path directory, Nbd nbd, Optional<Path> socket) {}
 
   /// Where NBD listens.
   public sealed interface Nbd {}

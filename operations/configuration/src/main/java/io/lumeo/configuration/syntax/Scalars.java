@@ -96,7 +96,7 @@ public final class Scalars {
           "^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}(:[0-9]{2})?(Z|[+-][0-9]{2}:[0-9]{2})$",
           Scalars::moment);
 
-  /// A file or folder of this machine.
+  /// A file or directory of this machine.
   public static final Scalar<Path> PATH =
       Scalar.matching("an absolute path", "^/[^\\x00-\\x1f]*$", Scalars::path);
 

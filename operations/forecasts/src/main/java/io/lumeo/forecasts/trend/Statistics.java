@@ -63,7 +63,7 @@ public final class Statistics {
     return NORMAL * median(distances);
   }
 
-  /// The differences of neighbours: one fewer than the values.
+  /// The differences of neighbors: one fewer than the values.
   static double[] differences(double[] values) {
     var differences = new double[Math.max(values.length - 1, 0)];
     for (var i = 0; i < differences.length; i++) {

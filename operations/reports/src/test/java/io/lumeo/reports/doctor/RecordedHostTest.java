@@ -32,7 +32,7 @@ class RecordedHostTest {
   /// Half a day after the recordings.
   private static final Instant NOW = Instant.parse("2026-11-27T12:00:00Z");
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @ParameterizedTest
   @ValueSource(strings = {"debian12.transcript", "debian13.transcript"})
@@ -57,7 +57,7 @@ class RecordedHostTest {
         .flatExtracting(SampleHost::changes)
         .containsExactly("resize-volume main/grown");
     assertThat(NagiosAnswer.of(examined).exit()).isEqualTo(2);
-    assertThat(folder).as("nothing is written").isEmptyDirectory();
+    assertThat(directory).as("nothing is written").isEmptyDirectory();
   }
 
   /// What the recordings do not hold: a backup of `main` that is up to date, and none of `wide`.
@@ -96,8 +96,8 @@ class RecordedHostTest {
     return new LvmSystem(
         "host",
         commands,
-        folder,
-        new DriverRules(0, folder.resolve("vgcfg"), 50, 30, Path.of("/run/lumeo/inspect")),
+        directory,
+        new DriverRules(0, directory.resolve("vgcfg"), 50, 30, Path.of("/run/lumeo/inspect")),
         InstantSource.fixed(NOW),
         new Random(1));
   }

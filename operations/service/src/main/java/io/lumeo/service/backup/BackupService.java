@@ -134,7 +134,7 @@ public record BackupService(LocalContext context) {
     return found.would("read %s, and send what of it %s lacks".formatted(bytes, bucket.name()));
   }
 
-  /// Whoever names `photos.img` expects a file, and would get a pool's folder of that name.
+  /// Whoever names `photos.img` expects a file, and would get a pool's directory of that name.
   private void refuseImage(ResolvedSnapshot found, String target) throws IOException {
     var image = IMAGE.matcher(target);
     if (!image.matches() || Files.isDirectory(Path.of(target))) {
@@ -142,7 +142,7 @@ public record BackupService(LocalContext context) {
     }
     var export = RemedyAction.EXPORT_VOLUME.of(found.name()).withOptions(context.commandOptions());
     throw new StorageException.InvalidArgument(
-        "copies go to a pool, not into an image file; end the name with '/' for a pool's folder, or make an image while the volume is served: qemu-img convert -f raw -O %s \"$(%s | head -n 1)\" %s"
+        "copies go to a pool, not into an image file; end the name with '/' for a pool's directory, or make an image while the volume is served: qemu-img convert -f raw -O %s \"$(%s | head -n 1)\" %s"
             .formatted(
                 image.group(1) == null ? "raw" : image.group(1),
                 export.command(),

@@ -19,8 +19,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 
-/// The TARGET of `lumeo snapshot copy` and `lumeo migration start`: a folder, a configured name, or
-/// `HOST:[POOL]`.
+/// The TARGET of `lumeo snapshot copy` and `lumeo migration start`: a directory, a configured name,
+/// or `HOST:[POOL]`.
 ///
 /// @param system the SYSTEM of its addresses
 /// @param pool empty for the only thin pool there
@@ -33,12 +33,13 @@ public record CopyDestination(String system, Optional<String> pool) {
     var command = retry.command();
     if (text.startsWith("/dev/") && !text.startsWith("/dev/shm/")) {
       throw new StorageException.InvalidArgument(
-          "%1$s is a device, and copies go to a folder; if it is blank: mkfs.ext4 %1$s && mkdir -p /mnt/backup && mount %1$s /mnt/backup && %2$s /mnt/backup"
+          "%1$s is a device, and copies go to a directory; if it is blank: mkfs.ext4 %1$s && mkdir -p /mnt/backup && mount %1$s /mnt/backup && %2$s /mnt/backup"
               .formatted(Words.quoted(text), command));
     }
     if (Address.isForeignUrl(text)) {
       throw new StorageException.InvalidArgument(
-          "'%s' is a URL; name a folder, HOST:GROUP/POOL, or s3://BUCKET/PREFIX".formatted(text));
+          "'%s' is a URL; name a directory, HOST:GROUP/POOL, or s3://BUCKET/PREFIX"
+              .formatted(text));
     }
     int colon = text.lastIndexOf(':');
     if (colon < 0 && text.matches("\\.\\.?|\\.{0,2}/.*|.*/")) {
@@ -51,7 +52,7 @@ public record CopyDestination(String system, Optional<String> pool) {
     var pool = text.substring(colon + 1);
     if (pool.matches("[/~].*|\\.\\.?(/.*)?")) {
       throw new StorageException.InvalidArgument(
-          "a folder on another machine cannot hold copies directly; name a thin pool there (%s:GROUP/POOL), or mount the folder: mkdir -p remote && sshfs %s remote && %s ./remote"
+          "a directory on another machine cannot hold copies directly; name a thin pool there (%s:GROUP/POOL), or mount the directory: mkdir -p remote && sshfs %s remote && %s ./remote"
               .formatted(system, Words.quoted(text), command));
     }
     if (system.isEmpty() || system.startsWith("-")) {
@@ -61,14 +62,14 @@ public record CopyDestination(String system, Optional<String> pool) {
     return new CopyDestination(system, Optional.of(pool).filter(name -> !name.isEmpty()));
   }
 
-  /// A bare word could be a folder or an ssh host too, so only a configured name is taken.
+  /// A bare word could be a directory or an ssh host too, so only a configured name is taken.
   private static CopyDestination configured(String name, SystemLocator locator)
       throws StorageFailure, IOException {
     if (name.matches("[^-/][^/]*") && locator.locate(name).configured().isListed()) {
       return new CopyDestination(name, Optional.empty());
     }
     throw new StorageException.NotFound(
-        "no configured system is called '%1$s'; write ./%1$s for a folder, or %2$s"
+        "no configured system is called '%1$s'; write ./%1$s for a directory, or %2$s"
             .formatted(
                 name,
                 name.contains("/")
@@ -76,32 +77,32 @@ public record CopyDestination(String system, Optional<String> pool) {
                     : "%s: for a machine that ssh reaches".formatted(name)));
   }
 
-  /// Whether it is a folder that needs a new pool.
+  /// Whether it is a directory that needs a new pool.
   ///
   /// @throws StorageException if none may be made there
   boolean needsPool() throws StorageException {
-    var folder = Address.folderOf(system).orElse(null);
-    if (folder == null
-        || PoolDirectories.holdsPool(folder)
-        || PoolDirectories.holdsCluster(folder)) {
+    var directory = Address.directoryOf(system).orElse(null);
+    if (directory == null
+        || PoolDirectories.holdsPool(directory)
+        || PoolDirectories.holdsCluster(directory)) {
       return false;
     }
-    var parent = folder.toAbsolutePath().normalize().getParent();
+    var parent = directory.toAbsolutePath().normalize().getParent();
     if (parent != null && !Files.isDirectory(parent)) {
       throw new StorageException.NotFound(
-          "there is no folder %s; mount its disk, or make it".formatted(parent));
+          "there is no directory %s; mount its disk, or make it".formatted(parent));
     }
     return true;
   }
 
   /// Makes the pool, and says so.
   OperationResult makePool() throws IOException {
-    var size = Words.bytes(NewPool.makeIn(Address.folderOf(system).orElseThrow()));
+    var size = Words.bytes(NewPool.makeIn(Address.directoryOf(system).orElseThrow()));
     return OperationResult.done(
         system, "", "made a pool of %s; it takes space as it fills".formatted(size));
   }
 
-  /// Reads the pool. Messages call its system as the user did, since every folder's is `local`.
+  /// Reads the pool. Messages call its system as the user did, since every directory's is `local`.
   CopyTarget open(ServiceContext context) throws StorageFailure, IOException {
     var host = context.open(system).host();
     var named = new HostSettings(system, host.settings().location());
@@ -112,10 +113,10 @@ public record CopyDestination(String system, Optional<String> pool) {
   }
 
   /// The name of the hold on the last copied snapshot. Disks that rotate at one mount point each
-  /// need their own, so a folder's ends with its pool's id.
+  /// need their own, so a directory's ends with its pool's id.
   String holder(CopyTarget target) {
     return CopyRun.holder(
-        Address.folderOf(system).isPresent()
+        Address.directoryOf(system).isPresent()
             ? "pool-" + target.pool().uuid().substring(0, 8)
             : system);
   }

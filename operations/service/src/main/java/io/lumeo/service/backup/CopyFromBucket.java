@@ -29,7 +29,7 @@ record CopyFromBucket(LocalContext context) {
       throws StorageFailure, IOException {
     if (BucketUrl.isMeant(target)) {
       throw new StorageFailure.Unsupported(
-          "a copy cannot go from one bucket to another directly; copy it to a folder first");
+          "a copy cannot go from one bucket to another directly; copy it to a directory first");
     }
     var lines = new ArrayList<OperationResult>();
     try (var buckets = BucketService.open(context, source.system())) {

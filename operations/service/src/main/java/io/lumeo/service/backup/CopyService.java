@@ -196,6 +196,6 @@ public record CopyService(ServiceContext context, Set<String> running) {
     var inventory = source.inventory();
     var pool = inventory.pool(source.snapshot().pool()).orElseThrow();
     var system = source.system();
-    return Address.folderOf(system).isPresent() ? system : system + ":" + inventory.nameOf(pool);
+    return Address.directoryOf(system).isPresent() ? system : system + ":" + inventory.nameOf(pool);
   }
 }

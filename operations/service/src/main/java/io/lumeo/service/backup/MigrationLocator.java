@@ -79,8 +79,9 @@ public record MigrationLocator(LocalContext context, MigrationService migrations
       }
     }
     Migration.checkArrivalFinished(configuration, volume); // before a pool is made
-    if (Address.folderOf(destination.system()).isPresent() && !destination.needsPool()) {
-      // A folder that the volume came from may have that migration in a configuration of its own.
+    if (Address.directoryOf(destination.system()).isPresent() && !destination.needsPool()) {
+      // A directory that the volume came from may have that migration in a configuration of its
+      // own.
       var ofTarget = context.configurations().fileOf(destination.system());
       Migration.checkArrivalFinished(ofTarget.read(), volume);
     }
@@ -109,22 +110,22 @@ public record MigrationLocator(LocalContext context, MigrationService migrations
       CopyDestination destination, @Nullable String name, Configuration configuration)
       throws StorageFailure, IOException {
     var system = destination.system();
-    var folder = Address.folderOf(system).map(path -> path.toAbsolutePath().normalize());
+    var directory = Address.directoryOf(system).map(path -> path.toAbsolutePath().normalize());
     var listed =
-        folder.isPresent()
-            ? PoolConfiguration.hostOf(configuration, folder.get())
+        directory.isPresent()
+            ? PoolConfiguration.hostOf(configuration, directory.get())
             : Optional.of(ConfiguredHosts.settings(system, configuration.hosts()))
                 .filter(configuration.hosts()::contains);
     if (listed.isPresent()) {
       return new Target(listed.get(), Optional.empty(), destination.pool(), name);
     }
     var location = context.locator().locate(system).configured().setup().settings().location();
-    var called = folder.map(path -> String.valueOf(path.getFileName())).orElse(system);
+    var called = directory.map(path -> String.valueOf(path.getFileName())).orElse(system);
     return new Target(
-        location.directory().isPresent() && folder.isPresent()
-            ? ConfiguredHosts.inFolder(called, folder.get())
+        location.selectingDirectory().isPresent() && directory.isPresent()
+            ? ConfiguredHosts.inDirectory(called, directory.get())
             : new HostSettings(called, location),
-        Optional.of(folder.map(Address::systemOf).orElse(system)),
+        Optional.of(directory.map(Address::systemOf).orElse(system)),
         destination.pool(),
         name);
   }

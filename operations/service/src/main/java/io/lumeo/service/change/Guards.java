@@ -19,7 +19,7 @@ public final class Guards {
   public static AdmissionCheck of(
       ServiceContext context, HostSetup host, Optional<Configuration> configuration) {
     return MountGuard.of(
-        host.settings().location().directory(),
+        host.settings().location().selectingDirectory(),
         (system, change) ->
             configuration.isPresent() && OverProvisioningGuard.concern(change)
                 ? checkLimits(context, configuration.get(), system, change)

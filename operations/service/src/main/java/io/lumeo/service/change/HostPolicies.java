@@ -97,7 +97,7 @@ record HostPolicies(String host, Optional<Configuration> configuration) {
     return VolumeSelection.selected(host, after, selectors, policy.except()).contains(renamed);
   }
 
-  /// It names the file and the host, so that it runs in any folder.
+  /// It names the file and the host, so that it runs in any directory.
   private List<String> options(List<String> paths) {
     var words = new ArrayList<String>();
     paths.forEach(path -> words.addAll(List.of("--volume", new Address(host, path).toString())));

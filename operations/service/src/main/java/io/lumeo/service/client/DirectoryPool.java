@@ -25,7 +25,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.random.RandomGenerator;
 
-/// The pool of a folder as a `StorageSystem`: its server while one runs, else its files. That is
+/// The pool of a directory as a `StorageSystem`: its server while one runs, else its files. That is
 /// decided at each use, so a server may start and stop in between. Safe for use by several threads.
 public final class DirectoryPool extends ForwardingSystem {
   private final Path directory;
@@ -63,7 +63,7 @@ public final class DirectoryPool extends ForwardingSystem {
     this(name, directory, VolumeInspector.NONE, state, clock, random);
   }
 
-  /// The files of a folder's pool. Opening waits for other commands, but not for a server.
+  /// The files of a directory's pool. Opening waits for other commands, but not for a server.
   public static PoolAccess files(Path directory) {
     return new PoolAccess() {
       @Override
@@ -92,7 +92,7 @@ public final class DirectoryPool extends ForwardingSystem {
           RemedyAction.SERVE_POOL
               .of(directory)
               .withInstruction(
-                  "make one with '{command}', or name its folder: with --dir, or as the host's 'folder' in the configuration"));
+                  "make one with '{command}', or name its directory: with --dir, or as the host's 'directory' in the configuration"));
     }
     return Optional.of(OpenPool.open(files));
   }

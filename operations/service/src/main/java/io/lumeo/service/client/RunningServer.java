@@ -1,7 +1,7 @@
 package io.lumeo.service.client;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.block.TrustedFolder;
+import io.lumeo.block.TrustedDirectory;
 import io.lumeo.common.json.InvalidJson;
 import io.lumeo.common.json.Json;
 import io.lumeo.common.json.Records;
@@ -50,15 +50,15 @@ public record RunningServer(
   /// overloaded one is waited for.
   static final Duration HEALTH_LIMIT = Duration.ofMinutes(1);
 
-  /// The field with the device and inode of the folder. A path would differ in a container.
-  private static final String FOLDER_INODE = "folderInode";
+  /// The field with the device and inode of the directory. A path would differ in a container.
+  private static final String DIRECTORY_INODE = "directoryInode";
 
   private static final String FILE = "server.json";
   private static final int MAX_BYTES = 1 << 16;
 
   /// The server of a directory, if one is running. What a killed server left behind is ignored:
   /// nobody has its port, or not the instance that wrote the file. So is the file in a copy of a
-  /// served folder: that server has the original.
+  /// served directory: that server has the original.
   ///
   /// @throws StorageException.Busy if it runs and does not answer, or runs in another network
   ///   namespace. That is no reason to take it for gone: it has the pool
@@ -68,9 +68,9 @@ public record RunningServer(
   }
 
   static Optional<RunningServer> find(Path directory, Duration healthLimit) throws IOException {
-    try (var folder = TrustedFolder.open(directory)) {
-      var written = read(folder, directory);
-      return written.isPresent() && written.get().isAlive(folder, directory, healthLimit)
+    try (var dir = TrustedDirectory.open(directory)) {
+      var written = read(dir, directory);
+      return written.isPresent() && written.get().isAlive(dir, directory, healthLimit)
           ? written
           : Optional.empty();
     } catch (NoSuchFileException _) {
@@ -78,11 +78,11 @@ public record RunningServer(
     }
   }
 
-  private static Optional<RunningServer> read(TrustedFolder folder, Path directory)
+  private static Optional<RunningServer> read(TrustedDirectory dir, Path directory)
       throws IOException {
     try {
-      var fields = fields(Json.read(folder.read(FILE, MAX_BYTES)));
-      var inode = fields.remove(FOLDER_INODE);
+      var fields = fields(Json.read(dir.read(FILE, MAX_BYTES)));
+      var inode = fields.remove(DIRECTORY_INODE);
       return inode == null || inode.equals(inode(directory))
           ? Optional.of(Records.fromTree(fields, RunningServer.class))
           : Optional.empty();
@@ -101,16 +101,16 @@ public record RunningServer(
   }
 
   /// It is asked even if there is no such process here: a container numbers its own.
-  private boolean isAlive(TrustedFolder folder, Path directory, Duration limit) throws IOException {
+  private boolean isAlive(TrustedDirectory dir, Path directory, Duration limit) throws IOException {
     if (networkNamespace != null && !networkNamespace.equals(NetworkNamespace.OWN)) {
-      requireGone(networkNamespace, folder, directory);
+      requireGone(networkNamespace, dir, directory);
       return false;
     }
     try {
       requireAlive(limit);
       return true;
     } catch (SocketTimeoutException _) {
-      if (ProcessHandle.of(pid).isEmpty() && !hasListeningSocket(folder, directory)) {
+      if (ProcessHandle.of(pid).isEmpty() && !hasListeningSocket(dir, directory)) {
         return false;
       }
       throw new StorageException.Busy(
@@ -123,10 +123,10 @@ public record RunningServer(
 
   /// A server in another network namespace cannot be asked, but its process or its Unix socket
   /// shows that it runs.
-  private void requireGone(String namespace, TrustedFolder folder, Path directory)
+  private void requireGone(String namespace, TrustedDirectory dir, Path directory)
       throws IOException {
     boolean isVisible = namespace.equals(NetworkNamespace.of(pid));
-    if (isVisible || hasListeningSocket(folder, directory)) {
+    if (isVisible || hasListeningSocket(dir, directory)) {
       throw new StorageException.Busy(
           "the server of %s runs in another network namespace and cannot be reached from here; run this command %s"
               .formatted(
@@ -137,9 +137,9 @@ public record RunningServer(
     }
   }
 
-  private static boolean hasListeningSocket(TrustedFolder folder, Path directory)
+  private static boolean hasListeningSocket(TrustedDirectory dir, Path directory)
       throws IOException {
-    if (!folder.has(SOCKET)) {
+    if (!dir.has(SOCKET)) {
       return false;
     }
     try (var _ = SocketChannel.open(UnixDomainSocketAddress.of(directory.resolve(SOCKET)))) {
@@ -174,23 +174,21 @@ public record RunningServer(
 
   /// Says that the server is there. Whole or not at all: a command may be reading.
   public void write(Path directory) throws IOException {
-    try (var folder = TrustedFolder.open(directory)) {
+    try (var dir = TrustedDirectory.open(directory)) {
       var fields = Records.fields(this);
-      fields.put(FOLDER_INODE, inode(directory));
-      folder.write(
+      fields.put(DIRECTORY_INODE, inode(directory));
+      dir.write(
           FILE,
           (Json.pretty(fields) + "\n").getBytes(StandardCharsets.UTF_8),
-          TrustedFolder.READABLE);
+          TrustedDirectory.READABLE);
     }
   }
 
   /// Takes the word back, if it is still ours.
   public void remove(Path directory) throws IOException {
-    try (var folder = TrustedFolder.open(directory)) {
-      if (read(folder, directory)
-          .filter(written -> written.instance().equals(instance))
-          .isPresent()) {
-        folder.delete(FILE);
+    try (var dir = TrustedDirectory.open(directory)) {
+      if (read(dir, directory).filter(written -> written.instance().equals(instance)).isPresent()) {
+        dir.delete(FILE);
       }
     } catch (NoSuchFileException _) {
       return; // as wanted

@@ -1,6 +1,6 @@
 package io.lumeo.service.client;
 
-import io.lumeo.block.TrustedFolder;
+import io.lumeo.block.TrustedDirectory;
 import io.lumeo.thin.volume.PoolFiles;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -8,7 +8,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Optional;
 
-/// A note beside the catalogue that names the directory from which the pool is served, for commands
+/// A note beside the catalog that names the directory from which the pool is served, for commands
 /// that name the pool by its files.
 public final class ServedFrom {
   private static final int MAX_BYTES = 1 << 16;
@@ -16,24 +16,24 @@ public final class ServedFrom {
   private ServedFrom() {}
 
   private static String note(PoolFiles files) {
-    return files.catalogue().getFileName() + ".served";
+    return files.catalog().getFileName() + ".served";
   }
 
   /// Says that the pool is served from `directory`, by this run of a server.
   public static void write(PoolFiles files, Path directory, RunningServer server)
       throws IOException {
     var text = server.instance() + "\n" + directory.toAbsolutePath() + "\n";
-    try (var folder = TrustedFolder.around(files.catalogue())) {
-      folder.write(note(files), text.getBytes(StandardCharsets.UTF_8), TrustedFolder.READABLE);
+    try (var dir = TrustedDirectory.around(files.catalog())) {
+      dir.write(note(files), text.getBytes(StandardCharsets.UTF_8), TrustedDirectory.READABLE);
     }
   }
 
   /// Takes the word back.
   public static void remove(PoolFiles files) throws IOException {
-    try (var folder = TrustedFolder.around(files.catalogue())) {
-      folder.delete(note(files));
+    try (var dir = TrustedDirectory.around(files.catalog())) {
+      dir.delete(note(files));
     } catch (NoSuchFileException _) {
-      return; // gone with its folder
+      return; // gone with its directory
     }
   }
 
@@ -50,9 +50,9 @@ public final class ServedFrom {
   /// A killed server's note is ignored, since the directory may serve another pool by now. So is
   /// one that a power cut left empty or zeroed.
   private static Optional<Path> noted(PoolFiles files) throws IOException {
-    try (var folder = TrustedFolder.around(files.catalogue())) {
+    try (var dir = TrustedDirectory.around(files.catalog())) {
       var lines =
-          new String(folder.read(note(files), MAX_BYTES), StandardCharsets.UTF_8).lines().toList();
+          new String(dir.read(note(files), MAX_BYTES), StandardCharsets.UTF_8).lines().toList();
       if (lines.size() != 2) {
         return Optional.empty();
       }

@@ -28,8 +28,8 @@ import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/// The client of the server that serves a pool's folder. It sends requests with the owner's token,
-/// and turns answers into records and failures. Safe for use by several threads.
+/// The client of the server that serves a pool's directory. It sends requests with the owner's
+/// token, and turns answers into records and failures. Safe for use by several threads.
 ///
 /// A silent server gets periodic liveness checks, which it answers at once even when busy. While it
 /// does, work is awaited without limit.
@@ -61,7 +61,7 @@ public final class ServerClient {
     this.working = new ReadTimeout(step, null, () -> server.requireAlive(healthLimit));
   }
 
-  /// The client of a folder's server, if one is [running][RunningServer#find].
+  /// The client of a directory's server, if one is [running][RunningServer#find].
   public static Optional<ServerClient> find(Path directory) throws IOException {
     var server = RunningServer.find(directory);
     return server.isEmpty()

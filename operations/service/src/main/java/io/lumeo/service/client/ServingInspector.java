@@ -66,13 +66,13 @@ public record ServingInspector(VolumeInspector host, long scratchBytes)
 
   /// A sparse file without a name, so that nothing stays if this process is killed.
   private FileDevice scratchFile() throws IOException {
-    var folder = Files.createTempDirectory("lumeo-overlay-");
-    var file = folder.resolve("pages");
+    var directory = Files.createTempDirectory("lumeo-overlay-");
+    var file = directory.resolve("pages");
     try {
       return FileDevice.create(file, scratchBytes);
     } finally {
       Files.deleteIfExists(file);
-      Files.delete(folder);
+      Files.delete(directory);
     }
   }
 

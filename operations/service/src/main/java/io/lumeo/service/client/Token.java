@@ -1,7 +1,7 @@
 package io.lumeo.service.client;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.block.TrustedFolder;
+import io.lumeo.block.TrustedDirectory;
 import io.lumeo.http.Secrets;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -33,7 +33,7 @@ public final class Token {
   private static final String HMAC = "HmacSHA256";
 
   private static final Set<PosixFilePermission> OWNER_ONLY =
-      PosixFilePermissions.fromString(TrustedFolder.PRIVATE);
+      PosixFilePermissions.fromString(TrustedDirectory.PRIVATE);
 
   private final byte[] text;
   private final UserPrincipal owner;
@@ -48,17 +48,17 @@ public final class Token {
   ///
   /// @throws StorageException.Denied if another user could have chosen it
   public static Token in(Path directory) throws IOException {
-    try (var folder = TrustedFolder.open(directory)) {
-      folder.requireOwn();
-      if (folder.has(FILE) && folder.check(FILE).size() > 0) {
-        refuseUnlessPrivate(directory.resolve(FILE), folder.check(FILE).permissions());
+    try (var dir = TrustedDirectory.open(directory)) {
+      dir.requireOwn();
+      if (dir.has(FILE) && dir.check(FILE).size() > 0) {
+        refuseUnlessPrivate(directory.resolve(FILE), dir.check(FILE).permissions());
       } else {
-        folder.write(
+        dir.write(
             FILE,
             (Secrets.next() + "\n").getBytes(StandardCharsets.US_ASCII),
-            TrustedFolder.PRIVATE);
+            TrustedDirectory.PRIVATE);
       }
-      return read(folder, directory);
+      return read(dir, directory);
     }
   }
 
@@ -80,21 +80,21 @@ public final class Token {
   ///
   /// @throws StorageException.Denied if the file is not trusted
   public static Token read(Path directory) throws IOException {
-    try (var folder = TrustedFolder.open(directory)) {
-      return read(folder, directory);
+    try (var dir = TrustedDirectory.open(directory)) {
+      return read(dir, directory);
     }
   }
 
-  private static Token read(TrustedFolder folder, Path directory) throws IOException {
-    var text = new String(folder.read(FILE, MAX_BYTES), StandardCharsets.US_ASCII).strip();
+  private static Token read(TrustedDirectory dir, Path directory) throws IOException {
+    var text = new String(dir.read(FILE, MAX_BYTES), StandardCharsets.US_ASCII).strip();
     if (!text.matches("[0-9a-f]{64}")) {
       throw new StorageException.InvalidArgument(
           directory.resolve(FILE)
               + " does not hold a token; stop the server, delete the file and start again");
     }
     // Another user could have put any file of root's in its place since it was read.
-    var isForeign = folder.foreignOwner().isPresent();
-    return new Token(text, isForeign ? folder.owner() : folder.check(FILE).owner());
+    var isForeign = dir.foreignOwner().isPresent();
+    return new Token(text, isForeign ? dir.owner() : dir.check(FILE).owner());
   }
 
   /// Proves that a server knows the token without revealing it: an HMAC of the challenge and the
@@ -126,7 +126,7 @@ public final class Token {
     return HexFormat.of().formatHex(internet.getAddress().getAddress()) + ":" + internet.getPort();
   }
 
-  /// As whom its server runs: the owner of another user's folder, else that of the file.
+  /// As whom its server runs: the owner of another user's directory, else that of the file.
   public UserPrincipal owner() {
     return owner;
   }

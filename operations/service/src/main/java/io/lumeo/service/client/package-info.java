@@ -1,5 +1,5 @@
-/// The client side: finds the server of a pool's folder, and makes its pool a `StorageSystem` for
-/// other processes.
+/// The client side: finds the server of a pool's directory, and makes its pool a `StorageSystem`
+/// for other processes.
 @NullMarked
 package io.lumeo.service.client;
 

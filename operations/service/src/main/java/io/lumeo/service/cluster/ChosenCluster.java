@@ -53,13 +53,13 @@ public record ChosenCluster(
       throws StorageFailure, IOException {
 
     if (credentials != null) {
-      var folder = credentials.toAbsolutePath();
+      var directory = credentials.toAbsolutePath();
       var system =
           new ClusterDriver()
               .open(
                   "cluster",
-                  Map.of("credentials", folder.toString()),
-                  folder,
+                  Map.of("credentials", directory.toString()),
+                  directory,
                   InstantSource.system());
       var options = new ArrayList<>(context.commandOptions());
       options.addAll(List.of("--credentials", credentials.toString()));
@@ -72,7 +72,7 @@ public record ChosenCluster(
             .toList();
     if (clusters.isEmpty()) {
       throw new StorageFailure.NotFound(
-          "there is no cluster here; name its folder with --dir, its configuration with --config, or give --credentials");
+          "there is no cluster here; name its directory with --dir, its configuration with --config, or give --credentials");
     }
     var first = clusters.getFirst();
     if (clusters.size() > 1 && !first.prefix().isEmpty()) {

@@ -128,13 +128,13 @@ public record ClusterRecoveryService(ChosenCluster cluster) {
   }
 
   /// Recovers the files that were written after the backup. In place, it needs confirmation.
-  public FileRecovery.Result recoverFiles(String folder, boolean inPlace)
+  public FileRecovery.Result recoverFiles(String directory, boolean inPlace)
       throws StorageFailure, IOException {
     boolean dryRun = cluster.context().dryRun();
     if (inPlace) {
       cluster.context().confirm("files of the backup are replaced by what was uploaded since");
     }
-    var order = new FileRecovery.Order(folder.replaceFirst("/?$", "/"), inPlace, dryRun);
+    var order = new FileRecovery.Order(directory.replaceFirst("/?$", "/"), inPlace, dryRun);
 
     try (var bar = cluster.context().progress(Activity.STEPS)) {
       var administration = cluster.administration();
@@ -143,7 +143,7 @@ public record ClusterRecoveryService(ChosenCluster cluster) {
           : cluster.change(
               "cluster.recover-files",
               "cluster",
-              "recover files " + (inPlace ? "in place" : "into " + order.folder()),
+              "recover files " + (inPlace ? "in place" : "into " + order.directory()),
               () -> administration.recoverFiles(order, bar));
     }
   }

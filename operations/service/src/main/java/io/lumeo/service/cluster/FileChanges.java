@@ -2,10 +2,10 @@ package io.lumeo.service.cluster;
 
 import io.lumeo.cluster.files.FileStore;
 import io.lumeo.cluster.protocol.ClusterException;
+import io.lumeo.cluster.protocol.files.DirectoryRule;
 import io.lumeo.cluster.protocol.files.FileQuery;
 import io.lumeo.cluster.protocol.files.FileQuery.Scope;
 import io.lumeo.cluster.protocol.files.FileVersion;
-import io.lumeo.cluster.protocol.files.FolderRule;
 import io.lumeo.cluster.protocol.files.Precondition;
 import io.lumeo.cluster.protocol.files.Upload;
 import io.lumeo.common.Progress;
@@ -27,7 +27,7 @@ record FileChanges(FileStore files, ChosenCluster cluster) {
   /// What keeps an upload to this path from replacing more than was agreed to.
   Precondition mayReplace(String path) throws IOException {
     if (!cluster.context().requester().prompts()
-        || !FolderRule.of(path, files.rules()).keepVersions().isZero()) {
+        || !DirectoryRule.of(path, files.rules()).keepVersions().isZero()) {
       return Precondition.NONE;
     }
     var old = files.head(path).filter(file -> !file.deleteMarker()).orElse(null);
@@ -38,21 +38,21 @@ record FileChanges(FileStore files, ChosenCluster cluster) {
     return new Precondition.HasEtag(old.etag());
   }
 
-  /// @param progress is told of the files of a folder
+  /// @param progress is told of the files of a directory
   Agreed delete(String name, boolean now, boolean recursive, Progress progress) throws IOException {
     // A script's "$DIR/" comes to this when the variable is not set.
     if (name.equals("/")) {
       throw new ClusterException(
           ClusterException.Code.INVALID,
-          "that is the root, which holds all files and is never deleted; name a folder in it");
+          "that is the root, which holds all files and is never deleted; name a directory in it");
     }
     var scope = now ? Scope.VERSIONS : Scope.CURRENT;
-    var folder = recursive ? FileNames.folder(files, name, scope) : Optional.<String>empty();
-    if (folder.isPresent()) {
-      var changes = new FolderChanges(files, folder.get(), progress);
+    var directory = recursive ? FileNames.directory(files, name, scope) : Optional.<String>empty();
+    if (directory.isPresent()) {
+      var changes = new DirectoryChanges(files, directory.get(), progress);
       return now ? changes.purge(cluster.context()) : changes.delete(cluster.context());
     }
-    FileNames.requireNoFolder(
+    FileNames.requireNoDirectory(
         files,
         name,
         scope,
@@ -65,11 +65,11 @@ record FileChanges(FileStore files, ChosenCluster cluster) {
     if (now || !file.latest()) {
       return purge(file, FileNames.isId(name) ? List.of(file) : versions(file.path()));
     }
-    var keep = FolderRule.of(file.path(), files.rules()).keepDeleted();
+    var keep = DirectoryRule.of(file.path(), files.rules()).keepDeleted();
     if (keep.isZero()) {
       cluster
           .context()
-          .confirm(FileDescriptions.of(file) + " will be lost: its folder has no trash");
+          .confirm(FileDescriptions.of(file) + " will be lost: its directory has no trash");
     }
     return () -> {
       var _ = files.delete(file.path(), new Precondition.HasEtag(file.etag()));
@@ -101,13 +101,14 @@ record FileChanges(FileStore files, ChosenCluster cluster) {
     return found;
   }
 
-  /// @param progress is told of the files of a folder
+  /// @param progress is told of the files of a directory
   Agreed restore(String name, boolean recursive, Progress progress) throws IOException {
-    var folder = recursive ? FileNames.folder(files, name, Scope.TRASH) : Optional.<String>empty();
-    if (folder.isPresent()) {
-      return new FolderChanges(files, folder.get(), progress).restore();
+    var directory =
+        recursive ? FileNames.directory(files, name, Scope.TRASH) : Optional.<String>empty();
+    if (directory.isPresent()) {
+      return new DirectoryChanges(files, directory.get(), progress).restore();
     }
-    FileNames.requireNoFolder(
+    FileNames.requireNoDirectory(
         files,
         name,
         Scope.TRASH,
@@ -139,18 +140,18 @@ record FileChanges(FileStore files, ChosenCluster cluster) {
   Agreed rule(RuleRequest options) throws IOException {
     var prefix = options.prefix();
     var rules = files.rules();
-    var old = FolderRule.of(prefix, rules);
+    var old = DirectoryRule.of(prefix, rules);
     if (!options.anyPrefix()
-        && !prefix.equals(FileNames.asFolder(options.folder()))
+        && !prefix.equals(FileNames.asDirectory(options.directory()))
         && !prefix.equals(old.prefix())) {
       throw new ClusterException(
           ClusterException.Code.INVALID,
-          "a folder ends with a slash; write %s, or say --prefix for all paths that begin with %s"
+          "a directory ends with a slash; write %s, or say --prefix for all paths that begin with %s"
               .formatted(Words.quoted(prefix + "/"), Words.quoted(prefix)));
     }
     var rule =
         options.remove()
-            ? FolderRule.inherited(prefix, rules)
+            ? DirectoryRule.inherited(prefix, rules)
             : options.edit().applyTo(prefix, old);
     if (rule.keepsLessThan(old)) {
       cluster

@@ -1,7 +1,7 @@
 package io.lumeo.service.cluster;
 
+import io.lumeo.cluster.protocol.files.DirectoryRule;
 import io.lumeo.cluster.protocol.files.FileVersion;
-import io.lumeo.cluster.protocol.files.FolderRule;
 import io.lumeo.cluster.protocol.files.Redundancy;
 import io.lumeo.common.text.Units;
 import io.lumeo.common.text.Words;
@@ -15,7 +15,7 @@ public final class FileDescriptions {
     return "%s (id %d, %s)".formatted(file.path(), file.id(), Words.flooredBytes(file.sizeBytes()));
   }
 
-  public static String of(FolderRule rule) {
+  public static String of(DirectoryRule rule) {
     return "versions are kept %s, deleted files %s; %s"
         .formatted(time(rule.keepVersions()), time(rule.keepDeleted()), of(rule.redundancy()));
   }
@@ -32,7 +32,7 @@ public final class FileDescriptions {
   }
 
   public static String time(Duration keep) {
-    return keep.equals(FolderRule.FOREVER) ? "forever" : Units.text(keep);
+    return keep.equals(DirectoryRule.FOREVER) ? "forever" : Units.text(keep);
   }
 
   public static String count(long count, String thing) {

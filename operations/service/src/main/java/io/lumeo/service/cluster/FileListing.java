@@ -38,14 +38,14 @@ public record FileListing(
   /// What a row of a list is.
   public enum Kind {
     FILE,
-    FOLDER,
+    DIRECTORY,
     OLD_VERSION,
     DELETED,
     DELETE_MARKER,
     UPLOAD
   }
 
-  /// A row of a list. A folder has only its path.
+  /// A row of a list. A directory has only its path.
   public record Row(
       @Nullable Long id,
       Kind kind,
@@ -75,8 +75,8 @@ public record FileListing(
           upload.id(), Kind.UPLOAD, upload.path(), bytes, upload.begunAt(), "", upload.metadata());
     }
 
-    static Row ofFolder(String path) {
-      return new Row(null, Kind.FOLDER, path, null, null, "", Map.of());
+    static Row ofDirectory(String path) {
+      return new Row(null, Kind.DIRECTORY, path, null, null, "", Map.of());
     }
   }
 
@@ -116,7 +116,7 @@ public record FileListing(
       var page = cluster.listFiles(query, leaderless);
       stale |= page.stale();
       Stream.concat(
-              page.folders().stream().map(Row::ofFolder),
+              page.directories().stream().map(Row::ofDirectory),
               page.files().stream().map(file -> Row.of(file, trash)))
           .sorted(Comparator.comparing(row -> row.path().getBytes(UTF_8), Arrays::compareUnsigned))
           .forEach(rows::add);

@@ -32,18 +32,18 @@ final class FileNames {
     return name.startsWith("/") ? name.substring(1) : name;
   }
 
-  /// The folder that a name stands for, if a file of `scope` lies in it. The empty name, which a
+  /// The directory that a name stands for, if a file of `scope` lies in it. The empty name, which a
   /// script may give by mistake, stands for none.
-  static Optional<String> folder(FileStore files, String name, Scope scope) throws IOException {
+  static Optional<String> directory(FileStore files, String name, Scope scope) throws IOException {
     if (name.isEmpty() || isId(name)) {
       return Optional.empty();
     }
-    var folder = asFolder(name);
-    // A mount keeps an empty folder as a file of the folder's own path.
-    for (var query = new FileQuery(scope, folder, "", folder, 0, 1); query != null; ) {
+    var directory = asDirectory(name);
+    // A mount keeps an empty directory as a file of the directory's own path.
+    for (var query = new FileQuery(scope, directory, "", directory, 0, 1); query != null; ) {
       var page = files.list(query);
       if (!page.files().isEmpty()) {
-        return Optional.of(folder);
+        return Optional.of(directory);
       }
       query = page.next();
     }
@@ -51,24 +51,24 @@ final class FileNames {
   }
 
   /// Ends with a slash, or is empty for all files.
-  static String asFolder(String name) {
+  static String asDirectory(String name) {
     var path = path(name);
     return path.isEmpty() || path.endsWith("/") ? path : path + "/";
   }
 
-  /// Refuses a name that stands for a folder and for no file.
+  /// Refuses a name that stands for a directory and for no file.
   ///
-  /// @param remedy is given the folder as a command takes it, and says what to do
-  static void requireNoFolder(
+  /// @param remedy is given the directory as a command takes it, and says what to do
+  static void requireNoDirectory(
       FileStore files, String name, Scope scope, Function<String, Remedy> remedy)
       throws IOException {
     if (!isId(name) && (name.endsWith("/") || !isFile(files, name, scope))) {
-      var folder = folder(files, name, scope);
-      if (folder.isPresent()) {
+      var directory = directory(files, name, scope);
+      if (directory.isPresent()) {
         throw new ClusterException(
             Code.INVALID,
-            "it is a folder",
-            remedy.apply(folder.get().isEmpty() ? "/" : folder.get()));
+            "it is a directory",
+            remedy.apply(directory.get().isEmpty() ? "/" : directory.get()));
       }
     }
   }
@@ -109,16 +109,16 @@ final class FileNames {
                 RemedyAction.LIST_FILES.of().withInstruction("'{command}' shows what is")));
   }
 
-  /// The path that an upload gets. As with `cp`, a folder that exists needs no slash.
+  /// The path that an upload gets. As with `cp`, a directory that exists needs no slash.
   static String target(FileStore files, Path source, String given) throws IOException {
     var path = path(given);
-    var folder = asFolder(given);
-    boolean intoFolder =
-        path.equals(folder)
+    var directory = asDirectory(given);
+    boolean intoDirectory =
+        path.equals(directory)
             || (!isFile(files, given, Scope.CURRENT)
-                && (isFile(files, "/" + folder, Scope.CURRENT)
-                    || folder(files, "/" + folder, Scope.CURRENT).isPresent()));
-    return intoFolder ? folder + source.getFileName() : path;
+                && (isFile(files, "/" + directory, Scope.CURRENT)
+                    || directory(files, "/" + directory, Scope.CURRENT).isPresent()));
+    return intoDirectory ? directory + source.getFileName() : path;
   }
 
   /// Where a download goes. Others chose the file's path, so only a plain last name is taken of it,

@@ -4,12 +4,12 @@ import io.lumeo.cluster.driver.ClusterAdministration;
 import io.lumeo.cluster.files.ClusterFiles;
 import io.lumeo.cluster.files.FileStore;
 import io.lumeo.cluster.files.Flaw;
+import io.lumeo.cluster.protocol.files.DirectoryRule;
 import io.lumeo.cluster.protocol.files.FileQuery.Scope;
 import io.lumeo.cluster.protocol.files.FileTotals;
 import io.lumeo.cluster.protocol.files.FileVersion;
-import io.lumeo.cluster.protocol.files.FolderRule;
 import io.lumeo.common.Progress;
-import io.lumeo.fuse.FolderMount;
+import io.lumeo.fuse.DirectoryMount;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.Activity;
 import io.lumeo.service.StopSignal;
@@ -125,7 +125,7 @@ public record FileService(ChosenCluster cluster) {
     return withFiles(
         "verify " + name,
         files -> {
-          FileNames.requireNoFolder(
+          FileNames.requireNoDirectory(
               files,
               name,
               Scope.CURRENT,
@@ -151,30 +151,30 @@ public record FileService(ChosenCluster cluster) {
   /// Mounts a directory of the cluster with FUSE, and returns when it is unmounted or stopped.
   ///
   /// @param mounted receives the normalized prefix
-  public void mount(Path folder, String shown, boolean readOnly, Consumer<String> mounted)
+  public void mount(Path directory, String shown, boolean readOnly, Consumer<String> mounted)
       throws StorageFailure, IOException {
-    var prefix = FileNames.asFolder(shown);
+    var prefix = FileNames.asDirectory(shown);
     withFiles(
         "mount the files",
         files -> {
           stop().arm();
           try (var mount =
-              FolderMount.open(files, prefix, folder, readOnly, cluster.context()::warn)) {
+              DirectoryMount.open(files, prefix, directory, readOnly, cluster.context()::warn)) {
             mounted.accept(prefix);
             serveUntilStopped(mount);
           }
-          return folder;
+          return directory;
         });
   }
 
-  public List<FolderRule> rules() throws StorageFailure, IOException {
+  public List<DirectoryRule> rules() throws StorageFailure, IOException {
     return withFiles("list the rules", ClusterFiles::rules);
   }
 
   /// Changes a rule. Shortening a retention time needs confirmation.
   public Outcome rule(RuleRequest request) throws StorageFailure, IOException {
     var outcome = change("file.rule", request.what(), (changes, _) -> changes.rule(request));
-    if (outcome.result() instanceof FolderRule rule && rule.redundancy().coding() != null) {
+    if (outcome.result() instanceof DirectoryRule rule && rule.redundancy().coding() != null) {
       cluster
           .administration()
           .shortage(rule.redundancy().coding())
@@ -195,7 +195,7 @@ public record FileService(ChosenCluster cluster) {
   }
 
   private FileVersion toDownload(FileStore files, String name) throws IOException {
-    FileNames.requireNoFolder(
+    FileNames.requireNoDirectory(
         files,
         name,
         Scope.CURRENT,
@@ -241,7 +241,7 @@ public record FileService(ChosenCluster cluster) {
     return cluster.administration().withFiles(what, work);
   }
 
-  private void serveUntilStopped(FolderMount mount) throws IOException {
+  private void serveUntilStopped(DirectoryMount mount) throws IOException {
     var watcher =
         Thread.ofVirtual()
             .start(() -> {

@@ -4,11 +4,11 @@ import io.lumeo.cluster.protocol.files.RuleEdit;
 
 /// A request to change or remove the rule of a directory.
 ///
-/// @param anyPrefix whether `folder` may be any prefix of paths
-public record RuleRequest(String folder, boolean anyPrefix, boolean remove, RuleEdit edit) {
+/// @param anyPrefix whether `directory` may be any prefix of paths
+public record RuleRequest(String directory, boolean anyPrefix, boolean remove, RuleEdit edit) {
 
   String prefix() {
-    return FileNames.path(folder);
+    return FileNames.path(directory);
   }
 
   /// For the audit record.

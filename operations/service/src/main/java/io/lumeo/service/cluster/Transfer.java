@@ -156,7 +156,7 @@ final class Transfer implements AutoCloseable {
       before = Files.readAttributes(path, BasicFileAttributes.class);
       if (before.isDirectory()) {
         throw new StorageException.InvalidArgument(
-            path + " is a folder; upload its files, or an archive of it");
+            path + " is a directory; upload its files, or an archive of it");
       }
       channel = FileChannel.open(path);
     }

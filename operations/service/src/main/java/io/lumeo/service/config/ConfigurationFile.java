@@ -2,7 +2,7 @@ package io.lumeo.service.config;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.configuration.Configuration;
-import io.lumeo.configuration.ConfigurationFolder;
+import io.lumeo.configuration.ConfigurationDirectory;
 import io.lumeo.configuration.ConfigurationReader;
 import io.lumeo.configuration.ReadResult;
 import io.lumeo.configuration.syntax.Mistake;
@@ -32,7 +32,7 @@ public record ConfigurationFile(Path path, boolean isUnwritten) {
   }
 
   /// The file that `--config` and `--dir` choose. Options come before the environment, and in both
-  /// a file comes before a pool's folder.
+  /// a file comes before a pool's directory.
   public static ConfigurationFile chosen(
       @Nullable Path named, Optional<Path> directory, ProcessEnvironment environment)
       throws IOException {
@@ -44,15 +44,15 @@ public record ConfigurationFile(Path path, boolean isUnwritten) {
     return found.isPresent() ? found.get() : PoolConfiguration.initial(pool.get());
   }
 
-  /// The folder of the pool that these options are about, if they are about one.
+  /// The directory of the pool that these options are about, if they are about one.
   public static Optional<Path> chosenPool(
       @Nullable Path named, Optional<Path> directory, ProcessEnvironment environment) {
     boolean isNamed = named != null || environment.environment().apply("LUMEO_CONFIG").isPresent();
-    return directory.isPresent() || isNamed ? directory : environment.poolFolder();
+    return directory.isPresent() || isNamed ? directory : environment.poolDirectory();
   }
 
   /// The named file, else that of `LUMEO_CONFIG`, else the usual one, whether it exists or not.
-  /// That of a pool follows its folder to a new place.
+  /// That of a pool follows its directory to a new place.
   public static ConfigurationFile of(@Nullable Path named, ProcessEnvironment environment)
       throws IOException {
     var file =
@@ -70,11 +70,10 @@ public record ConfigurationFile(Path path, boolean isUnwritten) {
     return file;
   }
 
-  /// The folder of the pool whose own configuration this is.
+  /// The directory of the pool whose own configuration this is.
   private Optional<Path> pool() {
     return Optional.ofNullable(path.toAbsolutePath().normalize().getParent())
-        .filter(
-            folder -> path.endsWith(PoolConfiguration.FILE) && PoolDirectories.holdsPool(folder));
+        .filter(dir -> path.endsWith(PoolConfiguration.FILE) && PoolDirectories.holdsPool(dir));
   }
 
   /// The configuration, if there is to be one: it may be named `none`, and the usual one may not be
@@ -91,14 +90,14 @@ public record ConfigurationFile(Path path, boolean isUnwritten) {
     return Optional.of(file.read());
   }
 
-  /// The folder of a file that has to be there.
+  /// The directory of a file that has to be there.
   ///
   /// @throws StorageException.NotFound if it is not
-  public ConfigurationFolder folder() throws StorageException {
+  public ConfigurationDirectory directory() throws StorageException {
     if (isUnwritten || Files.notExists(path)) {
       throw missing(LOCAL_ENTRY);
     }
-    return new ConfigurationFolder(path);
+    return new ConfigurationDirectory(path);
   }
 
   /// The failure that it is not there.
@@ -110,7 +109,7 @@ public record ConfigurationFile(Path path, boolean isUnwritten) {
         RemedyAction.IMPORT_CONFIG
             .of()
             .withInstruction(
-                "name the right file with --config (a pool of '%s' has one in its folder, such as lumeo-data/lumeo.yaml), or write one: 'hosts: [%s]' is enough to begin with, lumeo.example.yaml shows the rest, and '{command}' takes over that of lvm-autoscaler"
+                "name the right file with --config (a pool of '%s' has one in its directory, such as lumeo-data/lumeo.yaml), or write one: 'hosts: [%s]' is enough to begin with, lumeo.example.yaml shows the rest, and '{command}' takes over that of lvm-autoscaler"
                     .formatted(RemedyAction.SERVE_POOL.of().command(), host)));
   }
 
@@ -161,7 +160,7 @@ public record ConfigurationFile(Path path, boolean isUnwritten) {
         ? List.of(
             new SourceText(
                 PoolConfiguration.FILE, PoolConfiguration.initialText(pool().orElseThrow())))
-        : folder().read();
+        : directory().read();
   }
 
   /// The same, written first if need be, so that it can be changed.

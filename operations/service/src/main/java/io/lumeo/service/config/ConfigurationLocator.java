@@ -51,11 +51,11 @@ public record ConfigurationLocator(ProcessEnvironment environment, SystemSelecto
   }
 
   private Optional<Path> directory(String system) {
-    return Address.folderOf(system).or(selector::directory);
+    return Address.directoryOf(system).or(selector::directory);
   }
 
   private static boolean isHostName(String system) {
-    return !system.isEmpty() && Address.folderOf(system).isEmpty();
+    return !system.isEmpty() && Address.directoryOf(system).isEmpty();
   }
 
   /// As in `SystemLocator`, a host of the usual configuration comes before one of a pool's.
@@ -74,7 +74,7 @@ public record ConfigurationLocator(ProcessEnvironment environment, SystemSelecto
         : named;
   }
 
-  /// The configured host of an address: the one it names, else the pool of the folder, else this
+  /// The configured host of an address: the one it names, else the pool of the directory, else this
   /// host, else the only one there is.
   private static HostSettings host(String system, Optional<Path> pool, Configuration configuration)
       throws IOException {

@@ -60,7 +60,7 @@ public record FileConfigurationStore(ProcessEnvironment environment, Configurati
   @Override
   public void checkWritable(List<SourceText> sources) throws StorageFailure, IOException {
     if (!current().isUnwritten()) {
-      current().folder().checkReplaceable(sources);
+      current().directory().checkReplaceable(sources);
     }
   }
 
@@ -85,7 +85,7 @@ public record FileConfigurationStore(ProcessEnvironment environment, Configurati
 
   /// Puts the files in force as they are.
   public Version apply(String reason) throws IOException {
-    var sources = file.written().folder().read();
+    var sources = file.written().directory().read();
     var configuration = file.parse(sources);
     var agent = environment.agentOf(configuration);
     return agent.isPresent()
@@ -102,12 +102,12 @@ public record FileConfigurationStore(ProcessEnvironment environment, Configurati
       throws IOException {
     var locks = new ChangeLocks(file.parse(sources).state());
     try (var _ = locks.take("configuration", file.path().toString())) {
-      if (!file.written().folder().read().equals(before)) {
+      if (!file.written().directory().read().equals(before)) {
         throw new StorageException.Busy(
             "%s or its conf.d has changed meanwhile, so nothing was written; try again"
                 .formatted(file.path()));
       }
-      file.written().folder().replace(sources);
+      file.written().directory().replace(sources);
       return apply(reason);
     } catch (StorageFailure notLocked) {
       throw new StorageException.Busy(String.valueOf(notLocked.getMessage()));
@@ -118,7 +118,7 @@ public record FileConfigurationStore(ProcessEnvironment environment, Configurati
   @Override
   public Version rollBack(int number, ConfigurationHistory history, String reason)
       throws IOException {
-    var now = file.written().folder().read();
+    var now = file.written().directory().read();
     var configuration = file.parse(now);
     var agent = environment.agentOf(configuration);
     if (agent.isEmpty()) {
@@ -131,7 +131,7 @@ public record FileConfigurationStore(ProcessEnvironment environment, Configurati
           RemedyAction.APPLY_CONFIG.of().withInstruction("'{command}' first"));
     }
     var sources = ConfigurationService.sources(history, number);
-    file.written().folder().replace(sources);
+    file.written().directory().replace(sources);
     return throughAgent(
         agent.getAsLong(), configuration, sources, "back to %d: %s".formatted(number, reason));
   }
@@ -143,7 +143,7 @@ public record FileConfigurationStore(ProcessEnvironment environment, Configurati
     try (var database = Database.open(environment.statePlace(configuration))) {
       var history = ConfigurationHistory.open(database, environment.time());
       var source =
-          new ConfigurationSource(file.written().folder(), new ConfigurationReader(), history);
+          new ConfigurationSource(file.written().directory(), new ConfigurationReader(), history);
       return switch (change.apply(source)) {
         case ConfigurationSource.Change.Applied(var version, _) -> version;
         case ConfigurationSource.Change.Refused(var mistakes) -> throw file.refused(mistakes);

@@ -1,10 +1,10 @@
 package io.lumeo.service.config;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.block.TrustedFolder;
+import io.lumeo.block.TrustedDirectory;
 import io.lumeo.common.text.YamlWriter;
 import io.lumeo.configuration.Configuration;
-import io.lumeo.configuration.ConfigurationFolder;
+import io.lumeo.configuration.ConfigurationDirectory;
 import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.local.PoolDirectories;
@@ -21,7 +21,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// The configuration and the state in a pool's folder, which Lumeo uses without being told to.
+/// The configuration and the state in a pool's directory, which Lumeo uses without being told to.
 ///
 /// A configuration names programs to run and files to write, so only the caller's own or root's is
 /// obeyed.
@@ -29,30 +29,30 @@ public final class PoolConfiguration {
   /// The main file.
   public static final String FILE = "lumeo.yaml";
 
-  /// The folder of further files.
+  /// The directory of further files.
   public static final String MORE = "conf.d";
 
-  /// The folder of the state and the audit record.
+  /// The directory of the state and the audit record.
   public static final String STATE = "state";
 
   private PoolConfiguration() {}
 
   /// The configuration that has a pool among its hosts, as [#find] chooses it.
   public static Optional<Configuration> read(
-      Path folder, @Nullable Path named, ProcessEnvironment environment) throws IOException {
-    var file = find(folder, named, environment);
+      Path directory, @Nullable Path named, ProcessEnvironment environment) throws IOException {
+    var file = find(directory, named, environment);
     return file.isPresent() ? Optional.of(file.get().read()) : Optional.empty();
   }
 
-  /// The configuration in [a cluster's folder][PoolDirectories#holdsCluster], whose first host is
-  /// the cluster.
+  /// The configuration in [a cluster's directory][PoolDirectories#holdsCluster], whose first host
+  /// is the cluster.
   ///
   /// @throws StorageException.Denied if another user could have written it
-  public static Configuration readOfCluster(Path folder) throws IOException {
-    try (var trusted = TrustedFolder.open(folder)) {
+  public static Configuration readOfCluster(Path directory) throws IOException {
+    try (var trusted = TrustedDirectory.open(directory)) {
       requireOwn(trusted);
     }
-    var file = folder.toAbsolutePath().normalize().resolve(FILE);
+    var file = directory.toAbsolutePath().normalize().resolve(FILE);
     var configuration = new ConfigurationFile(file).read();
     if (configuration.hosts().isEmpty()) {
       throw new StorageException.InvalidArgument(
@@ -61,11 +61,11 @@ public final class PoolConfiguration {
     return configuration;
   }
 
-  /// The same without the pool's own file, for a folder of another user.
+  /// The same without the pool's own file, for a directory of another user.
   public static Optional<Configuration> readCallers(
-      Path folder, @Nullable Path named, ProcessEnvironment environment) throws IOException {
+      Path directory, @Nullable Path named, ProcessEnvironment environment) throws IOException {
     var file = ConfigurationFile.of(named, environment);
-    return covers(file, folder) ? Optional.of(file.read()) : Optional.empty();
+    return covers(file, directory) ? Optional.of(file.read()) : Optional.empty();
   }
 
   /// The file that has a pool among its hosts: the one that was named, else the pool's own, else
@@ -74,12 +74,13 @@ public final class PoolConfiguration {
   /// @throws StorageException.Denied if another user could have written the pool's own
   /// @throws StorageException.InvalidArgument if the pool's own is about another pool
   static Optional<ConfigurationFile> find(
-      Path folder, @Nullable Path named, ProcessEnvironment environment) throws IOException {
-    var pool = folder.toAbsolutePath().normalize();
+      Path directory, @Nullable Path named, ProcessEnvironment environment) throws IOException {
+    var pool = directory.toAbsolutePath().normalize();
     if (!Files.isDirectory(pool)) {
       throw Files.exists(pool)
-          ? new StorageException.InvalidArgument(folder + " is not a folder; name that of a pool")
-          : noPool(folder);
+          ? new StorageException.InvalidArgument(
+              directory + " is not a directory; name that of a pool")
+          : noPool(directory);
     }
     if (PoolDirectories.holdsCluster(pool)) {
       return ownFile(pool);
@@ -99,49 +100,49 @@ public final class PoolConfiguration {
     }
     if (others.isPresent() && !pools(others.get()).isEmpty()) {
       throw new StorageException.InvalidArgument(
-          "%s does not name its folder among its hosts, as if it were a copy; write the folder and places of its own there"
+          "%s does not name its directory among its hosts, as if it were a copy; write the directory and places of its own there"
               .formatted(pool.resolve(FILE)));
     }
     return Optional.empty();
   }
 
-  /// The configuration of a pool that no file names. Nothing is written but the state folder.
+  /// The configuration of a pool that no file names. Nothing is written but the state directory.
   static ConfigurationFile initial(Path pool) throws IOException {
     if (!PoolDirectories.holdsPool(pool)) {
       throw noPool(pool);
     }
-    try (var folder = TrustedFolder.open(pool)) {
-      requireOwn(folder);
-      folder.makeFolder(STATE, "rwx------");
-      return new ConfigurationFile(pool.resolve(FILE), !folder.has(FILE));
+    try (var directory = TrustedDirectory.open(pool)) {
+      requireOwn(directory);
+      directory.makeDirectory(STATE, "rwx------");
+      return new ConfigurationFile(pool.resolve(FILE), !directory.has(FILE));
     }
   }
 
-  /// Creates the state folder and configuration in a pool's folder if they are missing. The file is
-  /// written atomically.
+  /// Creates the state directory and configuration in a pool's directory if they are missing. The
+  /// file is written atomically.
   ///
   /// @param pool absolute
   /// @throws StorageException.Denied if another user could have written them
   public static void prepare(Path pool) throws IOException {
-    try (var folder = TrustedFolder.open(pool)) {
-      folder.makeFolder(STATE, "rwx------");
-      if (folder.isShared()) {
-        folder.makeFolder(MORE, "rwxr-xr-x"); // or another user could, later
+    try (var directory = TrustedDirectory.open(pool)) {
+      directory.makeDirectory(STATE, "rwx------");
+      if (directory.isShared()) {
+        directory.makeDirectory(MORE, "rwxr-xr-x"); // or another user could, later
       }
-      requireOwn(folder);
-      if (!folder.has(FILE) || folder.check(FILE).size() == 0) {
-        folder.write(
-            FILE, initialText(pool).getBytes(StandardCharsets.UTF_8), TrustedFolder.READABLE);
+      requireOwn(directory);
+      if (!directory.has(FILE) || directory.check(FILE).size() == 0) {
+        directory.write(
+            FILE, initialText(pool).getBytes(StandardCharsets.UTF_8), TrustedDirectory.READABLE);
       }
     }
   }
 
-  private static StorageException noPool(Path folder) {
+  private static StorageException noPool(Path directory) {
     return new StorageException.NotFound(
-        "there is no pool in %s".formatted(folder),
+        "there is no pool in %s".formatted(directory),
         RemedyAction.SERVE_POOL
-            .of(folder)
-            .withInstruction("make one with '{command}', or name its folder with --dir"));
+            .of(directory)
+            .withInstruction("make one with '{command}', or name its directory with --dir"));
   }
 
   private static boolean covers(ConfigurationFile file, Path pool) throws IOException {
@@ -149,11 +150,11 @@ public final class PoolConfiguration {
   }
 
   private static Optional<ConfigurationFile> ownFile(Path pool) throws IOException {
-    try (var folder = TrustedFolder.open(pool)) {
-      if (!folder.has(FILE)) {
+    try (var directory = TrustedDirectory.open(pool)) {
+      if (!directory.has(FILE)) {
         return Optional.empty();
       }
-      requireOwn(folder);
+      requireOwn(directory);
     }
     if (!PoolDirectories.holdsCluster(pool)) {
       followIfMoved(pool);
@@ -161,7 +162,7 @@ public final class PoolConfiguration {
     return Optional.of(new ConfigurationFile(pool.resolve(FILE)));
   }
 
-  /// Makes the configuration of a folder that was moved or copied with its state name the new
+  /// Makes the configuration of a directory that was moved or copied with its state name the new
   /// place. Otherwise a command on the copy would read and change the original.
   ///
   /// @param pool absolute, with a configuration
@@ -173,24 +174,24 @@ public final class PoolConfiguration {
     if (read.isPresent()
         && hostOf(read.get(), pool).isEmpty()
         && pools(read.get()).stream().anyMatch(read.get().state()::startsWith)) {
-      try (var folder = TrustedFolder.open(pool)) {
-        follow(folder, pool, read.get());
+      try (var directory = TrustedDirectory.open(pool)) {
+        follow(directory, pool, read.get());
       }
     }
   }
 
-  /// Whether the file names its folder as [#initialText] does. That saves parsing it twice.
+  /// Whether the file names its directory as [#initialText] does. That saves parsing it twice.
   private static boolean isWrittenFor(Path pool) throws IOException {
-    var text = new ConfigurationFolder(pool.resolve(FILE)).read().getFirst().text();
-    return text.contains("\n    folder: %s\n".formatted(quoted(pool)));
+    var text = new ConfigurationDirectory(pool.resolve(FILE)).read().getFirst().text();
+    return text.contains("\n    directory: %s\n".formatted(quoted(pool)));
   }
 
   /// Whether the pool's own configuration could have other hosts, told without a YAML parser: each
   /// host has a `kind`.
-  public static boolean mayNameOthers(Path folder) throws IOException {
-    var own = ownFile(folder.toAbsolutePath().normalize());
+  public static boolean mayNameOthers(Path directory) throws IOException {
+    var own = ownFile(directory.toAbsolutePath().normalize());
     return own.isPresent()
-        && own.get().folder().read().stream()
+        && own.get().directory().read().stream()
                 .mapToLong(source -> source.text().split("\\bkind\\b", -1).length - 1)
                 .sum()
             > 1;
@@ -206,7 +207,7 @@ public final class PoolConfiguration {
           .findFirst();
     }
     for (var host : configuration.hosts()) {
-      var named = host.location().directory();
+      var named = host.location().selectingDirectory();
       if (named.isPresent() && Files.exists(named.get()) && Files.isSameFile(named.get(), pool)) {
         return Optional.of(host);
       }
@@ -224,21 +225,21 @@ public final class PoolConfiguration {
     return hostOf(configuration, pool)
         .orElseThrow(() ->
             new StorageException.NotFound(
-                "the configuration has no host with the folder %s; leave out --config to use the pool's own"
+                "the configuration has no host with the directory %s; leave out --config to use the pool's own"
                     .formatted(pool)));
   }
 
-  /// The state folder of a pool without a configuration, made if need be; empty if the caller
-  /// cannot write the pool's folder, or another user could replace the state.
+  /// The state directory of a pool without a configuration, made if need be; empty if the caller
+  /// cannot write the pool's directory, or another user could replace the state.
   public static Optional<Path> ownState(Path pool) throws IOException {
-    try (var folder = TrustedFolder.open(pool)) {
-      if (folder.foreignOwner().isPresent()
+    try (var directory = TrustedDirectory.open(pool)) {
+      if (directory.foreignOwner().isPresent()
           || !Files.isWritable(pool)
           || !PoolDirectories.holdsPool(pool)) {
         return Optional.empty();
       }
-      requireOwn(folder);
-      folder.makeFolder(STATE, "rwx------");
+      requireOwn(directory);
+      directory.makeDirectory(STATE, "rwx------");
       return Optional.of(pool.resolve(STATE));
     }
   }
@@ -246,31 +247,31 @@ public final class PoolConfiguration {
   /// Returns if what there is of them can be opened by its path.
   ///
   /// @throws StorageException.Denied if one is a link, or another user made it or can replace it
-  public static void requireOwn(TrustedFolder folder) throws IOException {
-    folder.requireOwn();
+  public static void requireOwn(TrustedDirectory directory) throws IOException {
+    directory.requireOwn();
     for (var name : List.of(FILE, MORE, STATE)) {
-      if (folder.has(name)) {
-        folder.requireOwn(name);
+      if (directory.has(name)) {
+        directory.requireOwn(name);
       }
     }
   }
 
-  /// The folders of the pools that a configuration looks after.
+  /// The directories of the pools that a configuration looks after.
   public static List<Path> pools(Configuration configuration) {
     return configuration.hosts().stream()
-        .flatMap(host -> host.location().directory().stream())
+        .flatMap(host -> host.location().selectingDirectory().stream())
         .toList();
   }
 
-  /// Rewrites the paths in the main file if its folder was moved or copied: the state, with the
+  /// Rewrites the paths in the main file if its directory was moved or copied: the state, with the
   /// accounts and the record, has come along.
   ///
-  /// @param path of `folder`, absolute
+  /// @param path of `directory`, absolute
   /// @param configuration as it is read from there
   /// @return whether the file was rewritten
   /// @throws StorageException.InvalidArgument if a copy would share a witness of its record with
   ///   the original, which would break the record of both
-  public static boolean follow(TrustedFolder folder, Path path, Configuration configuration)
+  public static boolean follow(TrustedDirectory directory, Path path, Configuration configuration)
       throws IOException {
     var pools = pools(configuration);
     if (pools.size() != 1 || pools.contains(path)) {
@@ -280,7 +281,7 @@ public final class PoolConfiguration {
     boolean isCopy = Files.exists(before.resolve(FILE)) && !Files.isSameFile(before, path);
     if (isCopy && recordsOutside(before, configuration)) {
       throw new StorageException.InvalidArgument(
-          "%s is a copy of %s and would share its state, record or anchor; write the copy's own folder and places into %s"
+          "%s is a copy of %s and would share its state, record or anchor; write the copy's own directory and places into %s"
               .formatted(path, before, path.resolve(FILE)));
     }
     // What only begins or ends like the old name is something else.
@@ -288,16 +289,16 @@ public final class PoolConfiguration {
         Pattern.compile("(?<=^|[\\s'\"\\[,])" + Pattern.quote(escaped(before)) + "(?=[/'\"\\s]|$)")
             .matcher(Files.readString(path.resolve(FILE)))
             .replaceAll(Matcher.quoteReplacement(escaped(path)));
-    var permissions = PosixFilePermissions.toString(folder.check(FILE).permissions());
-    folder.write(FILE, text.getBytes(StandardCharsets.UTF_8), permissions);
+    var permissions = PosixFilePermissions.toString(directory.check(FILE).permissions());
+    directory.write(FILE, text.getBytes(StandardCharsets.UTF_8), permissions);
     return true;
   }
 
-  private static boolean recordsOutside(Path folder, Configuration configuration) {
+  private static boolean recordsOutside(Path directory, Configuration configuration) {
     var audit = configuration.audit();
     return configuration.database().isPresent()
         || Stream.concat(Stream.of(configuration.state(), audit.file()), audit.anchor().stream())
-            .anyMatch(place -> !place.startsWith(folder));
+            .anyMatch(place -> !place.startsWith(directory));
   }
 
   /// A path as it stands between single quotes in YAML.
@@ -306,11 +307,11 @@ public final class PoolConfiguration {
     return quoted.substring(1, quoted.length() - 1);
   }
 
-  /// The configuration of a folder until its owner changes it.
+  /// The configuration of a directory until its owner changes it.
   ///
-  /// @param folder absolute
-  static String initialText(Path folder) {
-    var file = folder.resolve(FILE).toString();
+  /// @param directory absolute
+  static String initialText(Path directory) {
+    var file = directory.resolve(FILE).toString();
     return """
     # What looks after this pool while '%6$s' serves it: it measures, looks ahead, tells what is
     # wrong, and does what the policies below want. This file was written once and is yours.
@@ -324,7 +325,7 @@ public final class PoolConfiguration {
     hosts:
       - name: local
         kind: pool
-        folder: %4$s
+        directory: %4$s
 
     # Snapshots by themselves: take away the # to have one each hour, kept for a day, and one a day for
     # a week.
@@ -340,14 +341,14 @@ public final class PoolConfiguration {
     """
         .formatted(
             RemedyAction.CHECK_CONFIG.of(file).command(),
-            quoted(folder.resolve("state")),
-            quoted(folder.resolve("state/audit.jsonl")),
-            quoted(folder),
+            quoted(directory.resolve("state")),
+            quoted(directory.resolve("state/audit.jsonl")),
+            quoted(directory),
             RemedyAction.APPLY_CONFIG.of().withOptions(List.of("--config", file)).command(),
             RemedyAction.SERVE_POOL.of().command());
   }
 
-  /// A folder may be called anything.
+  /// A directory may be called anything.
   private static String quoted(Path path) {
     return "'" + escaped(path) + "'";
   }

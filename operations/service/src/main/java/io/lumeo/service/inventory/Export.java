@@ -27,7 +27,7 @@ public record Export(String address, boolean readOnly, String qemu, String libvi
   /// console's `driveOf` writes the same `-drive`.
   private static final int RECONNECT_SECONDS = 600;
 
-  /// @param place the folder of its system, else the options that name it, as words for a shell
+  /// @param place the directory of its system, else the options that name it, as words for a shell
   /// @throws StorageFailure.Unreachable if no client can reach the volume now
   static Export of(LocatedSystem target, NameResolver names, Volume volume, String place)
       throws StorageFailure, IOException {

@@ -110,12 +110,12 @@ public record InventoryService(LocalContext context) {
                 place(target, context.selector())));
   }
 
-  /// Where a system is, for a command that may be pasted in another folder.
+  /// Where a system is, for a command that may be pasted in another directory.
   private static String place(LocatedSystem target, SystemSelector options)
       throws StorageFailure, IOException {
-    var folder = target.folder();
-    if (folder.isPresent()) {
-      return Words.quoted(folder.get().toAbsolutePath().normalize().toString());
+    var directory = target.directory();
+    if (directory.isPresent()) {
+      return Words.quoted(directory.get().toAbsolutePath().normalize().toString());
     }
     return String.join(" ", options.words().stream().map(Words::quoted).toList());
   }

@@ -19,36 +19,36 @@ import org.jspecify.annotations.Nullable;
 /// An NBD volume attached as a block device of a host, until closed.
 ///
 /// `nbdfuse` exposes it as a file and `losetup` makes that a device. This needs no contended device
-/// such as `/dev/nbd0`, and one folder's name finds all of it again.
+/// such as `/dev/nbd0`, and one directory's name finds all of it again.
 final class AttachedVolume implements AutoCloseable {
   private static final Duration LONGEST = Duration.ofDays(1);
   private static final Duration PATIENCE = Duration.ofSeconds(20);
   private static final long POLL_MILLIS = 50;
 
   private final HostCommands host;
-  private final Path folder;
+  private final Path directory;
   private final FutureTask<CommandResult> shown;
   private final Thread thread;
   private String device = "";
 
-  private AttachedVolume(HostCommands host, Path folder, String address) {
+  private AttachedVolume(HostCommands host, Path directory, String address) {
     this.host = host;
-    this.folder = folder;
-    var show = Command.of("nbdfuse", disk(folder), address).within(LONGEST);
+    this.directory = directory;
+    var show = Command.of("nbdfuse", disk(directory), address).within(LONGEST);
     this.shown = new FutureTask<>(() -> host.run(show));
     this.thread = Thread.ofVirtual().name("nbdfuse").unstarted(shown);
   }
 
   /// Attaches it.
   ///
-  /// @param folder of its own; made here, and removed by [#close]
+  /// @param directory of its own; made here, and removed by [#close]
   /// @param address where it is served, as NBD clients write it
   /// @param sectorBytes the sector size of the device; null for 512
   static AttachedVolume attach(
-      HostCommands host, Path folder, String address, @Nullable Integer sectorBytes)
+      HostCommands host, Path directory, String address, @Nullable Integer sectorBytes)
       throws StorageFailure {
-    host.expectSuccess(Command.of("mkdir", "-p", "-m", "700", folder.toString()));
-    var volume = new AttachedVolume(host, folder, address);
+    host.expectSuccess(Command.of("mkdir", "-p", "-m", "700", directory.toString()));
+    var volume = new AttachedVolume(host, directory, address);
     try {
       volume.thread.start();
       volume.device = volume.awaitDevice(sectorBytes);
@@ -59,10 +59,10 @@ final class AttachedVolume implements AutoCloseable {
     }
   }
 
-  /// The file is called as its folder, since a loop device keeps no more of its path than that once
-  /// `nbdfuse` has ended.
-  private static String disk(Path folder) {
-    return folder.resolve(folder.getFileName()).toString();
+  /// The file is called as its directory, since a loop device keeps no more of its path than that
+  /// once `nbdfuse` has ended.
+  private static String disk(Path directory) {
+    return directory.resolve(directory.getFileName()).toString();
   }
 
   String device() {
@@ -71,7 +71,7 @@ final class AttachedVolume implements AutoCloseable {
 
   /// There is a device as soon as there is the file.
   private String awaitDevice(@Nullable Integer sectorBytes) throws StorageFailure {
-    var attach = LoopDevices.attach(disk(folder), sectorBytes);
+    var attach = LoopDevices.attach(disk(directory), sectorBytes);
     long end = System.nanoTime() + PATIENCE.toNanos();
     while (true) {
       var result = host.run(attach);
@@ -113,7 +113,7 @@ final class AttachedVolume implements AutoCloseable {
   public void close() throws StorageFailure {
     boolean interrupted = Thread.interrupted();
     try {
-      removeLeftover(host, folder);
+      removeLeftover(host, directory);
       if (!isOver(PATIENCE.toMillis())) {
         thread.interrupt();
       }
@@ -125,18 +125,18 @@ final class AttachedVolume implements AutoCloseable {
   }
 
   /// Takes down what there is of one, also what a process that was killed has left.
-  static void removeLeftover(HostCommands host, Path folder) throws StorageFailure {
-    for (var device : devicesOf(host, folder)) {
+  static void removeLeftover(HostCommands host, Path directory) throws StorageFailure {
+    for (var device : devicesOf(host, directory)) {
       host.run(Command.of("losetup", "--detach", device));
     }
-    host.run(Command.of("umount", "--lazy", folder.toString()));
-    host.run(Command.of("rmdir", folder.toString()));
+    host.run(Command.of("umount", "--lazy", directory.toString()));
+    host.run(Command.of("rmdir", directory.toString()));
   }
 
   /// By the file's name: `losetup --associated` asks the file, and finds nothing once `nbdfuse` is
   /// dead.
-  private static List<String> devicesOf(HostCommands host, Path folder) throws StorageFailure {
-    var end = "/" + folder.getFileName();
+  private static List<String> devicesOf(HostCommands host, Path directory) throws StorageFailure {
+    var end = "/" + directory.getFileName();
     return host.run(Command.of("losetup", "--noheadings", "--list", "--output", "NAME,BACK-FILE"))
         .stdout()
         .lines()

@@ -37,8 +37,8 @@ import org.jspecify.annotations.Nullable;
 
 /// Finds hosts by the configuration, if there is one, and else as `ssh` does.
 ///
-/// A host that the configuration knows has the name and the state folder there that it has for the
-/// agent, however it was named here: so both see the same plans and wait for the same locks.
+/// A host that the configuration knows has the name and the state directory there that it has for
+/// the agent, however it was named here: so both see the same plans and wait for the same locks.
 public final class ConfiguredHosts {
   private static final String THIS_HOST = "local";
 
@@ -52,7 +52,7 @@ public final class ConfiguredHosts {
 
   /// The same in a process that may have a pool open itself.
   ///
-  /// @param pools opens the pool of a folder in this process; empty to look for its server first
+  /// @param pools opens the pool of a directory in this process; empty to look for its server first
   public ConfiguredHosts(
       ProcessEnvironment environment, Function<Path, Optional<PoolAccess>> pools) {
     this.environment = environment;
@@ -189,9 +189,9 @@ public final class ConfiguredHosts {
                 .formatted(name, firstEntry(name), file));
   }
 
-  /// The settings of a pool that is named by its folder and not by a configuration.
-  public static HostSettings inFolder(String name, Path folder) {
-    return new HostSettings(name, new LumeoPool(folder));
+  /// The settings of a pool that is named by its directory and not by a configuration.
+  public static HostSettings inDirectory(String name, Path directory) {
+    return new HostSettings(name, new LumeoPool(directory));
   }
 
   /// Another login user changes the same groups, and must wait for the same locks.
@@ -223,26 +223,26 @@ public final class ConfiguredHosts {
   /// @param state where plans and locks are kept
   /// @param sudo whether root's rights are wanted although the settings do not say so
   public HostSetup setup(HostSettings settings, Path state, boolean sudo) throws StorageFailure {
-    var folder = state.toAbsolutePath();
+    var directory = state.toAbsolutePath();
     return switch (settings.location()) {
       case LocalLvm(var deadline, var always) ->
           lvm(
               settings,
               environment.connections().local(sudo || always),
               deadline,
-              folder,
-              DriverRules.keepingStateIn(folder));
+              directory,
+              DriverRules.keepingStateIn(directory));
       case RemoteLvm(var destination, var deadline, var always) ->
           lvm(
               settings,
               environment.connections().ssh(destination, sudo || always),
               deadline,
-              folder,
+              directory,
               DriverRules.defaults());
       case LumeoPool pool ->
-          pool(settings, pool.folder(), environment.connections().local(sudo), folder);
+          pool(settings, pool.directory(), environment.connections().local(sudo), directory);
       case HostSettings.Provided provided ->
-          provided(settings, provided, environment.connections().local(sudo), folder);
+          provided(settings, provided, environment.connections().local(sudo), directory);
     };
   }
 
@@ -295,8 +295,8 @@ public final class ConfiguredHosts {
     return new HostSetup(settings, system, instrumented, throughHelper, Optional.of(devices));
   }
 
-  /// A name for a destination, made of what a folder's name may have: no two destinations have the
-  /// same, as they would share plans and locks.
+  /// A name for a destination, made of what a directory's name may have: no two destinations have
+  /// the same, as they would share plans and locks.
   private static String systemName(String destination) {
     var name = new StringBuilder("ssh-");
     for (var c : destination.getBytes(StandardCharsets.UTF_8)) {

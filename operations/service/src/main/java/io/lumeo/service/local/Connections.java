@@ -35,8 +35,8 @@ public interface Connections {
 
   /// For real.
   ///
-  /// @param runtimeFolder where connections have their sockets
-  static Connections real(Path runtimeFolder) {
+  /// @param runtimeDirectory where connections have their sockets
+  static Connections real(Path runtimeDirectory) {
     return new Connections() {
       @Override
       public boolean hasLocalLvm() {
@@ -62,7 +62,7 @@ public interface Connections {
       @Override
       public Commands ssh(String destination, boolean sudo) throws StorageFailure {
         try {
-          var commands = SshCommands.to(destination, runtimeFolder);
+          var commands = SshCommands.to(destination, runtimeDirectory);
           return sudo ? commands.throughSudo() : commands;
         } catch (IllegalArgumentException e) {
           throw new StorageFailure.NotFound(String.valueOf(e.getMessage()));

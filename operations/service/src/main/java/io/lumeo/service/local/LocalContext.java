@@ -90,8 +90,8 @@ public record LocalContext(
     return setups;
   }
 
-  /// A pool's folder stands for all hosts of its own configuration, and only for itself in a shared
-  /// one.
+  /// A pool's directory stands for all hosts of its own configuration, and only for itself in a
+  /// shared one.
   @Override
   public List<HostSettings> hosts(Configuration configuration) throws IOException {
     var pool =
@@ -212,10 +212,10 @@ public record LocalContext(
   /// @throws StorageException.NotFound if no configuration has it
   public Covered covered(String typed) throws StorageFailure, IOException {
     var system = typed.replaceFirst("(?<=.):$", "");
-    var folder = Address.folderOf(system);
-    if (folder.isPresent()) {
-      var read = ConfigurationFile.chosen(selector.configuration(), folder, environment).read();
-      return new Covered(read, PoolConfiguration.requireHost(read, folder.get()).name());
+    var directory = Address.directoryOf(system);
+    if (directory.isPresent()) {
+      var read = ConfigurationFile.chosen(selector.configuration(), directory, environment).read();
+      return new Covered(read, PoolConfiguration.requireHost(read, directory.get()).name());
     }
     var found = locator().locate(system).configured();
     if (!found.isListed()) {

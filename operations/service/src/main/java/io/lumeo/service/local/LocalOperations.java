@@ -55,7 +55,7 @@ public final class LocalOperations implements ChangeService.OpenRecorder, Worksp
       throws IOException {
     this.environment = environment;
     try {
-      configuration = given.isPresent() ? given.get() : Configuration.standard(scratchFolder());
+      configuration = given.isPresent() ? given.get() : Configuration.standard(scratchDirectory());
       var reserve = Agent.reserveOf(configuration);
       reserve.release();
       Files.createDirectories(configuration.state());
@@ -173,7 +173,7 @@ public final class LocalOperations implements ChangeService.OpenRecorder, Worksp
     if (!isBesideAgent) {
       return ProblemStore.open(database);
     }
-    var discarded = Database.open(scratchFolder().resolve("state.db"));
+    var discarded = Database.open(scratchDirectory().resolve("state.db"));
     resources.push(discarded::close);
     return ProblemStore.open(discarded);
   }
@@ -188,16 +188,16 @@ public final class LocalOperations implements ChangeService.OpenRecorder, Worksp
         : ForecastSource.none();
   }
 
-  private Path scratchFolder() throws IOException {
-    var folder = Files.createTempDirectory("lumeo-beside");
+  private Path scratchDirectory() throws IOException {
+    var directory = Files.createTempDirectory("lumeo-beside");
     resources.push(() -> {
-      try (var files = Files.walk(folder)) {
+      try (var files = Files.walk(directory)) {
         for (var file : files.sorted(Comparator.reverseOrder()).toList()) {
           Files.delete(file);
         }
       }
     });
-    return folder;
+    return directory;
   }
 
   /// Closes the rest also if one resource fails.

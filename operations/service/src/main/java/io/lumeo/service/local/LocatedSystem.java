@@ -32,11 +32,11 @@ import org.jspecify.annotations.Nullable;
 /// its limits and go into its audit record.
 ///
 /// @param prefix the SYSTEM of its addresses; empty for the default system
-/// @param name what messages call it: its SYSTEM, else its folder, else its configured name
-/// @param reader only for inventories: for a pool's folder no configuration was read to make it
-/// @param state the state folder of `reader`, which may be another user's
+/// @param name what messages call it: its SYSTEM, else its directory, else its configured name
+/// @param reader only for inventories: for a pool's directory no configuration was read to make it
+/// @param state the state directory of `reader`, which may be another user's
 /// @param known the configuration, if it was read to find the system
-/// @param loader reads the configuration, which takes a YAML parser and a folder that is trusted
+/// @param loader reads the configuration, which takes a YAML parser and a directory that is trusted
 /// @param others the prefixes to suggest for a name that it does not have
 public record LocatedSystem(
     ProcessEnvironment environment,
@@ -69,7 +69,7 @@ public record LocatedSystem(
     return loader.load();
   }
 
-  /// The options by which another command finds it, also outside the folder whose configuration
+  /// The options by which another command finds it, also outside the directory whose configuration
   /// names it.
   ///
   /// @param given those that it was located with
@@ -94,29 +94,29 @@ public record LocatedSystem(
     return new Configured(own.apply(system.setup()), system.configuration());
   }
 
-  /// A pool that was named by its folder is not asked for its configuration, which may be another
-  /// user's.
-  public Optional<Path> folder() throws StorageFailure, IOException {
+  /// A pool that was named by its directory is not asked for its configuration, which may be
+  /// another user's.
+  public Optional<Path> directory() throws StorageFailure, IOException {
     return known.isPresent()
-        ? configured().setup().settings().location().mountFolder()
-        : Address.folderOf(name);
+        ? configured().setup().settings().location().mountDirectory()
+        : Address.directoryOf(name);
   }
 
   /// How the commands of remedies reach it from any directory.
   public CommandTarget commandTarget(SystemSelector given) throws StorageFailure, IOException {
-    var folder = known.isEmpty() ? Address.folderOf(name) : Optional.<Path>empty();
-    if (folder.isPresent()) {
-      var absolute = folder.get().toAbsolutePath().normalize();
+    var directory = known.isEmpty() ? Address.directoryOf(name) : Optional.<Path>empty();
+    if (directory.isPresent()) {
+      var absolute = directory.get().toAbsolutePath().normalize();
       return new CommandTarget(List.of("--dir", absolute.toString()), HostShell.LOCAL);
     }
-    return given.catalogue().isPresent()
+    return given.catalog().isPresent()
         ? new CommandTarget(given.words(), HostShell.LOCAL)
         : configured().setup().settings().commandTarget(commandOptions(given));
   }
 
   /// Why its server gives a volume no address; empty if no server runs for it.
   public Optional<String> whyServerGivesNoAddress() throws StorageFailure, IOException {
-    var pool = folder().filter(PoolDirectories::holdsPool);
+    var pool = directory().filter(PoolDirectories::holdsPool);
     if (pool.isEmpty()) {
       return Optional.empty();
     }
@@ -148,11 +148,11 @@ public record LocatedSystem(
   }
 
   public void keep(String pool, SpaceCounts counts) throws IOException {
-    var folder = state.toAbsolutePath().getParent();
-    if (folder != null
-        && PoolDirectories.holdsPool(folder)
-        && PoolConfiguration.ownState(folder).isEmpty()) {
-      throw new StorageException.Denied("%s is another user's or read-only".formatted(folder));
+    var directory = state.toAbsolutePath().getParent();
+    if (directory != null
+        && PoolDirectories.holdsPool(directory)
+        && PoolConfiguration.ownState(directory).isEmpty()) {
+      throw new StorageException.Denied("%s is another user's or read-only".formatted(directory));
     }
     counts.write(state.toAbsolutePath(), pool);
   }

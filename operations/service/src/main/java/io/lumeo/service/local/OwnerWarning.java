@@ -1,6 +1,6 @@
 package io.lumeo.service.local;
 
-import io.lumeo.block.TrustedFolder;
+import io.lumeo.block.TrustedDirectory;
 import io.lumeo.common.Progress;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.content.Inspection;
@@ -13,7 +13,7 @@ import java.util.function.Consumer;
 /// Names the owner of another user's pool before an inspection mounts a volume of it. Nobody is
 /// asked: the configuration names the pool, and inspections run unattended.
 ///
-/// @param pool its folder
+/// @param pool its directory
 record OwnerWarning(Path pool, VolumeInspector inspector, Consumer<String> warn)
     implements VolumeInspector {
   /// One that warns in the log, which is loaded only then.
@@ -29,8 +29,8 @@ record OwnerWarning(Path pool, VolumeInspector inspector, Consumer<String> warn)
   public Inspection inspect(
       String inspection, String address, InspectionRequest request, Progress progress)
       throws StorageFailure {
-    try (var folder = TrustedFolder.open(pool)) {
-      folder
+    try (var directory = TrustedDirectory.open(pool)) {
+      directory
           .foreignOwner()
           .map(owner ->
               "mounting a volume of the pool in %s, which belongs to user %s"

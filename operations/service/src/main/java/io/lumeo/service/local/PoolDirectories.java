@@ -18,7 +18,8 @@ public final class PoolDirectories {
 
   /// The directory of a command that names none, whether it holds a pool or not.
   ///
-  /// @throws StorageException.Denied if the working folder has a [stranger's][#whyUntrusted] pool
+  /// @throws StorageException.Denied if the working directory has a [stranger's][#whyUntrusted]
+  ///   pool
   public static Path defaultDirectory(Variables variables) throws IOException {
     var named = variables.get("LUMEO_DIR");
     if (named.isPresent()) {
@@ -34,53 +35,53 @@ public final class PoolDirectories {
     return found.filter(Path.of(".")::equals).orElse(Path.of(DEFAULT_DIRECTORY));
   }
 
-  /// Why a pool that was found in the working folder is not used unless it is named; empty if it
+  /// Why a pool that was found in the working directory is not used unless it is named; empty if it
   /// may be. Anybody can leave a pool in `/tmp`, and would get what was meant for this host. As
-  /// with git's `safe.directory`, the folder must be the caller's, root's, or that of who ran
+  /// with git's `safe.directory`, the directory must be the caller's, root's, or that of who ran
   /// `sudo`.
-  public static Optional<String> whyUntrusted(Path folder, Optional<String> sudoUid)
+  public static Optional<String> whyUntrusted(Path dir, Optional<String> sudoUid)
       throws IOException {
-    var owner = Files.getAttribute(folder, "unix:uid").toString();
+    var owner = Files.getAttribute(dir, "unix:uid").toString();
     return owner.equals("0")
             || owner.equals(Files.getAttribute(Path.of("/proc/self"), "unix:uid").toString())
             || sudoUid.filter(owner::equals).isPresent()
         ? Optional.empty()
         : Optional.of(
-            "the pool in %s belongs to user %s and is used only if it is named; add --dir with that folder, or --host local for this host"
-                .formatted(folder, Files.getOwner(folder).getName()));
+            "the pool in %s belongs to user %s and is used only if it is named; add --dir with that directory, or --host local for this host"
+                .formatted(dir, Files.getOwner(dir).getName()));
   }
 
-  /// The pool of someone who stands in `folder`: that folder, or its `lumeo-data`.
-  public static Optional<Path> poolIn(Path folder) {
-    return holdsPool(folder)
-        ? Optional.of(folder)
-        : Optional.of(folder.resolve(DEFAULT_DIRECTORY)).filter(PoolDirectories::holdsPool);
+  /// The pool of someone who stands in `directory`: that directory, or its `lumeo-data`.
+  public static Optional<Path> poolIn(Path dir) {
+    return holdsPool(dir)
+        ? Optional.of(dir)
+        : Optional.of(dir.resolve(DEFAULT_DIRECTORY)).filter(PoolDirectories::holdsPool);
   }
 
-  /// Whether there is a pool in a folder, or the remains of one.
-  public static boolean holdsPool(Path folder) {
-    var files = PoolFiles.in(folder);
+  /// Whether there is a pool in a directory, or the remains of one.
+  public static boolean holdsPool(Path dir) {
+    var files = PoolFiles.in(dir);
     return Files.exists(files.metadata()) || files.hasLostMetadata();
   }
 
-  /// Whether a folder is that of a cluster: it has an administrator's credentials, and no pool.
-  public static boolean holdsCluster(Path folder) {
-    return Files.exists(folder.resolve("admin/masters")) && !holdsPool(folder);
+  /// Whether a directory is that of a cluster: it has an administrator's credentials, and no pool.
+  public static boolean holdsCluster(Path dir) {
+    return Files.exists(dir.resolve("admin/masters")) && !holdsPool(dir);
   }
 
-  /// Refuses [a cluster's folder][#holdsCluster], also as the working folder that lacks the default
-  /// directory. A pool made there would hide the cluster.
+  /// Refuses [a cluster's directory][#holdsCluster], also as the working directory that lacks the
+  /// default directory. A pool made there would hide the cluster.
   public static void refuseCluster(Path directory) throws StorageException {
     boolean isLacking = directory.equals(Path.of(DEFAULT_DIRECTORY)) && Files.notExists(directory);
-    var folder = isLacking ? Path.of(".") : directory;
-    if (holdsCluster(folder)) {
-      var absolute = folder.toAbsolutePath().normalize().toString();
+    var dir = isLacking ? Path.of(".") : directory;
+    if (holdsCluster(dir)) {
+      var absolute = dir.toAbsolutePath().normalize().toString();
       throw new StorageException.InvalidArgument(
-          "%s is the folder of a cluster, and this command is for a pool in a folder of its own"
+          "%s is the directory of a cluster, and this command is for a pool in a directory of its own"
               .formatted(absolute),
           RemedyAction.SHOW_CLUSTER
               .of()
-              .withInstruction("name such a folder, or see '{command}'")
+              .withInstruction("name such a directory, or see '{command}'")
               .withOptions(List.of("--dir", absolute)));
     }
   }

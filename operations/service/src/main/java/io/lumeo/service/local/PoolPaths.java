@@ -6,12 +6,12 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /// The files or block devices of a pool outside a directory. Each is null if it was not given.
-public record PoolPaths(@Nullable Path metadata, @Nullable Path data, @Nullable Path catalogue) {
+public record PoolPaths(@Nullable Path metadata, @Nullable Path data, @Nullable Path catalog) {
   public static final PoolPaths NONE = new PoolPaths(null, null, null);
 
   /// Whether they name a pool at all.
   public boolean areGiven() {
-    return metadata != null || data != null || catalogue != null;
+    return metadata != null || data != null || catalog != null;
   }
 
   /// The pool they name.
@@ -23,12 +23,12 @@ public record PoolPaths(@Nullable Path metadata, @Nullable Path data, @Nullable 
           "a pool outside a directory is two files; give both --meta and --data");
     }
     var files = PoolFiles.of(metadata, data);
-    if (catalogue != null) {
-      return files.withCatalogue(catalogue);
+    if (catalog != null) {
+      return files.withCatalog(catalog);
     }
-    if (files.isCatalogueVolatile()) {
+    if (files.isCatalogVolatile()) {
       throw new StorageException.InvalidArgument(
-          "names cannot be kept beside %s, which is gone after a restart; say where with --catalogue FILE"
+          "names cannot be kept beside %s, which is gone after a restart; say where with --catalog FILE"
               .formatted(metadata));
     }
     return files;

@@ -28,7 +28,7 @@ public record PoolRef(Path directory, PoolPaths paths) {
     }
   }
 
-  /// The folder whose record is told of changes: also when its metadata is named as a file.
+  /// The directory whose record is told of changes: also when its metadata is named as a file.
   public Optional<Path> home() throws IOException {
     var metadata = paths.metadata();
     if (metadata == null) {
@@ -36,8 +36,7 @@ public record PoolRef(Path directory, PoolPaths paths) {
     }
     var file = metadata.toAbsolutePath();
     return Optional.ofNullable(file.getParent())
-        .filter(
-            folder -> Files.isDirectory(folder) && PoolFiles.in(folder).metadata().equals(file));
+        .filter(dir -> Files.isDirectory(dir) && PoolFiles.in(dir).metadata().equals(file));
   }
 
   public PoolFiles files() throws IOException {

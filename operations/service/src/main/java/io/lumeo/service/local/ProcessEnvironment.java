@@ -30,20 +30,20 @@ public record ProcessEnvironment(
     TimeSource time,
     RandomGenerator random) {
 
-  private static final String WORKING_FOLDER = "PWD";
+  private static final String WORKING_DIRECTORY = "PWD";
 
   /// Those of this process, on a host that keeps to the filesystem hierarchy standard.
   public static ProcessEnvironment real() {
     Function<String, Optional<String>> environment =
         name ->
-            name.equals(WORKING_FOLDER) // only shells keep that variable true
+            name.equals(WORKING_DIRECTORY) // only shells keep that variable true
                 ? Optional.of(Path.of("").toAbsolutePath().toString())
                 : Variables.real().get(name);
     return new ProcessEnvironment(
         environment,
         Configuration.USUAL_FILE,
         Path.of("/var/lib/lumeo"),
-        Connections.real(SshCommands.usualFolder(environment)),
+        Connections.real(SshCommands.usualDirectory(environment)),
         TimeSource.system(),
         RandomGenerator.getDefault());
   }
@@ -53,21 +53,22 @@ public record ProcessEnvironment(
     return environment::apply;
   }
 
-  /// The pool of a command that names none: `LUMEO_DIR`, else the one in the working folder.
-  public Optional<Path> poolFolder() {
+  /// The pool of a command that names none: `LUMEO_DIR`, else the one in the working directory.
+  public Optional<Path> poolDirectory() {
     return environment
         .apply("LUMEO_DIR")
         .map(Path::of)
-        .or(() -> environment.apply(WORKING_FOLDER).map(Path::of).flatMap(PoolDirectories::poolIn));
+        .or(() ->
+            environment.apply(WORKING_DIRECTORY).map(Path::of).flatMap(PoolDirectories::poolIn));
   }
 
-  /// Why [#poolFolder] is [not used][PoolDirectories#whyUntrusted]; empty if it may be.
-  public Optional<String> whyPoolFolderIsUntrusted() throws IOException {
-    var folder = poolFolder();
-    if (folder.isEmpty() || environment.apply("LUMEO_DIR").isPresent()) {
+  /// Why [#poolDirectory] is [not used][PoolDirectories#whyUntrusted]; empty if it may be.
+  public Optional<String> whyPoolDirectoryIsUntrusted() throws IOException {
+    var directory = poolDirectory();
+    if (directory.isEmpty() || environment.apply("LUMEO_DIR").isPresent()) {
       return Optional.empty();
     }
-    return PoolDirectories.whyUntrusted(folder.get(), environment.apply("SUDO_UID"));
+    return PoolDirectories.whyUntrusted(directory.get(), environment.apply("SUDO_UID"));
   }
 
   /// The secrets that a configuration names by variables.

@@ -12,11 +12,11 @@ import java.nio.file.Path;
 /// A decorator for another user's pool that refuses changes once its server has stopped. The caller
 /// must not write the owner's audit record, so nobody would record them.
 public final class ServedOnly extends ForwardingSystem {
-  private final Path folder;
+  private final Path directory;
 
-  public ServedOnly(StorageSystem system, Path folder) {
+  public ServedOnly(StorageSystem system, Path directory) {
     super(system);
-    this.folder = folder;
+    this.directory = directory;
   }
 
   @Override
@@ -38,7 +38,7 @@ public final class ServedOnly extends ForwardingSystem {
     if (!system.recordsChanges()) {
       throw new StorageFailure.Denied(
           "%s belongs to another user and its server has stopped, so nothing would record the change; run this as that user"
-              .formatted(folder));
+              .formatted(directory));
     }
     return system;
   }

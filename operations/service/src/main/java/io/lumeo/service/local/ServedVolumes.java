@@ -13,15 +13,16 @@ import java.nio.file.Path;
 
 /// Attaches NBD volumes as block devices of this host to inspect them.
 ///
-/// @param folder of inspections: each has a folder for its mounts there, and one for its device
-public record ServedVolumes(HostCommands host, Path folder) implements VolumeInspector {
+/// @param directory of inspections: each has a directory for its mounts there, and one for its
+///   device
+public record ServedVolumes(HostCommands host, Path directory) implements VolumeInspector {
 
   /// Volumes as the commands of this host reach them.
   ///
-  /// @param throughHelper whether the helper runs them, which mounts in a folder of its own
+  /// @param throughHelper whether the helper runs them, which mounts in a directory of its own
   public static ServedVolumes seenBy(Commands commands, boolean throughHelper) {
     var rules = throughHelper ? DriverRules.throughHelper() : DriverRules.defaults();
-    return new ServedVolumes(new HostCommands(commands), rules.runtimeFolder());
+    return new ServedVolumes(new HostCommands(commands), rules.runtimeDirectory());
   }
 
   @Override
@@ -29,7 +30,7 @@ public record ServedVolumes(HostCommands host, Path folder) implements VolumeIns
       String inspection, String address, InspectionRequest request, Progress progress)
       throws StorageFailure {
     try (var volume =
-        AttachedVolume.attach(host, deviceFolder(inspection), address, request.sectorBytes())) {
+        AttachedVolume.attach(host, deviceDirectory(inspection), address, request.sectorBytes())) {
       return look(inspection).inspect(volume.device(), true, request, progress);
     }
   }
@@ -37,14 +38,14 @@ public record ServedVolumes(HostCommands host, Path folder) implements VolumeIns
   @Override
   public void removeLeftover(String inspection) throws StorageFailure {
     look(inspection).removeLeftover();
-    AttachedVolume.removeLeftover(host, deviceFolder(inspection));
+    AttachedVolume.removeLeftover(host, deviceDirectory(inspection));
   }
 
   private DeviceInspection look(String inspection) {
-    return new DeviceInspection(host, folder.resolve(inspection));
+    return new DeviceInspection(host, directory.resolve(inspection));
   }
 
-  private Path deviceFolder(String inspection) {
-    return folder.resolve(inspection + "-volume");
+  private Path deviceDirectory(String inspection) {
+    return directory.resolve(inspection + "-volume");
   }
 }

@@ -1,7 +1,7 @@
 package io.lumeo.service.local;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.block.TrustedFolder;
+import io.lumeo.block.TrustedDirectory;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.copies.buckets.BucketUrl;
@@ -27,9 +27,9 @@ import java.util.stream.Stream;
 /// Finds the storage system that the SYSTEM of an address, the options and the environment name. It
 /// opens no state database and asks no system anything.
 ///
-/// A SYSTEM with a slash is the folder of a pool or a cluster. Any other is looked up in the
+/// A SYSTEM with a slash is the directory of a pool or a cluster. Any other is looked up in the
 /// configuration of `--config`, `LUMEO_CONFIG` or `/etc`; then `local` is this host's LVM; then
-/// come the other hosts in the configuration of the default folder; then those that are found on
+/// come the other hosts in the configuration of the default directory; then those that are found on
 /// this host; what is left is an ssh destination.
 public record SystemLocator(ProcessEnvironment environment, SystemSelector options) {
   private static final String LOCAL = "local";
@@ -50,11 +50,11 @@ public record SystemLocator(ProcessEnvironment environment, SystemSelector optio
                   "'{command}' shows them, and '%s' brings one into a pool"
                       .formatted(RemedyAction.COPY_SNAPSHOT.of().command())));
     }
-    var folder = Address.folderOf(system);
-    return folder.isPresent() ? inFolder(system, folder.get()) : host(system, system);
+    var directory = Address.directoryOf(system);
+    return directory.isPresent() ? inDirectory(system, directory.get()) : host(system, system);
   }
 
-  /// Everything the user has, each once, the default system first: the pool of this folder, the
+  /// Everything the user has, each once, the default system first: the pool of this directory, the
   /// configured systems, this host's LVM, and the systems found on this host that are not
   /// configured. If an option chooses a system, only that one.
   ///
@@ -64,23 +64,23 @@ public record SystemLocator(ProcessEnvironment environment, SystemSelector optio
       return List.of(defaultSystem());
     }
     var found = new LinkedHashMap<Object, LocatedSystem>();
-    var folder = defaultFolder();
-    if (folder.isPresent()) {
-      var own = inFolder("", folder.get());
+    var directory = defaultDirectory();
+    if (directory.isPresent()) {
+      var own = inDirectory("", directory.get());
       found.put(
           own.known().isPresent()
               ? identity(own.configured().setup().settings())
-              : realPath(folder.get()),
+              : realPath(directory.get()),
           own);
     }
-    var untrusted = environment.whyPoolFolderIsUntrusted();
+    var untrusted = environment.whyPoolDirectoryIsUntrusted();
     untrusted.ifPresent(warnings);
     var usual = orWarn(this::usualConfiguration, warnings);
     var hosts = new ArrayList<Host>();
     if (environment.connections().hasLocalLvm()) {
       hosts.add(local(usual));
     }
-    Stream.concat(usual.stream(), orWarn(this::folderConfiguration, warnings).stream())
+    Stream.concat(usual.stream(), orWarn(this::directoryConfiguration, warnings).stream())
         .flatMap(SystemLocator::hostsOf)
         .forEach(hosts::add);
     for (var system : environment.connections().foundSystems()) {
@@ -96,7 +96,8 @@ public record SystemLocator(ProcessEnvironment environment, SystemSelector optio
       if (!found.containsKey(identity) && !names.contains(name)) {
         names.add(name);
         try {
-          boolean isDefault = folder.isEmpty() && untrusted.isEmpty() && host.equals(local(usual));
+          boolean isDefault =
+              directory.isEmpty() && untrusted.isEmpty() && host.equals(local(usual));
           found.put(identity, located(isDefault ? "" : name, host));
         } catch (StorageFailure failure) {
           warnings.accept("%s is left out: %s".formatted(name, failure.getMessage()));
@@ -106,11 +107,11 @@ public record SystemLocator(ProcessEnvironment environment, SystemSelector optio
     return List.copyOf(found.values());
   }
 
-  /// Those of [#all] that "here" means: the pool of this folder; else this host's LVM, the systems
-  /// of the kinds that it is set up for, and the only one of a configuration.
+  /// Those of [#all] that "here" means: the pool of this directory; else this host's LVM, the
+  /// systems of the kinds that it is set up for, and the only one of a configuration.
   public List<LocatedSystem> here(List<LocatedSystem> all) throws StorageFailure, IOException {
     var usual = defaultSystem();
-    if (options.choosesSystem() || defaultFolder().isPresent()) {
+    if (options.choosesSystem() || defaultDirectory().isPresent()) {
       return List.of(usual);
     }
     var found = environment.connections().foundSystems();
@@ -143,10 +144,8 @@ public record SystemLocator(ProcessEnvironment environment, SystemSelector optio
   }
 
   private LocatedSystem defaultSystem() throws StorageFailure, IOException {
-    var catalogue = options.catalogue();
-    if (Stream.of(options.directory(), options.host(), catalogue)
-            .filter(Optional::isPresent)
-            .count()
+    var catalog = options.catalog();
+    if (Stream.of(options.directory(), options.host(), catalog).filter(Optional::isPresent).count()
         > 1) {
       throw new StorageException.InvalidArgument(
           "--dir, --host and --meta each name a system; give only one of them");
@@ -154,15 +153,15 @@ public record SystemLocator(ProcessEnvironment environment, SystemSelector optio
     if (options.host().isPresent()) {
       return host("", options.host().get());
     }
-    if (catalogue.isPresent()) {
-      return inFiles(catalogue.get());
+    if (catalog.isPresent()) {
+      return inFiles(catalog.get());
     }
-    var folder = defaultFolder();
-    if (folder.isPresent()) {
-      return inFolder("", folder.get());
+    var directory = defaultDirectory();
+    if (directory.isPresent()) {
+      return inDirectory("", directory.get());
     }
     // Going on to this host would delete its volume where the pool's was meant.
-    var untrusted = environment.whyPoolFolderIsUntrusted();
+    var untrusted = environment.whyPoolDirectoryIsUntrusted();
     if (untrusted.isPresent()) {
       throw new StorageException.Denied(untrusted.get());
     }
@@ -172,18 +171,18 @@ public record SystemLocator(ProcessEnvironment environment, SystemSelector optio
         return host("", provided.get().name());
       }
       throw new StorageException.NotFound(
-          "there is no pool in this folder, and this host has no LVM",
+          "there is no pool in this directory, and this host has no LVM",
           RemedyAction.SERVE_POOL
               .of()
-              .withInstruction("make a pool with '{command}', or name its folder with --dir"));
+              .withInstruction("make a pool with '{command}', or name its directory with --dir"));
     }
     return host("", LOCAL);
   }
 
-  private Optional<Path> defaultFolder() throws IOException {
-    return options.directory().isPresent() || environment.whyPoolFolderIsUntrusted().isPresent()
+  private Optional<Path> defaultDirectory() throws IOException {
+    return options.directory().isPresent() || environment.whyPoolDirectoryIsUntrusted().isPresent()
         ? options.directory()
-        : environment.poolFolder();
+        : environment.poolDirectory();
   }
 
   // --- hosts
@@ -197,7 +196,7 @@ public record SystemLocator(ProcessEnvironment environment, SystemSelector optio
     }
     var host = called(name, usual);
     if (host.isEmpty()) {
-      host = called(name, folderConfiguration());
+      host = called(name, directoryConfiguration());
     }
     return located(
         prefix,
@@ -247,30 +246,34 @@ public record SystemLocator(ProcessEnvironment environment, SystemSelector optio
 
   /// Equal for two names of the same storage.
   private static Object identity(HostSettings host) throws IOException {
-    var folder = host.location().directory();
-    return folder.isPresent() ? realPath(folder.get()) : host.location().identity();
+    var directory = host.location().selectingDirectory();
+    return directory.isPresent() ? realPath(directory.get()) : host.location().identity();
   }
 
-  private static Path realPath(Path folder) throws IOException {
-    return Files.exists(folder) ? folder.toRealPath() : folder.toAbsolutePath().normalize();
+  private static Path realPath(Path directory) throws IOException {
+    return Files.exists(directory)
+        ? directory.toRealPath()
+        : directory.toAbsolutePath().normalize();
   }
 
   // --- pools
 
-  private LocatedSystem inFolder(String prefix, Path folder) throws StorageFailure, IOException {
-    if (PoolDirectories.holdsCluster(folder)) {
-      var configuration = PoolConfiguration.readOfCluster(folder);
+  private LocatedSystem inDirectory(String prefix, Path directory)
+      throws StorageFailure, IOException {
+    if (PoolDirectories.holdsCluster(directory)) {
+      var configuration = PoolConfiguration.readOfCluster(directory);
       return located(
           prefix, new Host(configuration.hosts().getFirst(), Optional.of(configuration)));
     }
-    return inFolder(prefix, folder, new ConfiguredHosts(environment));
+    return inDirectory(prefix, directory, new ConfiguredHosts(environment));
   }
 
-  private LocatedSystem inFolder(String prefix, Path folder, ConfiguredHosts systems)
+  private LocatedSystem inDirectory(String prefix, Path directory, ConfiguredHosts systems)
       throws StorageFailure {
-    var state = folder.resolve(PoolConfiguration.STATE);
-    var reader = systems.setup(ConfiguredHosts.inFolder(LOCAL, folder), state, false).system();
-    var name = prefix.isEmpty() ? Address.systemOf(folder) : prefix;
+    var state = directory.resolve(PoolConfiguration.STATE);
+    var reader =
+        systems.setup(ConfiguredHosts.inDirectory(LOCAL, directory), state, false).system();
+    var name = prefix.isEmpty() ? Address.systemOf(directory) : prefix;
     return new LocatedSystem(
         environment,
         prefix,
@@ -278,38 +281,39 @@ public record SystemLocator(ProcessEnvironment environment, SystemSelector optio
         reader,
         state,
         Optional.empty(),
-        () -> configured(folder, systems),
+        () -> configured(directory, systems),
         () -> othersThan(prefix));
   }
 
-  private Configured configured(Path folder, ConfiguredHosts systems)
+  private Configured configured(Path directory, ConfiguredHosts systems)
       throws StorageFailure, IOException {
-    boolean isForeign = isServedByAnotherUser(folder);
+    boolean isForeign = isServedByAnotherUser(directory);
     var configuration =
         isForeign
-            ? PoolConfiguration.readCallers(folder, options.configuration(), environment)
-            : PoolConfiguration.read(folder, options.configuration(), environment);
+            ? PoolConfiguration.readCallers(directory, options.configuration(), environment)
+            : PoolConfiguration.read(directory, options.configuration(), environment);
     if (configuration.isPresent()) {
-      var settings = PoolConfiguration.hostOf(configuration.get(), folder).orElseThrow();
+      var settings = PoolConfiguration.hostOf(configuration.get(), directory).orElseThrow();
       var state = systems.state(options.state(), configuration);
       return new Configured(systems.setup(settings, state, options.sudo()), configuration);
     }
-    var own = options.state() == null ? PoolConfiguration.ownState(folder) : Optional.<Path>empty();
-    // A state folder that serves several pools needs a name for each.
-    var name = own.isPresent() ? LOCAL : sharedName(folder);
+    var own =
+        options.state() == null ? PoolConfiguration.ownState(directory) : Optional.<Path>empty();
+    // A state directory that serves several pools needs a name for each.
+    var name = own.isPresent() ? LOCAL : sharedName(directory);
     var state = own.orElseGet(() -> systems.state(options.state(), configuration));
-    var setup = systems.setup(ConfiguredHosts.inFolder(name, folder), state, options.sudo());
+    var setup = systems.setup(ConfiguredHosts.inDirectory(name, directory), state, options.sudo());
     return new Configured(
-        isForeign ? setup.with(new ServedOnly(setup.system(), folder)) : setup, configuration);
+        isForeign ? setup.with(new ServedOnly(setup.system(), directory)) : setup, configuration);
   }
 
   /// Such a pool is changed without its owner's configuration, since its server keeps the record.
-  private static boolean isServedByAnotherUser(Path folder) throws IOException {
-    if (!Files.isDirectory(folder)) {
+  private static boolean isServedByAnotherUser(Path directory) throws IOException {
+    if (!Files.isDirectory(directory)) {
       return false;
     }
-    try (var opened = TrustedFolder.open(folder)) {
-      return opened.foreignOwner().isPresent() && RunningServer.find(folder).isPresent();
+    try (var opened = TrustedDirectory.open(directory)) {
+      return opened.foreignOwner().isPresent() && RunningServer.find(directory).isPresent();
     }
   }
 
@@ -318,17 +322,17 @@ public record SystemLocator(ProcessEnvironment environment, SystemSelector optio
         + UUID.nameUUIDFromBytes(realPath(place).toString().getBytes(StandardCharsets.UTF_8));
   }
 
-  /// Plans and locks are kept beside the catalogue, unless the files are those of a pool's folder.
-  private LocatedSystem inFiles(Path catalogue) throws StorageFailure, IOException {
+  /// Plans and locks are kept beside the catalog, unless the files are those of a pool's directory.
+  private LocatedSystem inFiles(Path catalog) throws StorageFailure, IOException {
     var access = options.filesAccess();
     var systems = new ConfiguredHosts(environment, _ -> Optional.of(access));
-    var home = options.folderOfFiles();
+    var home = options.directoryOfFiles();
     if (home.isPresent()) {
-      return inFolder("", home.get(), systems);
+      return inDirectory("", home.get(), systems);
     }
-    var folder = catalogue.toAbsolutePath().resolveSibling(".").normalize();
-    var state = options.state() == null ? Path.of(catalogue + ".state") : options.state();
-    var setup = systems.setup(ConfiguredHosts.inFolder(LOCAL, folder), state, options.sudo());
+    var directory = catalog.toAbsolutePath().resolveSibling(".").normalize();
+    var state = options.state() == null ? Path.of(catalog + ".state") : options.state();
+    var setup = systems.setup(ConfiguredHosts.inDirectory(LOCAL, directory), state, options.sudo());
     return located("", new Configured(setup, Optional.empty()), state);
   }
 
@@ -338,13 +342,13 @@ public record SystemLocator(ProcessEnvironment environment, SystemSelector optio
     return ConfigurationFile.ifThere(options.configuration(), environment);
   }
 
-  private Optional<Configuration> folderConfiguration() throws IOException {
-    var folder = defaultFolder().filter(Files::isDirectory);
-    if (folder.isPresent() && PoolDirectories.holdsCluster(folder.get())) {
-      return Optional.of(PoolConfiguration.readOfCluster(folder.get()));
+  private Optional<Configuration> directoryConfiguration() throws IOException {
+    var directory = defaultDirectory().filter(Files::isDirectory);
+    if (directory.isPresent() && PoolDirectories.holdsCluster(directory.get())) {
+      return Optional.of(PoolConfiguration.readOfCluster(directory.get()));
     }
-    return folder.isPresent() && PoolConfiguration.mayNameOthers(folder.get())
-        ? PoolConfiguration.read(folder.get(), null, environment)
+    return directory.isPresent() && PoolConfiguration.mayNameOthers(directory.get())
+        ? PoolConfiguration.read(directory.get(), null, environment)
         : Optional.empty();
   }
 

@@ -46,13 +46,13 @@ public record SystemSelector(
     return new SystemSelector(directory, configuration, host, sudo, stateDirectory, pool);
   }
 
-  /// The catalogue of the pool that `--meta` and `--data` name.
-  public Optional<Path> catalogue() throws StorageException {
-    return paths.areGiven() ? Optional.of(paths.files().catalogue()) : Optional.empty();
+  /// The catalog of the pool that `--meta` and `--data` name.
+  public Optional<Path> catalog() throws StorageException {
+    return paths.areGiven() ? Optional.of(paths.files().catalog()) : Optional.empty();
   }
 
-  /// The folder of that pool, if its files are those of a pool's folder.
-  public Optional<Path> folderOfFiles() throws IOException {
+  /// The directory of that pool, if its files are those of a pool's directory.
+  public Optional<Path> directoryOfFiles() throws IOException {
     return new PoolRef(paths).home();
   }
 
@@ -73,8 +73,8 @@ public record SystemSelector(
             files.metadata().toString(),
             "--data",
             files.data().toString(),
-            "--catalogue",
-            files.catalogue().toString());
+            "--catalog",
+            files.catalog().toString());
       }
     };
   }

@@ -52,7 +52,7 @@ public final class ForecastService implements AutoCloseable {
   private final @Nullable Address address;
   private final List<SystemForecast> polled = new ArrayList<>();
 
-  /// The state databases that are open, by their folders.
+  /// The state databases that are open, by their directories.
   private final Map<Path, Optional<Database>> samples = new HashMap<>();
 
   /// The uuid of what the address names; null for everything.
@@ -214,8 +214,8 @@ public final class ForecastService implements AutoCloseable {
       if (seen.isPresent()) {
         hosts.add(forecast(system, seen.get(), configured.get(i).configuration()));
       }
-      boolean isFolder = setup.settings().location().directory().isPresent();
-      if (seen.isPresent() || noneAnswers || isFolder || configured.get(i).isListed()) {
+      boolean isDirectory = setup.settings().location().selectingDirectory().isPresent();
+      if (seen.isPresent() || noneAnswers || isDirectory || configured.get(i).isListed()) {
         counted.add(polls.get(i));
       }
     }
@@ -263,7 +263,7 @@ public final class ForecastService implements AutoCloseable {
           RemedyAction.SERVE_POOL
               .of()
               .withInstruction(
-                  "run the agent, or '{command}' with the pool's folder, for a day or two"));
+                  "run the agent, or '{command}' with the pool's directory, for a day or two"));
     }
     return measured;
   }

@@ -71,20 +71,20 @@ public record TuningService(LocalContext context, Place place, Effort effort) {
   }
 
   /// The state, of which no agent may be in charge: it would be measured too.
-  private StateLocation baseline(Path folder, Optional<Configuration> configuration)
+  private StateLocation baseline(Path directory, Optional<Configuration> configuration)
       throws IOException {
     var place =
         configuration
-            .filter(read -> read.state().equals(folder))
+            .filter(read -> read.state().equals(directory))
             .map(context.environment()::statePlace)
-            .orElseGet(() -> new SqliteFile(folder.resolve("state.db")));
+            .orElseGet(() -> new SqliteFile(directory.resolve("state.db")));
     var agent = Database.writerOf(place);
     if (agent.isPresent()) {
       throw new StorageException.Busy(
           "the agent, process %d, has the state and would be measured too; stop it first"
               .formatted(agent.getAsLong()));
     }
-    Files.createDirectories(folder);
+    Files.createDirectories(directory);
     return place;
   }
 }

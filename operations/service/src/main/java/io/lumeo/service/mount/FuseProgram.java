@@ -16,8 +16,9 @@ import java.util.concurrent.TimeUnit;
 /// An NBD client that shows a volume as a file, started in a session of its own, so that it
 /// outlives the command that started it and its terminal.
 ///
-/// It writes its startup messages and its readiness to files in a new private folder, deleted once
-/// it has started. The pool's directory may be another user's, where a name could lead to any file.
+/// It writes its startup messages and its readiness to files in a new private directory, deleted
+/// once it has started. The pool's directory may be another user's, where a name could lead to any
+/// file.
 enum FuseProgram {
   NBDFUSE("nbdfuse", "libnbd-bin"),
 

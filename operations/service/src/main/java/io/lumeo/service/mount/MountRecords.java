@@ -1,7 +1,7 @@
 package io.lumeo.service.mount;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.block.TrustedFolder;
+import io.lumeo.block.TrustedDirectory;
 import io.lumeo.common.json.Json;
 import io.lumeo.common.json.Records;
 import io.lumeo.thin.volume.Volumes;
@@ -13,34 +13,34 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Optional;
 
-/// Stores the active mounts: one `<volume>.json` each, in the folder `mounts` of the pool's
+/// Stores the active mounts: one `<volume>.json` each, in the directory `mounts` of the pool's
 /// directory.
 ///
-/// Unmounting acts on these files, often as root in another user's directory. So folder and file
+/// Unmounting acts on these files, often as root in another user's directory. So directory and file
 /// must belong to the caller or root, be no links, and be writable by nobody else.
 final class MountRecords {
-  private static final String FOLDER = "mounts";
+  private static final String DIRECTORY = "mounts";
   private static final int MAX_BYTES = 1 << 16;
   private static final String RECORD = ".json";
   private static final Path BOOT_ID = Path.of("/proc/sys/kernel/random/boot_id");
 
-  private final Path folder;
+  private final Path dir;
   private final String bootId;
 
-  private MountRecords(Path folder, String bootId) {
-    this.folder = folder;
+  private MountRecords(Path dir, String bootId) {
+    this.dir = dir;
     this.bootId = bootId;
   }
 
   /// The records of what is mounted from the pool in `directory`.
   static MountRecords of(Path directory) throws IOException {
     var bootId = Files.readString(BOOT_ID).strip();
-    return new MountRecords(directory.toAbsolutePath().resolve(FOLDER), bootId);
+    return new MountRecords(directory.toAbsolutePath().resolve(DIRECTORY), bootId);
   }
 
   /// False if nothing is mounted from the pool in `directory`.
   static boolean mayExist(Path directory) {
-    return !Files.notExists(directory.resolve(FOLDER), LinkOption.NOFOLLOW_LINKS);
+    return !Files.notExists(directory.resolve(DIRECTORY), LinkOption.NOFOLLOW_LINKS);
   }
 
   String bootId() {
@@ -64,11 +64,11 @@ final class MountRecords {
   }
 
   Mount write(Mount mount) throws IOException {
-    try (var pool = TrustedFolder.around(folder)) {
-      pool.makeFolder(FOLDER, "rwxr-xr-x");
+    try (var pool = TrustedDirectory.around(dir)) {
+      pool.makeDirectory(DIRECTORY, "rwxr-xr-x");
     }
     try (var records = open()) {
-      records.write(mount.volume() + RECORD, Json.write(mount), TrustedFolder.READABLE);
+      records.write(mount.volume() + RECORD, Json.write(mount), TrustedDirectory.READABLE);
     }
     return mount;
   }
@@ -77,15 +77,15 @@ final class MountRecords {
   void remove(String volume) throws IOException {
     try (var records = open()) {
       records.delete(volume + RECORD);
-      Files.deleteIfExists(folder);
+      Files.deleteIfExists(dir);
     } catch (DirectoryNotEmptyException | NoSuchFileException _) {
       return; // others are mounted, or nothing was
     }
   }
 
-  private TrustedFolder open() throws IOException {
-    try (var pool = TrustedFolder.around(folder)) {
-      return pool.openExclusive(FOLDER);
+  private TrustedDirectory open() throws IOException {
+    try (var pool = TrustedDirectory.around(dir)) {
+      return pool.openExclusive(DIRECTORY);
     }
   }
 }

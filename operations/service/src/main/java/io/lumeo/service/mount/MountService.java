@@ -61,24 +61,24 @@ public record MountService(LocalContext context) {
 
   private Path directory(Address address) throws StorageFailure, IOException {
     if (context.selector().paths().areGiven()) {
-      throw noFolder();
+      throw noDirectory();
     }
     var system = address.system();
-    var named = system.isEmpty() ? context.selector().directory() : Address.folderOf(system);
+    var named = system.isEmpty() ? context.selector().directory() : Address.directoryOf(system);
     if (named.isPresent()) {
       return named.get();
     }
     return system.isEmpty()
         ? PoolDirectories.defaultDirectory(context.environment().variables())
-        : context.locator().locate(system).folder().orElseThrow(MountService::noFolder);
+        : context.locator().locate(system).directory().orElseThrow(MountService::noDirectory);
   }
 
   private Mounts.Request request(Path directory, Address address, Options options)
       throws StorageFailure, IOException {
-    var gateway = GatewayFolder.at(directory);
+    var gateway = GatewayDirectory.at(directory);
     String name;
     String exportName;
-    GatewayFolder.Export export;
+    GatewayDirectory.Export export;
     if (gateway.isPresent()) {
       var volume = lookUp(directory, address);
       name = volume.map(Volume::storedName).orElse(address.path());
@@ -90,7 +90,7 @@ public record MountService(LocalContext context) {
       name = volume.storedName();
       exportName = exportName(volume);
       export =
-          new GatewayFolder.Export(
+          new GatewayDirectory.Export(
               volume.isSnapshot(),
               data == null || data.usedBytes() > 0 || volume.attributes().externalOrigin() != null);
     }
@@ -110,15 +110,15 @@ public record MountService(LocalContext context) {
         Address.systemOf(directory), (_, names) -> names.volumeOrSnapshot(address.path()));
   }
 
-  /// The name that it is recorded under. A plain name is not looked up: a gateway's folder has no
-  /// credentials, and what is mounted must come off when its server has died, too.
-  private String ownName(Path folder, Address address) throws StorageFailure, IOException {
-    return lookUp(folder, address).map(Volume::storedName).orElse(address.path());
+  /// The name that it is recorded under. A plain name is not looked up: a gateway's directory has
+  /// no credentials, and what is mounted must come off when its server has died, too.
+  private String ownName(Path dir, Address address) throws StorageFailure, IOException {
+    return lookUp(dir, address).map(Volume::storedName).orElse(address.path());
   }
 
-  private static StorageException noFolder() {
+  private static StorageException noDirectory() {
     return new StorageException.Unsupported(
-        "only a folder can be mounted from; name that of a pool, a cluster or a gateway as the SYSTEM of the address, or with --dir");
+        "only a directory can be mounted from; name that of a pool, a cluster or a gateway as the SYSTEM of the address, or with --dir");
   }
 
   /// The kernel trusts what a file system says, and the owner of a pool can make it say anything.
@@ -131,28 +131,28 @@ public record MountService(LocalContext context) {
     }
     context.confirm(warning);
     var server = ServerClient.find(directory);
-    if (server.isPresent() && GatewayFolder.at(directory).isEmpty()) {
+    if (server.isPresent() && GatewayDirectory.at(directory).isEmpty()) {
       server.get().open(name).close(); // refused if its socket leads to somebody else's volumes
     }
   }
 
   /// Empty for a plain name, and for `VOLUME@SNAPSHOT` without credentials: the gateway resolves
   /// these as export names.
-  private Optional<Volume> lookUp(Path folder, Address address) throws StorageFailure, IOException {
+  private Optional<Volume> lookUp(Path dir, Address address) throws StorageFailure, IOException {
     var path = address.path();
     if (!path.contains("@") && !path.contains("/")) {
       return Optional.empty();
     }
-    var gateway = GatewayFolder.at(folder);
+    var gateway = GatewayDirectory.at(dir);
     if (gateway.isPresent() && !gateway.get().hasCredentials()) {
       if (!path.contains("/")) {
         return Optional.empty();
       }
       throw new StorageException.InvalidArgument(
           "'%s' cannot be looked up, as %s has no administrator's credentials of yours; use VOLUME or VOLUME@SNAPSHOT, without a pool"
-              .formatted(path, folder));
+              .formatted(path, dir));
     }
-    return Optional.of(find(folder, address));
+    return Optional.of(find(dir, address));
   }
 
   /// A snapshot's name alone may be ambiguous.

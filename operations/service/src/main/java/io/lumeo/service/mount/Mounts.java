@@ -3,7 +3,7 @@ package io.lumeo.service.mount;
 import static java.util.Objects.requireNonNull;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.block.TrustedFolder;
+import io.lumeo.block.TrustedDirectory;
 import io.lumeo.common.RetryWindow;
 import io.lumeo.problem.Remedy;
 import io.lumeo.problem.RemedyAction;
@@ -37,7 +37,7 @@ final class Mounts {
   private static final String NBD_CLIENT = "nbd-client";
 
   private final Path directory;
-  private final Optional<GatewayFolder> gateway;
+  private final Optional<GatewayDirectory> gateway;
   private final MountRecords records;
   private final NbdDevices nbdDevices = new NbdDevices(Path.of("/"));
   private final Tools tools;
@@ -45,7 +45,7 @@ final class Mounts {
   /// The mounts of what the server of `directory` serves.
   Mounts(Path directory, Tools tools) throws IOException {
     this.directory = directory;
-    this.gateway = GatewayFolder.at(directory);
+    this.gateway = GatewayDirectory.at(directory);
     this.records = MountRecords.of(directory);
     this.tools = tools;
   }
@@ -112,7 +112,7 @@ final class Mounts {
   }
 
   private static void requireRoot() throws StorageException {
-    if (!TrustedFolder.callerIsRoot()) {
+    if (!TrustedDirectory.callerIsRoot()) {
       throw new StorageException.Denied(
           "mounting and unmounting require root; run the command again with sudo");
     }
@@ -134,10 +134,10 @@ final class Mounts {
     return server.nbdSocket();
   }
 
-  /// The owner of the pool's folder, if that is neither the caller nor root.
+  /// The owner of the pool's directory, if that is neither the caller nor root.
   Optional<String> foreignOwner() throws IOException {
-    try (var folder = TrustedFolder.open(directory)) {
-      return folder.foreignOwner();
+    try (var dir = TrustedDirectory.open(directory)) {
+      return dir.foreignOwner();
     }
   }
 
@@ -221,8 +221,8 @@ final class Mounts {
     return mount.withFuse(fuse.toString(), running);
   }
 
-  /// The mount point is a new folder of the caller's. In the pool's directory, which may be another
-  /// user's, a link could make root mount over anything.
+  /// The mount point is a new directory of the caller's. In the pool's directory, which may be
+  /// another user's, a link could make root mount over anything.
   private Mount note(Mount mount, Path fuse) throws IOException {
     try {
       return records.write(mount);

@@ -77,7 +77,7 @@ class Tools {
 
   private static boolean isInstalled(String program) {
     return Stream.of(System.getenv().getOrDefault("PATH", "").split(":", -1))
-        .anyMatch(folder -> Files.isExecutable(Path.of(folder).resolve(program)));
+        .anyMatch(dir -> Files.isExecutable(Path.of(dir).resolve(program)));
   }
 
   private static int await(Process process) throws InterruptedIOException {

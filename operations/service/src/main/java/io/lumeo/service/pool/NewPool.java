@@ -2,7 +2,7 @@ package io.lumeo.service.pool;
 
 import io.lumeo.block.FileDevice;
 import io.lumeo.block.StorageException;
-import io.lumeo.block.TrustedFolder;
+import io.lumeo.block.TrustedDirectory;
 import io.lumeo.common.text.Words;
 import io.lumeo.thin.volume.PoolFiles;
 import io.lumeo.thin.volume.Volumes;
@@ -29,16 +29,16 @@ public final class NewPool {
   /// space. Unlike that command it adopts no file that is there.
   ///
   /// @return its size in bytes
-  public static long makeIn(Path folder) throws IOException {
-    var files = PoolFiles.in(folder);
+  public static long makeIn(Path directory) throws IOException {
+    var files = PoolFiles.in(directory);
     if (Files.exists(files.data())) {
       throw new StorageException.AlreadyExists(
-          "%s belongs to no pool and is not overwritten; name another folder"
+          "%s belongs to no pool and is not overwritten; name another directory"
               .formatted(files.data()));
     }
     var format = PoolSpec.DEFAULT.format(files);
     new NewPool(files, format).check();
-    TrustedFolder.make(folder).close();
+    TrustedDirectory.make(directory).close();
     Volumes.create(files, format).close();
     return format.dataBytes();
   }
@@ -46,8 +46,8 @@ public final class NewPool {
   /// Refuses what would fail or harm: a pool that is there, files that are in use, places that
   /// cannot be written or are too small.
   void check() throws IOException {
-    files.requireNoCatalogue();
-    requirePlace(files.catalogue());
+    files.requireNoCatalog();
+    requirePlace(files.catalog());
     checkMetadata();
     checkData();
   }
@@ -95,21 +95,21 @@ public final class NewPool {
     }
   }
 
-  /// A new file needs a folder that can be written, or can be made.
+  /// A new file needs a directory that can be written, or can be made.
   private static void requirePlace(Path path) throws IOException {
-    var folder = existingFolder(path);
-    if (!Files.isDirectory(folder)) {
+    var directory = existingDirectory(path);
+    if (!Files.isDirectory(directory)) {
       throw new StorageException.InvalidArgument(
-          "%s cannot be made: %s is not a folder".formatted(path, folder));
+          "%s cannot be made: %s is not a directory".formatted(path, directory));
     }
-    if (Files.notExists(path) && !Files.isWritable(folder)) {
-      throw new AccessDeniedException(folder.toString());
+    if (Files.notExists(path) && !Files.isWritable(directory)) {
+      throw new AccessDeniedException(directory.toString());
     }
   }
 
   /// The metadata is written whole, the data is sparse.
   private static void requireSpace(Path path, long sizeBytes) throws IOException {
-    var free = existingFolder(path).toFile().getUsableSpace();
+    var free = existingDirectory(path).toFile().getUsableSpace();
     if (free < sizeBytes) {
       throw new StorageException.OutOfSpace(
           "%s of metadata does not fit beside %s: %s are free there; choose another place or a smaller --meta-size"
@@ -117,16 +117,16 @@ public final class NewPool {
     }
   }
 
-  /// The nearest folder above `path` that exists.
-  static Path existingFolder(Path path) throws IOException {
-    for (var folder = path.toAbsolutePath().getParent();
-        folder != null;
-        folder = folder.getParent()) {
-      if (Files.exists(folder)) {
-        return folder;
+  /// The nearest directory above `path` that exists.
+  static Path existingDirectory(Path path) throws IOException {
+    for (var directory = path.toAbsolutePath().getParent();
+        directory != null;
+        directory = directory.getParent()) {
+      if (Files.exists(directory)) {
+        return directory;
       }
     }
-    throw new IOException("no folder above " + path + " exists");
+    throw new IOException("no directory above " + path + " exists");
   }
 
   /// As an order: "create a pool of … in …".

@@ -21,7 +21,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /// Audits commands on an unserved pool. The record is that of the configuration in the pool's
-/// folder, which `lumeo up` writes, or else of the default one.
+/// directory, which `lumeo up` writes, or else of the default one.
 ///
 /// @param warnings is told what could not be written
 public record PoolAudit(ProcessEnvironment environment, Consumer<String> warnings) {

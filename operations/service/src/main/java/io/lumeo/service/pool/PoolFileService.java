@@ -1,7 +1,7 @@
 package io.lumeo.service.pool;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.block.TrustedFolder;
+import io.lumeo.block.TrustedDirectory;
 import io.lumeo.common.Progress;
 import io.lumeo.pools.OpenPool;
 import io.lumeo.pools.PoolView;
@@ -65,7 +65,7 @@ public record PoolFileService(LocalContext context, PoolRef pool) {
       return new Created(plan, Volumes.maxMetadataBytes(), null);
     }
     if (pool.isDirectory()) {
-      TrustedFolder.make(pool.directory()).close();
+      TrustedDirectory.make(pool.directory()).close();
     }
     try (var volumes = Volumes.create(files, format)) {
       return new Created(
@@ -121,8 +121,8 @@ public record PoolFileService(LocalContext context, PoolRef pool) {
     if (check.isSound() && target.into() == null) {
       if (root != 0 || target.metadataBytes() != 0) {
         throw new StorageException.InvalidArgument(
-            "the metadata is sound, so --root and --meta-size need --into; to redo a repair, if nothing was written since, first move %1$s.damaged to %1$s and %1$s.damaged.catalogue to %2$s"
-                .formatted(pool.files().metadata(), pool.files().catalogue()));
+            "the metadata is sound, so --root and --meta-size need --into; to redo a repair, if nothing was written since, first move %1$s.damaged to %1$s and %1$s.damaged.catalog to %2$s"
+                .formatted(pool.files().metadata(), pool.files().catalog()));
       }
       return new Repaired(check, null);
     }
@@ -219,8 +219,8 @@ public record PoolFileService(LocalContext context, PoolRef pool) {
     return new PoolAudit(context.environment(), context::warn);
   }
 
-  /// Names the pool's server; the lock's error would only say that there is one. A cluster's folder
-  /// is refused too.
+  /// Names the pool's server; the lock's error would only say that there is one. A cluster's
+  /// directory is refused too.
   private void refuseServed(String verb) throws IOException {
     pool.refuseCluster();
     if (!pool.isDirectory()) {

@@ -92,7 +92,7 @@ public record PoolService(ServiceContext context) {
           "there is no such pool on %s".formatted(system),
           RemedyAction.SERVE_POOL
               .of()
-              .withInstruction("make one with '{command}', or name its folder with --dir"));
+              .withInstruction("make one with '{command}', or name its directory with --dir"));
     }
     throw new StorageFailure.Refused(
         "%s has several pools; name one of: %s"

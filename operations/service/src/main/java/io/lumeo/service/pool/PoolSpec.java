@@ -64,7 +64,7 @@ public record PoolSpec(
         return device.sizeBytes();
       }
     }
-    var free = NewPool.existingFolder(data).toFile().getUsableSpace();
+    var free = NewPool.existingDirectory(data).toFile().getUsableSpace();
     var generous = Math.max(LEAST_DATA_BYTES, free / 10 * 9);
     return generous - generous % blockBytes;
   }

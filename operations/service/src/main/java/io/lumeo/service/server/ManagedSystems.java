@@ -5,7 +5,7 @@ import io.lumeo.agent.EmbeddedAgent;
 import io.lumeo.agent.watch.Watch;
 import io.lumeo.block.StorageException;
 import io.lumeo.configuration.Configuration;
-import io.lumeo.configuration.ConfigurationFolder;
+import io.lumeo.configuration.ConfigurationDirectory;
 import io.lumeo.storage.Inventory;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -16,7 +16,7 @@ import java.util.stream.Collectors;
 /// Access to this process's agent: its systems, observations and configuration.
 ///
 /// @param files of the configuration
-public record ManagedSystems(EmbeddedAgent agent, Watch watch, ConfigurationFolder files) {
+public record ManagedSystems(EmbeddedAgent agent, Watch watch, ConfigurationDirectory files) {
 
   AgentState state() {
     return agent.state();

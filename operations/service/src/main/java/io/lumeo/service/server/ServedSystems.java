@@ -37,8 +37,8 @@ public final class ServedSystems {
 
   private final Path state;
 
-  /// @param pool the served pool, used where the configuration has no host with its folder
-  /// @param state the state folder of that pool
+  /// @param pool the served pool, used where the configuration has no host with its directory
+  /// @param state the state directory of that pool
   public ServedSystems(Optional<ManagedSystems> managed, Optional<HostSetup> pool, Path state) {
     this.state = state;
 
@@ -85,11 +85,15 @@ public final class ServedSystems {
   }
 
   public boolean isServed(Member member) {
-    return pool.isPresent() && folder(member.settings()).equals(folder(pool.get().settings()));
+    return pool.isPresent()
+        && directory(member.settings()).equals(directory(pool.get().settings()));
   }
 
-  private static Optional<Path> folder(HostSettings settings) {
-    return settings.location().directory().map(folder -> folder.toAbsolutePath().normalize());
+  private static Optional<Path> directory(HostSettings settings) {
+    return settings
+        .location()
+        .selectingDirectory()
+        .map(directory -> directory.toAbsolutePath().normalize());
   }
 
   public StatusBoard statuses() {

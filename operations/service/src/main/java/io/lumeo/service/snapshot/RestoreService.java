@@ -114,42 +114,42 @@ public record RestoreService(ServiceContext context) {
           "root's helper hands out nothing that volumes hold; run this as root, or add --sudo");
     }
     var named = Path.of(to == null ? "restored-" + found.snapshot().name() : to);
-    var folder = named.isAbsolute() ? named : workingFolder(found).resolve(named).normalize();
+    var directory = named.isAbsolute() ? named : workingDirectory(found).resolve(named).normalize();
     if (context.dryRun()) {
-      restores.files(found.host(), found.snapshot(), files, folder, Progress.none());
-      return found.would("copy %s to %s".formatted(String.join(", ", files), folder));
+      restores.files(found.host(), found.snapshot(), files, directory, Progress.none());
+      return found.would("copy %s to %s".formatted(String.join(", ", files), directory));
     }
-    boolean isNew = !run(found, "test", "-d", folder.toString()).succeeded();
+    boolean isNew = !run(found, "test", "-d", directory.toString()).succeeded();
     if (isNew) {
       // Private, because copies keep their owners and setuid bits.
-      require(found, "mkdir", "-p", "-m", "700", folder.toString());
+      require(found, "mkdir", "-p", "-m", "700", directory.toString());
     }
     if (to == null) {
-      requireOwn(found, folder);
+      requireOwn(found, directory);
     }
     try (var stop = InspectionStop.arm(context.requester())) {
-      return line(found, restores.files(found.host(), found.snapshot(), files, folder, stop));
+      return line(found, restores.files(found.host(), found.snapshot(), files, directory, stop));
     } finally {
       if (isNew) {
-        run(found, "rmdir", folder.toString()); // succeeds only if nothing was copied
+        run(found, "rmdir", directory.toString()); // succeeds only if nothing was copied
       }
     }
   }
 
-  /// The default folder's name can be guessed, so another user may have put a link or a folder
-  /// there, as in `/tmp`, to read the copies or to have root write them anywhere.
-  private static void requireOwn(ResolvedSnapshot found, Path folder)
+  /// The default directory's name can be guessed, so another user may have put a link or a
+  /// directory there, as in `/tmp`, to read the copies or to have root write them anywhere.
+  private static void requireOwn(ResolvedSnapshot found, Path directory)
       throws StorageFailure, InterruptedException {
-    var path = folder.toString();
+    var path = directory.toString();
     if (!run(found, "test", "-O", path, "-a", "!", "-L", path).succeeded()) {
       throw new StorageFailure.Refused(
-          "%s is a link or another user's, so nothing is copied there; name a folder with --to"
-              .formatted(folder));
+          "%s is a link or another user's, so nothing is copied there; name a directory with --to"
+              .formatted(directory));
     }
   }
 
-  /// The caller's folder on this machine, the login's home on another.
-  private static Path workingFolder(ResolvedSnapshot found)
+  /// The caller's directory on this machine, the login's home on another.
+  private static Path workingDirectory(ResolvedSnapshot found)
       throws StorageFailure, InterruptedException {
     return Path.of(require(found, "pwd").replaceFirst("\n$", ""));
   }
@@ -159,7 +159,7 @@ public record RestoreService(ServiceContext context) {
     var result = run(found, words);
     if (!result.succeeded()) {
       throw new StorageFailure.CommandFailed(
-          "%s; name another folder with --to".formatted(result.complaint()));
+          "%s; name another directory with --to".formatted(result.complaint()));
     }
     return result.stdout();
   }

@@ -28,7 +28,7 @@ class ServedVolumesTest {
   private boolean isServed = true;
   private volatile boolean isShown;
 
-  /// `nbdfuse` runs until its folder is let go of.
+  /// `nbdfuse` runs until its directory is let go of.
   private CommandResult answer(Command command) throws InterruptedException {
     var line = String.join(" ", command.arguments());
     if (command.program().equals("nbdfuse")) {

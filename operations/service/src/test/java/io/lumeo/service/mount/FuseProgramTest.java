@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 
 /// How nbdfuse is started, with a shell in its place.
 class FuseProgramTest {
-  private final List<Path> folders = new ArrayList<>();
+  private final List<Path> directories = new ArrayList<>();
   private final List<Long> pids = new ArrayList<>();
 
   /// Has the shell do `script`, to which `$1` is the file for the pid.
@@ -39,7 +39,7 @@ class FuseProgramTest {
       var pidFile = Path.of(command.get(3));
       var log = builder.redirectOutput().file().toPath();
       assertThat(log.getParent()).isEqualTo(pidFile.getParent());
-      folders.add(log.getParent());
+      directories.add(log.getParent());
       var permissions = Files.getPosixFilePermissions(log.getParent());
       assertThat(PosixFilePermissions.toString(permissions)).isEqualTo("rwx------");
       return builder.command("sh", "-c", script, "sh", pidFile.toString()).start();
@@ -56,7 +56,9 @@ class FuseProgramTest {
     start("echo said; echo $$ >\"$1\"; exec sleep 0.1");
 
     assertThat(pids).hasSize(1);
-    assertThat(folders).hasSize(1).allSatisfy(folder -> assertThat(folder).doesNotExist());
+    assertThat(directories)
+        .hasSize(1)
+        .allSatisfy(directory -> assertThat(directory).doesNotExist());
   }
 
   @Test
@@ -65,6 +67,8 @@ class FuseProgramTest {
         .isInstanceOf(IOException.class)
         .hasMessage("nbdfuse ended: no /dev/fuse");
 
-    assertThat(folders).hasSize(1).allSatisfy(folder -> assertThat(folder).doesNotExist());
+    assertThat(directories)
+        .hasSize(1)
+        .allSatisfy(directory -> assertThat(directory).doesNotExist());
   }
 }

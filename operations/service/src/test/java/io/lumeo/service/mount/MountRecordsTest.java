@@ -60,39 +60,40 @@ class MountRecordsTest {
   @Test
   void whatAnotherCouldHaveWrittenIsNotBelieved() throws Exception {
     write("v");
-    var folder = directory.resolve("mounts");
-    var file = folder.resolve("v.json");
+    var dir = directory.resolve("mounts");
+    var file = dir.resolve("v.json");
 
     permit(file, "rw-rw-r--");
     assertNotBelieved("v", file, "can be written by others");
     permit(file, "rw-r--r--");
-    permit(folder, "rwxrwxrwx");
-    assertNotBelieved("v", folder, "can be written by others");
+    permit(dir, "rwxrwxrwx");
+    assertNotBelieved("v", dir, "can be written by others");
     assertThatThrownBy(() -> write("w")).isInstanceOf(StorageException.Denied.class);
-    permit(folder, "rwxr-xr-x");
+    permit(dir, "rwxr-xr-x");
     assertThat(records.read("v")).isPresent();
 
-    Files.move(file, folder.resolve("elsewhere"));
-    Files.createSymbolicLink(file, folder.resolve("elsewhere"));
+    Files.move(file, dir.resolve("elsewhere"));
+    Files.createSymbolicLink(file, dir.resolve("elsewhere"));
     assertNotBelieved("v", file, "is a link");
   }
 
   @Test
-  void aLinkInThePlaceOfTheFolderIsNotFollowed(@TempDir Path elsewhere) throws Exception {
-    var folder = directory.resolve("mounts");
-    Files.createSymbolicLink(folder, elsewhere);
+  void aLinkInThePlaceOfTheDirectoryIsNotFollowed(@TempDir Path elsewhere) throws Exception {
+    var dir = directory.resolve("mounts");
+    Files.createSymbolicLink(dir, elsewhere);
 
-    assertNotBelieved("v", folder, "is a link");
+    assertNotBelieved("v", dir, "is a link");
     assertThatThrownBy(() -> write("v")).isInstanceOf(StorageException.Denied.class);
     assertThatThrownBy(() -> records.remove("v")).isInstanceOf(StorageException.Denied.class);
     assertThat(elsewhere).isEmptyDirectory();
   }
 
-  /// Who owns the directory can put anything in the folder's place, at any moment.
+  /// Who owns the directory can put anything in the directory's place, at any moment.
   @Test
-  void aFolderThatIsExchangedWhileItIsReadIsNotBelieved(@TempDir Path elsewhere) throws Exception {
+  void aDirectoryThatIsExchangedWhileItIsReadIsNotBelieved(@TempDir Path elsewhere)
+      throws Exception {
     write("v");
-    var folder = directory.resolve("mounts");
+    var dir = directory.resolve("mounts");
     var mine = records.read("v").orElseThrow();
     var forged = Mount.planned("v", "/forged", false, records.bootId());
     MountRecords.of(elsewhere).write(forged);
@@ -103,10 +104,10 @@ class MountRecordsTest {
         Thread.ofPlatform()
             .start(() -> {
               while (!done.get()) {
-                move(folder, directory.resolve("away"));
-                move(link, folder);
-                move(folder, link);
-                move(directory.resolve("away"), folder);
+                move(dir, directory.resolve("away"));
+                move(link, dir);
+                move(dir, link);
+                move(directory.resolve("away"), dir);
               }
             });
     try {

@@ -18,8 +18,8 @@ class ToolsTest {
   }
 
   @Test
-  void aProgramThatDoesNotStartIsNotCalledMissing(@TempDir Path folder) {
-    var builder = new ProcessBuilder("sh").directory(folder.resolve("gone").toFile());
+  void aProgramThatDoesNotStartIsNotCalledMissing(@TempDir Path directory) {
+    var builder = new ProcessBuilder("sh").directory(directory.resolve("gone").toFile());
     assertThatThrownBy(() -> tools.start("dash", builder))
         .hasMessageStartingWith("sh was interrupted or could not start");
   }

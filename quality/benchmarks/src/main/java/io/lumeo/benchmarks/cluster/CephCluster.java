@@ -10,8 +10,8 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Ceph from Debian's programs: three monitors and four BlueStore OSDs on files, all in one folder.
-/// `quality/benchmarks/ceph` has its configuration, and the client that manages it.
+/// Ceph from Debian's programs: three monitors and four BlueStore OSDs on files, all in one
+/// directory. `quality/benchmarks/ceph` has its configuration, and the client that manages it.
 final class CephCluster implements VolumeCluster {
   private static final int MONITORS = 3;
   private static final int OSDS = 4;
@@ -20,9 +20,9 @@ final class CephCluster implements VolumeCluster {
   private final String configuration;
   private final CephDaemons daemons;
 
-  CephCluster(Path root, Path folder) {
+  CephCluster(Path root, Path directory) {
     this.sources = root.resolve("quality/benchmarks/ceph");
-    this.daemons = new CephDaemons(folder, List.of());
+    this.daemons = new CephDaemons(directory, List.of());
     this.configuration = daemons.configuration().toString();
   }
 

@@ -56,12 +56,12 @@ public final class ClusterBenchmark {
   }
 
   private ClusterContestant<? super ClusterRow> contestant(String system) throws IOException {
-    var folder = Files.createDirectory(scratch.resolve(system));
+    var directory = Files.createDirectory(scratch.resolve(system));
     return switch (system) {
-      case "lumeo" -> new VolumeJobs(new LumeoCluster(root.resolve("bin/lumeo"), folder));
-      case "ceph" -> new VolumeJobs(new CephCluster(root, folder));
-      case "hdfs" -> new HdfsCluster(root, folder);
-      case "plain" -> new PlainWriters(folder);
+      case "lumeo" -> new VolumeJobs(new LumeoCluster(root.resolve("bin/lumeo"), directory));
+      case "ceph" -> new VolumeJobs(new CephCluster(root, directory));
+      case "hdfs" -> new HdfsCluster(root, directory);
+      case "plain" -> new PlainWriters(directory);
       default -> throw new IllegalArgumentException("no system " + system);
     };
   }

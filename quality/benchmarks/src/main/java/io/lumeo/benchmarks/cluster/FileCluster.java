@@ -12,7 +12,7 @@ interface FileCluster extends Closeable {
   /// Returns when it has all of its datanodes.
   void start() throws IOException, InterruptedException;
 
-  /// Makes a new file, in a folder that may be new too.
+  /// Makes a new file, in a directory that may be new too.
   void upload(String path, InputStream body, long sizeBytes) throws IOException;
 
   /// Returns when all that was uploaded is on the disks.
@@ -20,9 +20,9 @@ interface FileCluster extends Closeable {
 
   InputStream download(String path) throws IOException;
 
-  /// Makes `count` folders in `folder` with `count` empty files each, in the quickest way.
-  void fill(String folder, int count) throws IOException, InterruptedException;
+  /// Makes `count` directories in `directory` with `count` empty files each, in the quickest way.
+  void fill(String directory, int count) throws IOException, InterruptedException;
 
-  /// Lists all files below a folder with their sizes and times, and tells how many there are.
-  long list(String folder) throws IOException;
+  /// Lists all files below a directory with their sizes and times, and tells how many there are.
+  long list(String directory) throws IOException;
 }

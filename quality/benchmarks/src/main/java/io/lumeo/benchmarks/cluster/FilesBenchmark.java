@@ -23,21 +23,21 @@ public record FilesBenchmark(Path root, Path scratch) {
 
   private List<Figure> run(Set<FileRow> rows) throws IOException, InterruptedException {
     var figures = new ArrayList<Figure>();
-    var folder = within(scratch, "files");
-    try (var ours = new FileJobs(new LumeoFiles(root, within(folder, "lumeo")));
-        var hdfs = new HdfsCluster(root, within(folder, "hdfs"));
-        var moose = new FileJobs(new MooseFiles(root, within(folder, "moosefs")))) {
+    var directory = within(scratch, "files");
+    try (var ours = new FileJobs(new LumeoFiles(root, within(directory, "lumeo")));
+        var hdfs = new HdfsCluster(root, within(directory, "hdfs"));
+        var moose = new FileJobs(new MooseFiles(root, within(directory, "moosefs")))) {
       for (var row : rows) {
         var rounds = Rounds.of(row, List.of(ours, hdfs, moose));
         figures.add(rounds.beside(hdfs));
         figures.add(rounds.beside(moose));
       }
     }
-    Trees.delete(folder);
+    Trees.delete(directory);
     return figures;
   }
 
-  private static Path within(Path folder, String name) throws IOException {
-    return Files.createDirectory(folder.resolve(name));
+  private static Path within(Path directory, String name) throws IOException {
+    return Files.createDirectory(directory.resolve(name));
   }
 }

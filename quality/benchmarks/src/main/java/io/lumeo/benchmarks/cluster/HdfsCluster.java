@@ -11,12 +11,12 @@ import org.jspecify.annotations.Nullable;
 /// `quality/benchmarks/hdfs/MiniHdfs.java` is told the name of a row, and answers with the value.
 final class HdfsCluster implements ClusterContestant<Row> {
   private final Path sources;
-  private final Path folder;
+  private final Path directory;
   private @Nullable Process process;
 
-  HdfsCluster(Path root, Path folder) {
+  HdfsCluster(Path root, Path directory) {
     this.sources = root.resolve("quality/benchmarks/hdfs");
-    this.folder = folder;
+    this.directory = directory;
   }
 
   @Override
@@ -69,16 +69,16 @@ final class HdfsCluster implements ClusterContestant<Row> {
             "-Xmx2g",
             "-XX:-UsePerfData",
             "--enable-native-access=ALL-UNNAMED",
-            "-Djava.io.tmpdir=" + folder,
+            "-Djava.io.tmpdir=" + directory,
             "-cp",
             Files.readString(sources.resolve("target/classpath")).strip(),
             sources.resolve("MiniHdfs.java").toString())
-        .directory(folder.toFile())
+        .directory(directory.toFile())
         .redirectError(log().toFile())
         .start();
   }
 
   private Path log() {
-    return folder.resolve("hdfs.log");
+    return directory.resolve("hdfs.log");
   }
 }

@@ -28,14 +28,14 @@ final class LumeoCluster implements VolumeCluster {
       new VolumeChange.Options(3, 1, false, null, false);
 
   private final Path lumeo;
-  private final Path folder;
+  private final Path directory;
   private final Map<String, String> uuids = new HashMap<>();
   private @Nullable Program program;
   private @Nullable AdminClient admin;
 
   LumeoCluster(Path lumeo, Path scratch) {
     this.lumeo = lumeo;
-    this.folder = scratch.resolve("cluster");
+    this.directory = scratch.resolve("cluster");
   }
 
   @Override
@@ -45,15 +45,15 @@ final class LumeoCluster implements VolumeCluster {
 
   @Override
   public Duration start() throws IOException, InterruptedException {
-    var log = folder.resolveSibling("up.log");
+    var log = directory.resolveSibling("up.log");
     long began = System.nanoTime();
     program =
         Program.launch(
             log,
-            List.of(lumeo.toString(), "cluster", "up", folder.toString(), "--restart-after=1h"));
+            List.of(lumeo.toString(), "cluster", "up", directory.toString(), "--restart-after=1h"));
     await("start", () -> Files.readString(log).contains("nbd+unix:"));
     var took = Duration.ofNanos(System.nanoTime() - began);
-    admin = AdminClient.open(folder.resolve("admin"));
+    admin = AdminClient.open(directory.resolve("admin"));
     return took;
   }
 
@@ -77,7 +77,7 @@ final class LumeoCluster implements VolumeCluster {
 
   @Override
   public List<String> fio(String volume) {
-    var uri = "nbd+unix:///%s?socket=%s".formatted(volume, folder.resolve("nbd.sock"));
+    var uri = "nbd+unix:///%s?socket=%s".formatted(volume, directory.resolve("nbd.sock"));
     return List.of("fio", "--ioengine=nbd", "--uri=" + uri);
   }
 
@@ -193,6 +193,6 @@ final class LumeoCluster implements VolumeCluster {
   }
 
   private long pid(String node) throws IOException {
-    return Long.parseLong(Files.readString(folder.resolve(node).resolve("pid")).strip());
+    return Long.parseLong(Files.readString(directory.resolve(node).resolve("pid")).strip());
   }
 }

@@ -23,8 +23,8 @@ final class LumeoFiles implements FileCluster {
   private final LumeoCluster cluster;
   private @Nullable ClusterFiles files;
 
-  LumeoFiles(Path root, Path folder) {
-    cluster = new LumeoCluster(root.resolve("bin/lumeo"), folder);
+  LumeoFiles(Path root, Path directory) {
+    cluster = new LumeoCluster(root.resolve("bin/lumeo"), directory);
   }
 
   @Override
@@ -54,7 +54,7 @@ final class LumeoFiles implements FileCluster {
   }
 
   @Override
-  public void fill(String folder, int count) throws IOException, InterruptedException {
+  public void fill(String directory, int count) throws IOException, InterruptedException {
     var left = new AtomicInteger(count * count);
     var next = new AtomicInteger();
     Workers.repeat(
@@ -65,15 +65,15 @@ final class LumeoFiles implements FileCluster {
           if (number % (count * count / 10) == 0) {
             Console.say("%s has %,d files".formatted(name(), number));
           }
-          var path = "%s/%03d/file-%03d".formatted(folder, number / count, number % count);
+          var path = "%s/%03d/file-%03d".formatted(directory, number / count, number % count);
           upload(path, InputStream.nullInputStream(), 0);
         });
   }
 
   @Override
-  public long list(String folder) throws IOException {
+  public long list(String directory) throws IOException {
     long count = 0;
-    for (var query = FileQuery.of(FileQuery.Scope.CURRENT, folder + "/", ""); query != null; ) {
+    for (var query = FileQuery.of(FileQuery.Scope.CURRENT, directory + "/", ""); query != null; ) {
       var page = files().list(query);
       count += page.files().size();
       query = page.next();

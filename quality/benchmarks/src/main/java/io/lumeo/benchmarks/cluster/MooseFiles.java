@@ -18,15 +18,15 @@ import org.jspecify.annotations.Nullable;
 /// Debian's MooseFS, as `quality/benchmarks/moosefs/up` runs it, through its mount.
 final class MooseFiles implements FileCluster {
   private final Path script;
-  private final Path folder;
+  private final Path directory;
   private final Path mount;
   private final Set<Path> made = ConcurrentHashMap.newKeySet();
   private @Nullable Program program;
 
-  MooseFiles(Path root, Path folder) {
+  MooseFiles(Path root, Path directory) {
     this.script = root.resolve("quality/benchmarks/moosefs/up");
-    this.folder = folder;
-    this.mount = folder.resolve("mount");
+    this.directory = directory;
+    this.mount = directory.resolve("mount");
   }
 
   @Override
@@ -36,8 +36,8 @@ final class MooseFiles implements FileCluster {
 
   @Override
   public void start() throws IOException, InterruptedException {
-    var command = List.of("unshare", "--net", script.toString(), folder.toString());
-    program = Program.start(folder.resolve("ready"), folder.resolve("up.log"), command);
+    var command = List.of("unshare", "--net", script.toString(), directory.toString());
+    program = Program.start(directory.resolve("ready"), directory.resolve("up.log"), command);
   }
 
   @Override
@@ -57,7 +57,7 @@ final class MooseFiles implements FileCluster {
   /// Its `fsync` returns when the chunkservers have the bytes in their page cache.
   @Override
   public void awaitDisks() throws IOException, InterruptedException {
-    Program.run("sync", "--file-system", folder.toString());
+    Program.run("sync", "--file-system", directory.toString());
   }
 
   @Override
@@ -65,7 +65,7 @@ final class MooseFiles implements FileCluster {
     return Files.newInputStream(mount.resolve(path));
   }
 
-  /// One folder is made, and the master copies it.
+  /// One directory is made, and the master copies it.
   @Override
   public void fill(String path, int count) throws IOException, InterruptedException {
     var first = Files.createDirectories(mount.resolve(path).resolve("000"));

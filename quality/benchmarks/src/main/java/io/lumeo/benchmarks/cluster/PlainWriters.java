@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Optional;
 
 /// The ceiling: three writers at once, each with a plain file, and no network.
-record PlainWriters(Path folder) implements ClusterContestant<ClusterRow> {
+record PlainWriters(Path directory) implements ClusterContestant<ClusterRow> {
   private static final int COPIES = 3;
 
   @Override
@@ -61,6 +61,6 @@ record PlainWriters(Path folder) implements ClusterContestant<ClusterRow> {
   }
 
   private Path file(int copy) {
-    return folder.resolve("copy-" + copy);
+    return directory.resolve("copy-" + copy);
   }
 }

@@ -66,9 +66,9 @@ public final class StoreBenchmark {
   }
 
   public static List<Figure> run(Path scratch) throws IOException, InterruptedException {
-    var folder = Files.createDirectories(scratch.resolve("store"));
+    var directory = Files.createDirectories(scratch.resolve("store"));
     long sizeBytes = WRITERS * GEOMETRY.extentBytes();
-    try (var store = new Store(LoggedStore.open(folder, 4 * sizeBytes, GEOMETRY));
+    try (var store = new Store(LoggedStore.open(directory, 4 * sizeBytes, GEOMETRY));
         var raw = new Raw(FileDevice.create(scratch.resolve("store.raw"), sizeBytes))) {
       return new StoreBenchmark(store, raw).figures();
     }

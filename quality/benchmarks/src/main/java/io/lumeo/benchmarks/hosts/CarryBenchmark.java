@@ -33,23 +33,23 @@ public final class CarryBenchmark {
   private final Path from;
   private final Path to;
 
-  private CarryBenchmark(Path folder) {
-    this.from = folder.resolve("from");
-    this.to = folder.resolve("to");
+  private CarryBenchmark(Path directory) {
+    this.from = directory.resolve("from");
+    this.to = directory.resolve("to");
   }
 
   public static List<Figure> run(Path scratch) throws IOException, InterruptedException {
-    var folder = Files.createDirectory(scratch.resolve("c"));
+    var directory = Files.createDirectory(scratch.resolve("c"));
     var host = RecordedHost.make(scratch.resolve("carry"), 1);
     try (var servers = SshServers.start(host, 2)) {
-      var benchmark = new CarryBenchmark(folder);
+      var benchmark = new CarryBenchmark(directory);
       var bytes = new byte[BYTES];
       new Random(1).nextBytes(bytes);
       Files.write(benchmark.from, bytes);
-      var options = List.of("-F", host.folder().resolve("ssh_config").toString());
-      return List.of(benchmark.measure(servers.names(), folder, options));
+      var options = List.of("-F", host.directory().resolve("ssh_config").toString());
+      return List.of(benchmark.measure(servers.names(), directory, options));
     } finally {
-      Trees.delete(folder);
+      Trees.delete(directory);
     }
   }
 

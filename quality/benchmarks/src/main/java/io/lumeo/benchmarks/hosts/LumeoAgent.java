@@ -31,11 +31,11 @@ final class LumeoAgent implements AutoCloseable {
   /// Starts it, to look after what `settings` say.
   static LumeoAgent start(Path lumeo, RecordedHost host, String settings)
       throws IOException, InterruptedException {
-    var folder = Files.createDirectory(host.folder().resolve("agent"));
+    var directory = Files.createDirectory(host.directory().resolve("agent"));
     int port = freePort();
     var configuration =
         Files.writeString(
-            folder.resolve("lumeo.yaml"),
+            directory.resolve("lumeo.yaml"),
             """
             state: %1$s/state
             audit:
@@ -43,11 +43,11 @@ final class LumeoAgent implements AutoCloseable {
             metrics:
               port: %2$d
             """
-                    .formatted(folder, port)
+                    .formatted(directory, port)
                 + settings);
     var command = host.on(lumeo.toString(), "agent", "--config=" + configuration);
     var program =
-        Program.start(folder.resolve("state/state.db"), folder.resolve("agent.log"), command);
+        Program.start(directory.resolve("state/state.db"), directory.resolve("agent.log"), command);
     return new LumeoAgent(
         program, configuration, URI.create("http://127.0.0.1:%d/metrics".formatted(port)));
   }

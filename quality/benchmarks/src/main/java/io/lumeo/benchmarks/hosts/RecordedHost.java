@@ -17,9 +17,9 @@ import java.util.List;
 /// That is so in a mount namespace of its own: the programs lie over `/usr/local/sbin`, which is
 /// first on the path of all that Lumeo runs, and the volumes over `/dev`. It takes root's rights.
 ///
-/// @param folder where the recordings are
+/// @param directory where the recordings are
 /// @param volumes how many there are, pools not counted
-record RecordedHost(Path folder, int volumes) {
+record RecordedHost(Path directory, int volumes) {
   private static final String ENTER =
       """
       set -e
@@ -32,12 +32,12 @@ record RecordedHost(Path folder, int volumes) {
       exec "$@"
       """;
 
-  /// Writes the recordings of a host with so many volumes into a folder that is not there yet.
-  static RecordedHost make(Path folder, int volumes) throws IOException, InterruptedException {
+  /// Writes the recordings of a host with so many volumes into a directory that is not there yet.
+  static RecordedHost make(Path directory, int volumes) throws IOException, InterruptedException {
     checkRights();
-    var host = new RecordedHost(folder, volumes);
+    var host = new RecordedHost(directory, volumes);
     var recorded = new ManyVolumes(volumes);
-    Files.createDirectories(folder.resolve("programs"));
+    Files.createDirectories(directory.resolve("programs"));
     host.makeDevices(recorded.paths());
     host.makePrograms(recorded);
     return host;
@@ -52,11 +52,11 @@ record RecordedHost(Path folder, int volumes) {
 
   /// They are one file system under many names.
   private void makeDevices(List<String> paths) throws IOException, InterruptedException {
-    var image = folder.resolve("ext4");
+    var image = directory.resolve("ext4");
     Program.run("truncate", "--size=10G", image.toString());
     Program.run("mkfs.ext4", "-q", "-F", "-E", "nodiscard", image.toString());
     for (var path : paths) {
-      var device = folder.resolve(path.substring(1));
+      var device = directory.resolve(path.substring(1));
       Files.createDirectories(device.getParent());
       Files.createSymbolicLink(device, image);
     }
@@ -100,24 +100,25 @@ record RecordedHost(Path folder, int volumes) {
 
   private Path record(ManyVolumes host, String... command) throws IOException {
     var name = String.join("-", command).replaceAll("[/,]", "-");
-    return Files.writeString(folder.resolve(name), host.run(Command.of(List.of(command))).stdout());
+    return Files.writeString(
+        directory.resolve(name), host.run(Command.of(List.of(command))).stdout());
   }
 
   private void program(String name, String script) throws IOException {
-    var file = folder.resolve("programs").resolve(name);
+    var file = directory.resolve("programs").resolve(name);
     Files.writeString(file, "#!/bin/sh\n" + script);
     Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rwxr-xr-x"));
   }
 
   /// What is started on it finds the hosts of this configuration of `ssh`.
   void configureSsh(String configuration) throws IOException {
-    Files.writeString(folder.resolve("ssh_config"), configuration);
+    Files.writeString(directory.resolve("ssh_config"), configuration);
   }
 
   /// The command that runs a command on it, in the same process.
   List<String> on(String... command) {
     var all = new ArrayList<>(List.of("unshare", "--mount", "sh", "-c", ENTER, "sh"));
-    all.add(folder.toString());
+    all.add(directory.toString());
     all.addAll(List.of(command));
     return List.copyOf(all);
   }

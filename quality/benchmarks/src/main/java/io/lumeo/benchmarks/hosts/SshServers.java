@@ -18,17 +18,17 @@ final class SshServers implements AutoCloseable {
   private static final int SERVERS = 10;
 
   private final List<Program> servers = new ArrayList<>();
-  private final Path folder;
+  private final Path directory;
   private final int hosts;
 
-  private SshServers(Path folder, int hosts) {
-    this.folder = folder;
+  private SshServers(Path directory, int hosts) {
+    this.directory = directory;
     this.hosts = hosts;
   }
 
   /// Starts them, with keys of their own, and lets what runs on the recorded host know them.
   static SshServers start(RecordedHost host, int hosts) throws IOException, InterruptedException {
-    var servers = new SshServers(Files.createDirectory(host.folder().resolve("ssh")), hosts);
+    var servers = new SshServers(Files.createDirectory(host.directory().resolve("ssh")), hosts);
     try {
       servers.start(host);
       return servers;
@@ -42,7 +42,8 @@ final class SshServers implements AutoCloseable {
     makeKey("host_key");
     makeKey("key");
     Files.writeString(
-        folder.resolve("known_hosts"), "lumeo " + Files.readString(folder.resolve("host_key.pub")));
+        directory.resolve("known_hosts"),
+        "lumeo " + Files.readString(directory.resolve("host_key.pub")));
     var configuration = new StringBuilder();
     for (int server = 0; server < SERVERS; server++) {
       int port = freePort();
@@ -53,7 +54,7 @@ final class SshServers implements AutoCloseable {
   }
 
   private void makeKey(String name) throws IOException, InterruptedException {
-    var file = folder.resolve(name).toString();
+    var file = directory.resolve(name).toString();
     Program.run("ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", file);
   }
 
@@ -68,7 +69,7 @@ final class SshServers implements AutoCloseable {
   /// itself for a nested shell and reads none. They may take longer than all that is measured.
   private Program start(RecordedHost host, int server, int port)
       throws IOException, InterruptedException {
-    var configuration = folder.resolve("sshd_config." + server);
+    var configuration = directory.resolve("sshd_config." + server);
     Files.writeString(
         configuration,
         """
@@ -84,15 +85,15 @@ final class SshServers implements AutoCloseable {
         SetEnv SHLVL=1
         """
             .formatted(
-                folder,
+                directory,
                 port,
                 ofServer(server)
                     .map(number -> "ListenAddress " + address(number))
                     .collect(Collectors.joining("\n")),
                 server));
     return Program.start(
-        folder.resolve("sshd.%d.pid".formatted(server)),
-        folder.resolve("sshd.%d.log".formatted(server)),
+        directory.resolve("sshd.%d.pid".formatted(server)),
+        directory.resolve("sshd.%d.log".formatted(server)),
         host.on("/usr/sbin/sshd", "-D", "-e", "-f", configuration.toString()));
   }
 
@@ -122,7 +123,7 @@ final class SshServers implements AutoCloseable {
       HostKeyAlias lumeo
       StrictHostKeyChecking yes
     """
-        .formatted(folder);
+        .formatted(directory);
   }
 
   /// What `ssh` calls the hosts.

@@ -35,14 +35,14 @@ class CephOverSshIT {
   private static final int MIB = 1 << 20;
 
   private final StringBuilder printed = new StringBuilder();
-  private Path folder;
+  private Path directory;
   private CephRig ceph;
   private SshHost host;
   private String key;
 
   @BeforeAll
   void begin(@TempDir Path own) throws IOException {
-    folder = own;
+    directory = own;
     ceph = CephRig.start(own.resolve("c"));
     key = ceph.ceph("auth", "get-key", "client.lumeo").strip();
     host =
@@ -64,7 +64,7 @@ class CephOverSshIT {
           - {name: big, kind: ceph, client: %2$s, user: lumeo, privileges: sudo}
           - {name: unprivileged, kind: ceph, client: %2$s, user: lumeo}
           - {name: damaged, kind: ceph, client: %2$s, user: lumeo, privileges: sudo, keyring: /etc/ceph/damaged}
-          - {name: home, kind: pool, folder: %1$s/pool}
+          - {name: home, kind: pool, directory: %1$s/pool}
         """
             .formatted(own, host.name()));
     WholeCommand.run("pool", "create", "--dir", own.resolve("pool"), "--data-size", "256M")
@@ -80,7 +80,7 @@ class CephOverSshIT {
   @AfterEach
   void noKeyIsInAnArgumentAMessageOrARecord() throws IOException {
     var all = new StringBuilder(printed).append(host.sudoLog());
-    try (var files = Files.walk(folder.resolve("state"))) {
+    try (var files = Files.walk(directory.resolve("state"))) {
       for (var file : files.filter(Files::isRegularFile).toList()) {
         all.append(Files.readString(file, ISO_8859_1));
       }
@@ -91,7 +91,7 @@ class CephOverSshIT {
   private Tool.Result attempt(String line) {
     var result =
         host.knownTo(LumeoUp.brief())
-            .with("LUMEO_CONFIG", folder.resolve("lumeo.yaml").toString())
+            .with("LUMEO_CONFIG", directory.resolve("lumeo.yaml").toString())
             .run((Object[]) line.split(" ", -1));
     printed.append(result.stdout()).append(result.stderr());
     return result;
@@ -103,9 +103,9 @@ class CephOverSshIT {
 
   @Test
   void snapshotsAreTakenListedAndLookedInto() throws IOException {
-    var files = Files.createDirectory(folder.resolve("files"));
+    var files = Files.createDirectory(directory.resolve("files"));
     Files.writeString(files.resolve("note"), "it came back");
-    var image = folder.resolve("ext4");
+    var image = directory.resolve("ext4");
     Tool.named("mkfs.ext4").run("-q", "-d", files, image, "8M").expectSuccess();
     ceph.rbd("import", image, "db");
     lumeo("volume create big:rbd/log 8M");
@@ -114,11 +114,11 @@ class CephOverSshIT {
 
     assertThat(ceph.rbd("ls", "--long")).contains("db@db-noon", "log@log-noon");
     assertThat(lumeo("snapshot list big:")).contains("db-noon", "log-noon");
-    lumeo("snapshot restore big:rbd/db@db-noon --file note --to " + folder.resolve("back"));
-    assertThat(folder.resolve("back/note")).hasContent("it came back");
+    lumeo("snapshot restore big:rbd/db@db-noon --file note --to " + directory.resolve("back"));
+    assertThat(directory.resolve("back/note")).hasContent("it came back");
     assertThat(ceph.rbd("ls").lines()).as("the clone is gone").isSubsetOf("db", "log", "disk");
     assertThat(host.sudoLog()).contains("anna : ", "USER=root", " --id lumeo snap create");
-    assertThat(folder.resolve("state/audit.jsonl")).content().contains("db-noon");
+    assertThat(directory.resolve("state/audit.jsonl")).content().contains("db-noon");
   }
 
   @Test
@@ -126,7 +126,7 @@ class CephOverSshIT {
     var model = new byte[12 * MIB];
     new Random(1).nextBytes(model);
     Arrays.fill(model, 5 * MIB, 11 * MIB, (byte) 0);
-    ceph.rbd("import", Files.write(folder.resolve("disk"), model), "disk");
+    ceph.rbd("import", Files.write(directory.resolve("disk"), model), "disk");
     ceph.rbd("snap", "create", "disk@monday");
     lumeo("snapshot copy big:rbd/disk@monday home:");
     Tool.named("qemu-io")
@@ -138,7 +138,7 @@ class CephOverSshIT {
     assertThat(lumeo("snapshot copy big:rbd/disk@tuesday home:")).contains("64 KiB");
 
     var arrived = new byte[model.length];
-    try (var volumes = Volumes.open(PoolFiles.in(folder.resolve("pool")), null);
+    try (var volumes = Volumes.open(PoolFiles.in(directory.resolve("pool")), null);
         var device = volumes.open("tuesday")) {
       device.read(0, MemorySegment.ofArray(arrived));
     }
@@ -147,7 +147,7 @@ class CephOverSshIT {
     ceph.rbd("namespace", "create", "rbd/back");
     lumeo("snapshot copy home:tuesday big:rbd/back");
 
-    var returned = folder.resolve("returned");
+    var returned = directory.resolve("returned");
     var copy = ceph.rbd("ls", "--long", "rbd/back").replaceAll("(?s).*\\s(\\S+@\\S+).*", "$1");
     assertThat(copy).contains("tuesday");
     ceph.rbd("export", "rbd/back/" + copy, returned);

@@ -46,10 +46,10 @@ class OperationsOnCephIT extends OperationsSuite {
   }
 
   @Override
-  public Place open(Path folder) throws Exception {
-    var rig = CephRig.start(folder.resolve("c"), release());
+  public Place open(Path directory) throws Exception {
+    var rig = CephRig.start(directory.resolve("c"), release());
     try {
-      return new Cluster(rig, folder);
+      return new Cluster(rig, directory);
     } catch (Exception | AssertionError e) {
       rig.close();
       throw e;
@@ -87,15 +87,15 @@ class OperationsOnCephIT extends OperationsSuite {
     private static final Duration BETWEEN_WRITES = Duration.ofMillis(200);
 
     private final CephRig rig;
-    private final Path folder;
+    private final Path directory;
     private final StorageSystem system;
     private final Tool.Background server;
     private final FutureTask<byte[]> writer = new FutureTask<>(this::keepWriting);
     private final CountDownLatch stopped = new CountDownLatch(1);
 
-    Cluster(CephRig rig, Path folder) throws Exception {
+    Cluster(CephRig rig, Path directory) throws Exception {
       this.rig = rig;
-      this.folder = folder;
+      this.directory = directory;
       system = system(rig.commands());
       rig.ceph("osd", "pool", "set-quota", CephRig.POOL, "max_bytes", 512 * MIB);
       rig.rbd("create", "foreign", "--size", "16M");
@@ -111,7 +111,7 @@ class OperationsOnCephIT extends OperationsSuite {
           .run("-q", "-O", "^has_journal", "-b", 4096, image(), "8M")
           .expectSuccess();
       store();
-      var socket = folder.resolve("busy.sock");
+      var socket = directory.resolve("busy.sock");
       server =
           Tool.named("qemu-nbd")
               .start(
@@ -125,7 +125,7 @@ class OperationsOnCephIT extends OperationsSuite {
           commands,
           "ceph",
           rig.options(),
-          folder.resolve("state"),
+          directory.resolve("state"),
           InstantSource.system(),
           ServedVolumes.seenBy(LocalCommands.direct(), false));
     }
@@ -136,7 +136,7 @@ class OperationsOnCephIT extends OperationsSuite {
 
     /// The file system of `quiet`, which is edited here.
     private Path image() {
-      return folder.resolve("quiet.img");
+      return directory.resolve("quiet.img");
     }
 
     private void store() {
@@ -154,7 +154,7 @@ class OperationsOnCephIT extends OperationsSuite {
     private byte[] keepWriting() throws IOException, InterruptedException {
       var written = new byte[BUSY_BLOCKS];
       try (var device =
-          NbdClient.connect(UnixDomainSocketAddress.of(folder.resolve("busy.sock")), "")) {
+          NbdClient.connect(UnixDomainSocketAddress.of(directory.resolve("busy.sock")), "")) {
         for (int i = 0; !stopped.await(BETWEEN_WRITES.toMillis(), TimeUnit.MILLISECONDS); i++) {
           byte value = (byte) (1 + i % 100);
           device.writeThrough(
@@ -178,7 +178,7 @@ class OperationsOnCephIT extends OperationsSuite {
     @Override
     public void write(String name) throws IOException {
       fetch("rbd/quiet");
-      var file = Files.writeString(folder.resolve("file"), name + "\n");
+      var file = Files.writeString(directory.resolve("file"), name + "\n");
       Tool.named("debugfs")
           .run("-w", "-R", "write %s %s".formatted(file, name), image())
           .expectSuccess();

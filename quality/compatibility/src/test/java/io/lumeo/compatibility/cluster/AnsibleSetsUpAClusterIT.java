@@ -33,7 +33,7 @@ class AnsibleSetsUpAClusterIT {
   /// How every token begins.
   private static final String TOKEN = "lumeofs1-";
 
-  @TempDir Path folder;
+  @TempDir Path directory;
   private final List<BootedDebian> debians = new ArrayList<>();
   private Machines machines;
 
@@ -80,11 +80,11 @@ class AnsibleSetsUpAClusterIT {
     command.addAll(List.of(options));
     return Tool.of(command)
         .with("LC_ALL", "C.UTF-8")
-        .with("ANSIBLE_HOME", folder.resolve("ansible").toString())
+        .with("ANSIBLE_HOME", directory.resolve("ansible").toString())
         .with("ANSIBLE_PIPELINING", "true")
         .with("ANSIBLE_TIMEOUT", Long.toString(Timeouts.HANG.toSeconds()))
         .with("ANSIBLE_PYTHON_INTERPRETER", "/usr/bin/python3")
-        .with("ANSIBLE_PRIVATE_KEY_FILE", folder.resolve("key").toString())
+        .with("ANSIBLE_PRIVATE_KEY_FILE", directory.resolve("key").toString())
         .with("ANSIBLE_HOST_KEY_CHECKING", "false")
         .with("ANSIBLE_SSH_COMMON_ARGS", "-F /dev/null -o UserKnownHostsFile=/dev/null")
         .within(Timeouts.LONG_JOB)
@@ -96,22 +96,22 @@ class AnsibleSetsUpAClusterIT {
     var inventory =
         Files.readString(GIVEN.resolve("inventory.example.yaml"))
             .replace("lumeo.deb", debianPackage().toString());
-    var model = folder.resolve("debian");
+    var model = directory.resolve("debian");
     BootedDebian.install(model, "adduser,apt,systemd,dbus,openssh-server,python3-apt,sudo");
-    Tool.named("ssh-keygen").run("-q", "-N", "", "-f", folder.resolve("key")).expectSuccess();
+    Tool.named("ssh-keygen").run("-q", "-N", "", "-f", directory.resolve("key")).expectSuccess();
     Files.copy(
-        folder.resolve("key.pub"),
+        directory.resolve("key.pub"),
         Files.createDirectories(model.resolve("root/.ssh")).resolve("authorized_keys"));
-    machines = new Machines(folder);
+    machines = new Machines(directory);
     for (var name : NAMES) {
       var machine = machines.add(name);
-      var tree = folder.resolve("root-of-" + name);
+      var tree = directory.resolve("root-of-" + name);
       Tool.named("cp").run("--archive", model, tree).expectSuccess();
       debians.add(BootedDebian.boot(tree, machine.enter()));
       debians.getLast().run("systemctl", "start", "ssh", "systemd-user-sessions");
       inventory = inventory.replace("192.0.2." + debians.size(), machine.address());
     }
-    return Files.writeString(folder.resolve("inventory.yaml"), inventory);
+    return Files.writeString(directory.resolve("inventory.yaml"), inventory);
   }
 
   private Path debianPackage() throws IOException {
@@ -119,7 +119,7 @@ class AnsibleSetsUpAClusterIT {
     if (given != null) {
       return Path.of(given).toAbsolutePath();
     }
-    var dist = folder.resolve("dist");
+    var dist = directory.resolve("dist");
     Tool.of(List.of(Repository.path(Path.of("packaging/dist")).toString()))
         .with("JAVA_HOME", System.getProperty("java.home"))
         .within(Timeouts.LONG_JOB)

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("backup")
 @Tag("packaging")
 class BackupScriptsIT {
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @Test
   void oldArchivesGoWhenANewOneIsThereAndABucketThatFailsIsAFailure()
@@ -25,14 +25,14 @@ class BackupScriptsIT {
     var expired = archive(31);
     var kept = archive(28);
     var foreign = Files.createFile(expired.resolveSibling("metadata_backup_2020.tar.gz"));
-    try (var cluster = InProcessCluster.start(folder.resolve("c"), 1, 0, 0)) {
+    try (var cluster = InProcessCluster.start(directory.resolve("c"), 1, 0, 0)) {
       Files.writeString(
-          cluster.folder().resolve("s3.env"),
+          cluster.directory().resolve("s3.env"),
           "S3_URL=s3://bucket/lumeofs AWS_ACCESS_KEY_ID=a AWS_SECRET_ACCESS_KEY=b AWS_REGION=/\n");
       assertThat(backUp(cluster)).isNotZero();
     }
 
-    var lines = Files.readAllLines(folder.resolve("out"));
+    var lines = Files.readAllLines(directory.resolve("out"));
     assertThat(Path.of(lines.get(lines.size() - 2))).isNotEmptyFile();
     assertThat(lines.getLast()).contains("AWS_REGION is no region");
     assertThat(expired).doesNotExist();
@@ -43,7 +43,7 @@ class BackupScriptsIT {
   private Path archive(int daysOld) throws IOException {
     var day = LocalDate.now(ZoneOffset.UTC).minusDays(daysOld);
     var name = "metadata_backup_%s_020000.tar.gz".formatted(day.toString().replace("-", ""));
-    return Files.createFile(Files.createDirectories(folder.resolve("metadata")).resolve(name));
+    return Files.createFile(Files.createDirectories(directory.resolve("metadata")).resolve(name));
   }
 
   /// Gives the exit code.
@@ -52,12 +52,12 @@ class BackupScriptsIT {
     var script =
         new ProcessBuilder(root.resolve("packaging/scripts/backup_metadata.sh").toString())
             .redirectErrorStream(true)
-            .redirectOutput(folder.resolve("out").toFile());
+            .redirectOutput(directory.resolve("out").toFile());
     var environment = script.environment();
     environment.put("PATH", "%s:%s".formatted(root.resolve("bin"), System.getenv("PATH")));
     environment.put("JAVA_HOME", System.getProperty("java.home"));
-    environment.put("LUMEO_DIR", cluster.folder().toString());
-    environment.put("BACKUP_DIR", folder.toString());
+    environment.put("LUMEO_DIR", cluster.directory().toString());
+    environment.put("BACKUP_DIR", directory.toString());
     return script.start().waitFor();
   }
 }

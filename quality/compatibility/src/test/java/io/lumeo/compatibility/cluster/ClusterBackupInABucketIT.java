@@ -2,7 +2,7 @@ package io.lumeo.compatibility.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.cluster.backup.Folders;
+import io.lumeo.cluster.backup.Directories;
 import io.lumeo.cluster.node.InProcessCluster;
 import io.lumeo.server.WholeCommand;
 import io.lumeo.testing.Nightly;
@@ -27,19 +27,19 @@ class ClusterBackupInABucketIT {
 
   private final Map<String, String> variables = new HashMap<>();
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @Test
   void allComesBackFromTheBucket() throws IOException {
     var bytes = new byte[9 << 20];
     new Random(1).nextBytes(bytes);
-    var file = Files.write(folder.resolve("file"), bytes);
-    try (var vault = S3Cluster.start(folder);
-        var cluster = InProcessCluster.start(folder.resolve("site"), 1, 1, 0)) {
-      var about = Files.writeString(folder.resolve("about"), "makes the bucket");
+    var file = Files.write(directory.resolve("file"), bytes);
+    try (var vault = S3Cluster.start(directory);
+        var cluster = InProcessCluster.start(directory.resolve("site"), 1, 1, 0)) {
+      var about = Files.writeString(directory.resolve("about"), "makes the bucket");
       vault.lumeo("client upload " + about + " backups/").expectSuccess();
       var key = vault.key("site --for backups/site/");
-      variables.put("LUMEO_DIR", cluster.folder().toString());
+      variables.put("LUMEO_DIR", cluster.directory().toString());
       variables.put("AWS_ENDPOINT_URL", vault.https());
       variables.put("AWS_CA_BUNDLE", vault.certificate().toString());
       variables.put("AWS_ACCESS_KEY_ID", key.id());
@@ -57,26 +57,26 @@ class ClusterBackupInABucketIT {
       ok("cluster backup --data --keep 1s " + URL);
       assertThat(drill(first).stderr()).contains("has no data_backup_");
 
-      var configs = " -config " + cluster.folder().resolve("configs");
+      var configs = " -config " + cluster.directory().resolve("configs");
       var restoreMaster = "cluster restore-master " + URL + configs + "/master-1.json";
       assertThat(lumeo(restoreMaster).stderr()).contains("is in use");
       cluster.stop("master-1");
       cluster.stop("datanode-1");
       assertThat(lumeo(restoreMaster).stderr()).contains("a state of its own");
-      Folders.delete(cluster.layout().node("master-1").dataFolder().resolve("raft"));
-      Folders.delete(cluster.layout().node("datanode-1").dataFolder().resolve("disk-1"));
+      Directories.delete(cluster.layout().node("master-1").dataDirectory().resolve("raft"));
+      Directories.delete(cluster.layout().node("datanode-1").dataDirectory().resolve("disk-1"));
       ok("cluster restore-data " + URL + configs + "/datanode-1.json");
       ok(restoreMaster);
       cluster.start("master-1");
       cluster.start("datanode-1");
       ok("cluster restore");
-      ok("client download kept/file " + folder.resolve("back"));
+      ok("client download kept/file " + directory.resolve("back"));
     }
-    assertThat(Files.mismatch(file, folder.resolve("back"))).isEqualTo(-1);
+    assertThat(Files.mismatch(file, directory.resolve("back"))).isEqualTo(-1);
   }
 
   private Tool.Result drill(String backup) {
-    return lumeo("cluster drill " + backup + " --report " + folder.resolve("report"));
+    return lumeo("cluster drill " + backup + " --report " + directory.resolve("report"));
   }
 
   private Tool.Result lumeo(String line) {

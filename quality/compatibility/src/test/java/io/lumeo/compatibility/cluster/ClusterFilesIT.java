@@ -19,8 +19,8 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("files")
 class ClusterFilesIT {
   @Test
-  void theManualDoesWhatItSays(@TempDir Path folder) throws IOException, InterruptedException {
+  void theManualDoesWhatItSays(@TempDir Path directory) throws IOException, InterruptedException {
     var page = Repository.path(Path.of("docs/manual", EveryCommandInTheDocsIT.FILES));
-    new PageRunner(folder).run(Document.read(page));
+    new PageRunner(directory).run(Document.read(page));
   }
 }

@@ -32,11 +32,18 @@ class ClusterInChromiumIT {
   private static final Path ROOT = Path.of(System.getProperty("lumeo.root")).toAbsolutePath();
 
   @Test
-  void aStoppedDatanodeIsShownAndAVolumeExplained(@TempDir Path nodes, @TempDir Path folder)
+  void aStoppedDatanodeIsShownAndAVolumeExplained(@TempDir Path nodes, @TempDir Path directory)
       throws IOException {
     try (var cluster = InProcessCluster.start(nodes.resolve("c"), 1, 3, 1)) {
       WholeCommand.run(
-              "volume", "create", "db", "1G", "-O", "replicas=3,thick", "--dir", cluster.folder())
+              "volume",
+              "create",
+              "db",
+              "1G",
+              "-O",
+              "replicas=3,thick",
+              "--dir",
+              cluster.directory())
           .expectSuccess();
       try (var admin = AdminClient.open(cluster.credentials());
           var files = ClusterFiles.open(admin)) {
@@ -48,21 +55,21 @@ class ClusterInChromiumIT {
       }
       cluster.stop("datanode-3");
       Files.writeString(
-          folder.resolve("lumeo.yaml"),
+          directory.resolve("lumeo.yaml"),
           """
           state: %1$s/state
           audit: {file: %1$s/state/audit.jsonl}
           hosts:
-            - {name: local, kind: pool, folder: %1$s}
+            - {name: local, kind: pool, directory: %1$s}
             - {name: east, kind: lumeofs, credentials: %2$s}
           metrics: {port: 0}
           monitors: {pollInterval: 5s, slowestPoll: 5s}
           """
-              .formatted(folder, cluster.credentials()));
-      try (var _ = LumeoUp.in(folder)) {
+              .formatted(directory, cluster.credentials()));
+      try (var _ = LumeoUp.in(directory)) {
         var browser =
             Tool.of(List.of(ROOT.resolve("app/console/build").toString()))
-                .with("LUMEO_DIR", folder.toString())
+                .with("LUMEO_DIR", directory.toString())
                 .with("LUMEO_CLUSTER", "east")
                 .with("NO_COLOR", "1")
                 .within(Timeouts.LONG_JOB);

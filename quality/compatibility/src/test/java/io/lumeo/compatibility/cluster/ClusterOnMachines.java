@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.lumeo.cluster.network.AdminClient;
-import io.lumeo.cluster.node.ClusterFolder;
+import io.lumeo.cluster.node.ClusterDirectory;
 import io.lumeo.cluster.node.LocalCluster;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
@@ -36,7 +36,7 @@ final class ClusterOnMachines implements AutoCloseable {
 
   /// Starts nothing yet, so that [#close] tidies up after a start that fails.
   ///
-  /// @param logs the folder for what the processes have said
+  /// @param logs the directory for what the processes have said
   ClusterOnMachines(Path dir, Path logs) {
     this.machines = new Machines(dir);
     this.logs = logs;
@@ -46,7 +46,7 @@ final class ClusterOnMachines implements AutoCloseable {
     var shape =
         new LocalCluster.Shape(
             3, 4, 2, node -> hosts.computeIfAbsent(node, machines::add).address());
-    var layout = LocalCluster.create(new ClusterFolder(dir), shape);
+    var layout = LocalCluster.create(new ClusterDirectory(dir), shape);
     if (ELECTION_MILLIS != null) {
       for (var master : nodes("master")) {
         var file = dir.resolve("configs/%s.json".formatted(master));
@@ -104,8 +104,8 @@ final class ClusterOnMachines implements AutoCloseable {
     start(node);
   }
 
-  ClusterFolder folder() {
-    return processes.layout().folder();
+  ClusterDirectory directory() {
+    return processes.layout().directory();
   }
 
   /// `kill -9` of all at one instant.

@@ -3,7 +3,7 @@ package io.lumeo.compatibility.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.lumeo.cluster.node.ClusterFolder;
+import io.lumeo.cluster.node.ClusterDirectory;
 import io.lumeo.cluster.node.LocalCluster;
 import io.lumeo.compatibility.LumeoUp;
 import io.lumeo.server.WholeCommand;
@@ -28,13 +28,13 @@ import org.junit.jupiter.api.io.TempDir;
 class ClusterProcessesIT {
   private static final String READY = "Ctrl-C stops all of them.";
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @Test
   void nodesHaveNamesRotateTheirLogsAreReadByPrometheusAndStopCleanly() throws IOException {
     var shape = new LocalCluster.Shape(1, 1, 1, LocalCluster.randomLoopback());
-    var layout = LocalCluster.create(new ClusterFolder(folder), shape);
-    var file = folder.resolve("configs/datanode-1.json");
+    var layout = LocalCluster.create(new ClusterDirectory(directory), shape);
+    var file = directory.resolve("configs/datanode-1.json");
     Files.writeString(
         file,
         Files.readString(file)
@@ -55,7 +55,7 @@ class ClusterProcessesIT {
             Tool.named("curl")
                 .run("-fsS", "http://%s/metrics".formatted(node.endpoint()))
                 .expectSuccess();
-        var page = Files.writeString(folder.resolve("metrics"), metrics.stdout());
+        var page = Files.writeString(directory.resolve("metrics"), metrics.stdout());
         // Operators know some names that its linter dislikes.
         assertThat(
                 Tool.named("sh")
@@ -73,13 +73,15 @@ class ClusterProcessesIT {
       var said = datanode.output().lines().filter(line -> line.matches("\\d{4}-.*")).toList();
       for (var node : layout.nodes().reversed()) {
         assertThat(cluster.stop(node.id())).as(node.id()).isZero();
-        assertThat(node.dataFolder().resolve("pid")).doesNotExist();
+        assertThat(node.dataDirectory().resolve("pid")).doesNotExist();
       }
 
       var logged =
           Tool.named("sh")
               .run(
-                  "-c", "cd \"$0\" && zcat *.log.2.gz && cat *.log.1 *.log", folder.resolve("logs"))
+                  "-c",
+                  "cd \"$0\" && zcat *.log.2.gz && cat *.log.1 *.log",
+                  directory.resolve("logs"))
               .expectSuccess()
               .stdout();
       assertThat(logged)
@@ -89,15 +91,16 @@ class ClusterProcessesIT {
     }
   }
 
-  /// Twice, by the rule of the package. Only the folder, the user and systemd are the test's own.
+  /// Twice, by the rule of the package. Only the directory, the user and systemd are the test's
+  /// own.
   private void rotateWhileItLogs(String address, long pid) throws IOException {
-    var log = folder.resolve("logs/datanode-1.log");
+    var log = directory.resolve("logs/datanode-1.log");
     var rule =
         Files.readString(Repository.path(Path.of("packaging/logrotate/lumeofs")))
-            .replace("/var/log/lumeofs", folder.resolve("logs").toString())
+            .replace("/var/log/lumeofs", directory.resolve("logs").toString())
             .replace("su lumeo lumeo", "")
             .replaceFirst("systemctl kill --signal=(\\w+) .*", "kill -$1 " + pid);
-    var file = Files.writeString(folder.resolve("logrotate.conf"), rule);
+    var file = Files.writeString(directory.resolve("logrotate.conf"), rule);
     var requests = "http://%s/api/v1/wal/cleanup#[1-1000000]".formatted(address);
     try (var _ = Tool.named("curl").start("-s", "--rate", "100/s", "-X", "POST", requests)) {
       for (int round = 0; round < 3; round++) {
@@ -106,7 +109,7 @@ class ClusterProcessesIT {
             .until(() -> Files.exists(log) && Files.readString(log).contains("wal/cleanup"));
         if (round < 2) {
           Tool.named("logrotate")
-              .run("--force", "--state", folder.resolve("rotations"), file)
+              .run("--force", "--state", directory.resolve("rotations"), file)
               .expectSuccess();
         }
       }
@@ -119,8 +122,8 @@ class ClusterProcessesIT {
     var address = LocalCluster.randomLoopback();
     List<ProcessHandle> children;
     try (var up = up("--address", address, "--restart-after", "1s")) {
-      WholeCommand.run("volume", "rename", "vol0", "kept", "--dir", folder).expectSuccess();
-      assertThat(LumeoUp.brief().run("cluster", "up", folder).stderr()).contains("is in use");
+      WholeCommand.run("volume", "rename", "vol0", "kept", "--dir", directory).expectSuccess();
+      assertThat(LumeoUp.brief().run("cluster", "up", directory).stderr()).contains("is in use");
 
       ProcessHandle.of(pid("gateway-1")).orElseThrow().destroyForcibly();
       up.await(() -> up.output().contains("gateway-1 is started again"));
@@ -147,14 +150,14 @@ class ClusterProcessesIT {
   }
 
   private Tool.Background up(String... options) {
-    var words = new ArrayList<Object>(List.of("cluster", "up", folder, "--rest", "0"));
+    var words = new ArrayList<Object>(List.of("cluster", "up", directory, "--rest", "0"));
     words.addAll(List.of(options));
     var up = LumeoUp.brief().within(Timeouts.LONG_JOB).start(words.toArray());
     return up.await(() -> up.output().contains(READY));
   }
 
   private long pid(String node) throws IOException {
-    return Long.parseLong(Files.readString(folder.resolve(node).resolve("pid")).strip());
+    return Long.parseLong(Files.readString(directory.resolve(node).resolve("pid")).strip());
   }
 
   private static List<ProcessHandle> children(Tool.Background up) {

@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.lumeo.cluster.driver.RollingUpgrade;
 import io.lumeo.cluster.network.AdminClient;
-import io.lumeo.cluster.node.ClusterFolder;
+import io.lumeo.cluster.node.ClusterDirectory;
 import io.lumeo.cluster.node.LocalCluster;
 import io.lumeo.compatibility.Document;
 import io.lumeo.compatibility.EveryCommandInTheDocsIT;
@@ -51,13 +51,13 @@ class ClusterUpgradeIT {
 
   /// The nodes' logs are in it.
   @TempDir(cleanup = CleanupMode.ON_SUCCESS)
-  Path folder;
+  Path directory;
 
   @Test
   void noCallOnVolumesFilesOrBucketsFails() throws Exception {
     try (var up = start()) {
       try (var client = clientOfAVolume(up);
-          var admin = AdminClient.open(new ClusterFolder(cluster()).credentials());
+          var admin = AdminClient.open(new ClusterDirectory(cluster()).credentials());
           var files = new FileLoad(admin, new Random(1))) {
         var s3 = clientOfABucket();
         s3.step();
@@ -78,7 +78,7 @@ class ClusterUpgradeIT {
   @Test
   void theManualDoesWhatItSays() throws IOException, InterruptedException {
     var page = Repository.path(Path.of("docs/manual", EveryCommandInTheDocsIT.UPGRADE));
-    new PageRunner(folder).run(Document.read(page));
+    new PageRunner(directory).run(Document.read(page));
   }
 
   private Tool.Background start() {
@@ -97,8 +97,8 @@ class ClusterUpgradeIT {
 
   private PatientS3Client clientOfABucket() throws IOException {
     var key = S3Cluster.Key.of(lumeo("access-key", "create", "load"));
-    var endpoint = LocalCluster.open(new ClusterFolder(cluster())).s3Urls().getFirst();
-    return new PatientS3Client(endpoint + "/bucket", key, folder);
+    var endpoint = LocalCluster.open(new ClusterDirectory(cluster())).s3Urls().getFirst();
+    return new PatientS3Client(endpoint + "/bucket", key, directory);
   }
 
   private void scrubAndStop(Tool.Background up) {
@@ -109,7 +109,7 @@ class ClusterUpgradeIT {
   }
 
   private List<RollingUpgrade.Step> restartAll() throws StorageFailure {
-    var upgrade = Upgrades.of(new ClusterFolder(cluster()), this::stop);
+    var upgrade = Upgrades.of(new ClusterDirectory(cluster()), this::stop);
     var plan = upgrade.plan(true);
     upgrade.run(plan);
     return plan;
@@ -159,6 +159,6 @@ class ClusterUpgradeIT {
   }
 
   private Path cluster() {
-    return folder.resolve("c");
+    return directory.resolve("c");
   }
 }

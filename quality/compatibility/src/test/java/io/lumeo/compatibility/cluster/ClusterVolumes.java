@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.lumeo.block.ExtentState;
 import io.lumeo.cluster.network.AdminClient;
-import io.lumeo.cluster.node.ClusterFolder;
+import io.lumeo.cluster.node.ClusterDirectory;
 import io.lumeo.cluster.node.LocalCluster;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
@@ -34,9 +34,10 @@ abstract class ClusterVolumes implements ServedVolumes {
   private static final Duration ATTEMPT = Duration.ofSeconds(30);
 
   /// Makes such a cluster, and starts nothing.
-  static LocalCluster layOut(Path folder, int masters, int datanodes) throws IOException {
+  static LocalCluster layOut(Path directory, int masters, int datanodes) throws IOException {
     var shape = new LocalCluster.Shape(masters, datanodes, 1, LocalCluster.randomLoopback());
-    var place = LocalCluster.create(new ClusterFolder(folder.resolve("c")), shape).folder();
+    var place =
+        LocalCluster.create(new ClusterDirectory(directory.resolve("c")), shape).directory();
     for (int number = 1; masters > 1 && number <= masters; number++) {
       var file = place.path().resolve("configs/master-%d.json".formatted(number));
       var key = "{\"election_timeout\": %d,".formatted(ELECTION_MILLIS);

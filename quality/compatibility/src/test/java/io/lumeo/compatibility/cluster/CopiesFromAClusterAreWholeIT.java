@@ -16,7 +16,7 @@ class CopiesFromAClusterAreWholeIT extends CopiesOfSharedDataAreWholeIT {
   @RegisterExtension static final Outages OUTAGES = new Outages(3, 8 << 20);
 
   @Override
-  public ServedVolumes serveIn(Path folder) throws IOException {
+  public ServedVolumes serveIn(Path directory) throws IOException {
     return OUTAGES.serve();
   }
 }

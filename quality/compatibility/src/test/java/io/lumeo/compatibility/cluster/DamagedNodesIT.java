@@ -46,7 +46,7 @@ class DamagedNodesIT {
   private static final List<String> MASTERS = List.of("master-1", "master-2", "master-3");
 
   @TempDir(factory = InMemory.class)
-  Path folder;
+  Path directory;
 
   private final Random random = new Random(19);
   private final Map<String, List<byte[]>> contents = new TreeMap<>();
@@ -132,7 +132,7 @@ class DamagedNodesIT {
       throws IOException {
     var node = cluster.nodes().layout().node(name);
     cluster.nodes().stop(name);
-    for (var file : files(node.dataFolder())) {
+    for (var file : files(node.dataDirectory())) {
       for (var damage : Damage.values()) {
         var what = damage + " " + String.valueOf(file.getFileName()).replaceAll("\\d+", "N");
         if (what.matches(wanted) && done.add(what)) {
@@ -147,7 +147,7 @@ class DamagedNodesIT {
 
   private void startDamaged(ServedCluster cluster, NodeConfiguration node, Path file)
       throws IOException {
-    var raft = node.dataFolder().resolve("raft");
+    var raft = node.dataDirectory().resolve("raft");
     long asideBefore = setAside(node);
     try {
       cluster.nodes().start(node);
@@ -156,7 +156,7 @@ class DamagedNodesIT {
         throw refusal;
       }
       assertThat(refusal).hasMessageContaining("'lumeo cluster token'");
-      Files.move(node.certificates(), Files.createTempDirectory(folder, "old").resolve("files"));
+      Files.move(node.certificates(), Files.createTempDirectory(directory, "old").resolve("files"));
       var token = cluster.lumeo("cluster token " + Records.word(node.peer().role())).strip();
       cluster.nodes().start(Records.with(node, "joinToken", token));
     }
@@ -166,14 +166,14 @@ class DamagedNodesIT {
   }
 
   private static long setAside(NodeConfiguration node) throws IOException {
-    try (var entries = Files.list(node.dataFolder())) {
+    try (var entries = Files.list(node.dataDirectory())) {
       return entries.filter(entry -> entry.toString().contains("raft.damaged-")).count();
     }
   }
 
   /// A volume of two extents, one of which it shares with a snapshot.
   private ServedCluster filled(int masters) throws IOException {
-    var cluster = ServedCluster.in(folder, masters);
+    var cluster = ServedCluster.in(directory, masters);
     cluster.createVolume("volume", 2 * EXTENT);
     var first = write(cluster, 0);
     var second = write(cluster, 1);
@@ -242,7 +242,7 @@ class DamagedNodesIT {
   }
 
   private static Path store(ServedCluster cluster) {
-    return cluster.nodes().layout().node(DATANODE).dataFolder().resolve("disk-1");
+    return cluster.nodes().layout().node(DATANODE).dataDirectory().resolve("disk-1");
   }
 
   /// Without what was set aside. The last names come first, for a master's list of first members is

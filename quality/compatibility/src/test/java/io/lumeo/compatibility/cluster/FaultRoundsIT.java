@@ -141,7 +141,7 @@ class FaultRoundsIT {
     cluster.awaitWhole();
     var upgrade =
         Upgrades.of(
-            cluster.folder(),
+            cluster.directory(),
             step -> {
               history.fault("upgrade " + step.node());
               cluster.upgrade(step.node());

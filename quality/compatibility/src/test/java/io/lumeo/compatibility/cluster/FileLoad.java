@@ -8,8 +8,8 @@ import io.lumeo.cluster.files.Flaw;
 import io.lumeo.cluster.network.AdminClient;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.FileRequest;
+import io.lumeo.cluster.protocol.files.DirectoryRule;
 import io.lumeo.cluster.protocol.files.FileQuery;
-import io.lumeo.cluster.protocol.files.FolderRule;
 import io.lumeo.cluster.protocol.files.Redundancy;
 import io.lumeo.cluster.protocol.status.CodingStatus;
 import io.lumeo.testing.Timeouts;
@@ -24,17 +24,17 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
 
 /// Clients that put, overwrite, delete and read [FileRegister]s of a cluster with four machines,
-/// and ask for garbage to be collected: one in a folder of replicas, and one in a folder that is
-/// coded 2+1. Old versions and the trash expire after two seconds.
+/// and ask for garbage to be collected: one in a directory of replicas, and one in a directory that
+/// is coded 2+1. Old versions and the trash expire after two seconds.
 final class FileLoad implements AutoCloseable {
   private static final Duration KEEP = Duration.ofSeconds(2);
   private static final Duration PACE = Duration.ofMillis(500);
   private static final int PATHS = 12;
   private static final int STEPS_PER_COLLECTION = 15;
-  private static final List<FolderRule> RULES =
+  private static final List<DirectoryRule> RULES =
       List.of(
-          new FolderRule("plain/", KEEP, KEEP, Redundancy.DEFAULT),
-          new FolderRule(
+          new DirectoryRule("plain/", KEEP, KEEP, Redundancy.DEFAULT),
+          new DirectoryRule(
               "coded/",
               KEEP,
               KEEP,
@@ -96,7 +96,7 @@ final class FileLoad implements AutoCloseable {
     patiently(() -> {
       for (var client : clients) {
         client.collect();
-        var versions = FileQuery.of(FileQuery.Scope.VERSIONS, client.folder, "");
+        var versions = FileQuery.of(FileQuery.Scope.VERSIONS, client.directory, "");
         assertThat(files.list(versions).files()).as("versions that have not expired").isEmpty();
       }
       assertThat(admin.call(new FileRequest.GetCoding()).codes())
@@ -147,19 +147,21 @@ final class FileLoad implements AutoCloseable {
   }
 
   private final class Client {
-    final String folder;
+    final String directory;
     final ClusterFiles files;
     final List<FileRegister> registers;
     final Thread thread;
     final AtomicLong stored = new AtomicLong();
     private final Random random;
 
-    Client(String folder, Random random) throws IOException {
+    Client(String directory, Random random) throws IOException {
       this.random = random;
-      this.folder = folder;
+      this.directory = directory;
       files = ClusterFiles.open(admin);
       registers =
-          IntStream.range(0, PATHS).mapToObj(at -> new FileRegister(files, folder + at)).toList();
+          IntStream.range(0, PATHS)
+              .mapToObj(at -> new FileRegister(files, directory + at))
+              .toList();
       thread =
           Thread.ofPlatform()
               .daemon()

@@ -16,7 +16,7 @@ class FileSystemsOnAClusterIT extends FileSystemsOnOurExportIT {
   @RegisterExtension static final Outages OUTAGES = new Outages(2, 4 << 20);
 
   @Override
-  public ServedVolumes serveIn(Path folder) throws IOException {
+  public ServedVolumes serveIn(Path directory) throws IOException {
     return OUTAGES.serve();
   }
 }

@@ -22,7 +22,7 @@ class LibnbdReadsAClusterIT extends LibnbdReadsOurExportIT {
   Path nodes;
 
   @Override
-  public ServedVolumes serveIn(Path folder) throws IOException {
+  public ServedVolumes serveIn(Path directory) throws IOException {
     return Repetitions.of(0, 1) > 0 ? OUTAGES.serve() : ServedCluster.in(nodes, 1);
   }
 

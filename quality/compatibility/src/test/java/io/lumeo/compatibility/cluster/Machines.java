@@ -88,12 +88,12 @@ final class Machines implements AutoCloseable {
     /// Loses all that this machine sends to the other.
     void cutTowards(Machine other) {
       ip(
-          "-n %s neighbour replace %s lladdr %s nud permanent dev eth0",
+          "-n %s neighbor replace %s lladdr %s nud permanent dev eth0",
           namespace, other.address, NOBODYS_MAC);
     }
 
     void mendLinks() {
-      ip("-n %s neighbour flush dev eth0 nud permanent", namespace);
+      ip("-n %s neighbor flush dev eth0 nud permanent", namespace);
     }
 
     void fillDisk() {

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.lumeo.block.BlockDevice;
-import io.lumeo.cluster.backup.Folders;
+import io.lumeo.cluster.backup.Directories;
 import io.lumeo.cluster.protocol.Geometry;
 import io.lumeo.cluster.protocol.ReplicaLabel;
 import io.lumeo.compatibility.Contents;
@@ -35,16 +35,16 @@ class MasterRecoveryIT {
   private static final long EXTENT = Geometry.STANDARD.extentBytes();
   private static final byte[] BLOCK = Contents.random(new Random(39), 4096);
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @Test
   void mastersThatWereRolledBackHaltAndARestoreRecoversVolumesAndFiles() throws IOException {
-    try (var cluster = ProcessCluster.start(folder.resolve("c"), 3, 3, 1)) {
+    try (var cluster = ProcessCluster.start(directory.resolve("c"), 3, 3, 1)) {
       cluster.createVolume("old", 2 * EXTENT, 3);
       write(cluster, "old", 0);
       MASTERS.forEach(cluster::stop);
       for (var master : MASTERS) {
-        Tool.named("cp").run("-a", directory(master), folder.resolve(master)).expectSuccess();
+        Tool.named("cp").run("-a", directory(master), directory.resolve(master)).expectSuccess();
       }
       MASTERS.forEach(cluster::start);
       cluster.awaitReady();
@@ -52,12 +52,12 @@ class MasterRecoveryIT {
       var uuid = cluster.createVolume("new", EXTENT, 3);
       write(cluster, "new", 0);
       cluster
-          .run("client", "upload", Files.write(folder.resolve("file"), BLOCK), "files/")
+          .run("client", "upload", Files.write(directory.resolve("file"), BLOCK), "files/")
           .expectSuccess();
       cluster.kill(MASTERS);
       for (var master : MASTERS) {
-        Folders.delete(directory(master));
-        Files.move(folder.resolve(master), directory(master));
+        Directories.delete(directory(master));
+        Files.move(directory.resolve(master), directory(master));
       }
 
       MASTERS.forEach(cluster::start);
@@ -65,7 +65,7 @@ class MasterRecoveryIT {
       assertThat(cluster.run("cluster", "status").stdout())
           .contains("rolled back", "export-master");
       assertThatThrownBy(() -> read(cluster, "old", EXTENT)).isInstanceOf(IOException.class);
-      var download = folder.resolve("download");
+      var download = directory.resolve("download");
       assertThat(cluster.run("client", "download", "files/file", download).stderr())
           .contains("rolled back");
 
@@ -86,13 +86,13 @@ class MasterRecoveryIT {
 
   @Test
   void aClusterGoesOnFromTheDirectoryOfOneMaster() throws IOException {
-    try (var cluster = ProcessCluster.start(folder.resolve("c"), 3, 1, 1)) {
+    try (var cluster = ProcessCluster.start(directory.resolve("c"), 3, 1, 1)) {
       cluster.createVolume("volume", EXTENT, 1);
       write(cluster, "volume", 0);
       var lost = MASTERS.subList(0, 2);
       cluster.kill(lost);
       for (var master : lost) {
-        Folders.delete(directory(master));
+        Directories.delete(directory(master));
       }
       await().until(() -> cluster.run("cluster", "status").stdout().contains("export-master"));
 
@@ -115,7 +115,7 @@ class MasterRecoveryIT {
 
   private void restore(ProcessCluster cluster, List<String> masters) throws IOException {
     for (var master : masters) {
-      Files.move(directory(master).resolve("raft"), folder.resolve(master + ".raft"));
+      Files.move(directory(master).resolve("raft"), directory.resolve(master + ".raft"));
       offline(master, "restore-master");
     }
     masters.forEach(cluster::start);
@@ -125,7 +125,7 @@ class MasterRecoveryIT {
   /// Through the launcher, which decides whether a command gets the Raft library.
   private void offline(String master, String... command) {
     var arguments = new ArrayList<Object>(List.of(command));
-    arguments.addAll(List.of(folder.resolve("export"), "-config", config(master)));
+    arguments.addAll(List.of(directory.resolve("export"), "-config", config(master)));
     Tool.of(List.of(Launcher.path(), "cluster"))
         .with("JAVA_HOME", System.getProperty("java.home"))
         .with(Launcher.OPTIONS_VARIABLE, Launcher.SHORT_LIVED)
@@ -134,11 +134,11 @@ class MasterRecoveryIT {
   }
 
   private Path directory(String master) {
-    return folder.resolve("c").resolve(master);
+    return directory.resolve("c").resolve(master);
   }
 
   private Path config(String master) {
-    return folder.resolve("c/configs/" + master + ".json");
+    return directory.resolve("c/configs/" + master + ".json");
   }
 
   private static void write(ProcessCluster cluster, String volume, long offset) throws IOException {

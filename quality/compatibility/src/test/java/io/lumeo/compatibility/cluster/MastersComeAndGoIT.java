@@ -33,11 +33,11 @@ import org.junit.jupiter.api.io.TempDir;
 class MastersComeAndGoIT {
   private static final int BYTES = 4096;
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @Test
   void aMasterIsAddedByHandAndTheLeaderIsRemoved() throws Exception {
-    try (var cluster = ServedCluster.in(folder, 3);
+    try (var cluster = ServedCluster.in(directory, 3);
         var thread = Executors.newSingleThreadExecutor()) {
       cluster.createVolume("volume", 1L << 30);
       var enough = new CountDownLatch(1);
@@ -51,7 +51,7 @@ class MastersComeAndGoIT {
         await()
             .until(() -> {
               WholeCommand.run(
-                  "cluster", "remove", leader, "--yes", "--dir", cluster.nodes().folder());
+                  "cluster", "remove", leader, "--yes", "--dir", cluster.nodes().directory());
               return !members(cluster).contains(leader);
             });
         cluster.nodes().stop(leader);
@@ -80,7 +80,8 @@ class MastersComeAndGoIT {
         "{node_id: master-4, address: %s, port: 19004, data_dir: master-4, election_timeout: %d}"
             .formatted(address, ServedCluster.ELECTION_MILLIS);
     var node =
-        NodeConfiguration.read(Files.writeString(folder.resolve("4.yaml"), text), Peer.Role.MASTER);
+        NodeConfiguration.read(
+            Files.writeString(directory.resolve("4.yaml"), text), Peer.Role.MASTER);
     var first = cluster.nodes().layout().node("master-1").certificates();
     CertificateAuthority.load(first).enroll(node.peer(), node.certificates());
     cluster.nodes().start(node);

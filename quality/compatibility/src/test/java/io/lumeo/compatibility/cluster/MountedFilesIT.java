@@ -46,9 +46,9 @@ class MountedFilesIT {
   Path nodes;
 
   @Test
-  void anOrdinaryUserWritesAndReads(@TempDir Path folder) throws IOException {
+  void anOrdinaryUserWritesAndReads(@TempDir Path directory) throws IOException {
     withCluster(
-        folder,
+        directory,
         scratch -> {
           Tool.named("chown").run("-R", "65534:65534", scratch).expectSuccess();
           run(List.of("sh", "-c", AS_NOBODY, "sh"), "read_write", scratch);
@@ -57,18 +57,18 @@ class MountedFilesIT {
 
   @Nightly
   @Test
-  void whatRootWritesIsThereForAMountThatOnlyReads(@TempDir Path folder) throws IOException {
+  void whatRootWritesIsThereForAMountThatOnlyReads(@TempDir Path directory) throws IOException {
     withCluster(
-        folder,
+        directory,
         scratch -> {
           run(List.of(), "read_write", scratch);
           run(List.of(), "read_only", scratch);
         });
   }
 
-  private void withCluster(Path folder, Consumer<Path> work) throws IOException {
-    Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwxr-xr-x"));
-    var scratch = Files.createDirectory(folder.resolve("scratch"));
+  private void withCluster(Path directory, Consumer<Path> work) throws IOException {
+    Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwxr-xr-x"));
+    var scratch = Files.createDirectory(directory.resolve("scratch"));
     try (var cluster = InProcessCluster.start(nodes.resolve("c"), 1, 1, 0);
         var admin = AdminClient.open(cluster.credentials());
         var files = ClusterFiles.open(admin)) {
@@ -79,7 +79,7 @@ class MountedFilesIT {
 
       var top = files.list(FileQuery.of(FileQuery.Scope.CURRENT, "", "/"));
       assertThat(top.files()).extracting(FileVersion::path).containsExactly("shell");
-      assertThat(top.folders()).containsExactly("out/");
+      assertThat(top.directories()).containsExactly("out/");
     }
   }
 

@@ -48,14 +48,14 @@ class OperationsOnClusterIT extends OperationsSuite {
   static Path nodes;
 
   @Override
-  public Place open(Path folder) throws Exception {
+  public Place open(Path directory) throws Exception {
     var cluster = InProcessCluster.start(nodes.resolve("c"), 1, 3, 1);
     var options = Map.of("credentials", cluster.credentials().toString());
     var system =
-        new ClusterDriver().open("fs", options, folder.resolve("state"), InstantSource.system());
+        new ClusterDriver().open("fs", options, directory.resolve("state"), InstantSource.system());
     var pool = system.inventory().pools().getFirst().uuid();
     create(system, pool, "busy", 64 * MIB, Map.of());
-    // Tests run without the optimising compiler, where TLS is slow, and `quiet` gets 24 MiB.
+    // Tests run without the optimizing compiler, where TLS is slow, and `quiet` gets 24 MiB.
     create(system, pool, "quiet", 64 * MIB, Map.of("replicas", "1"));
     // No policy lets a pool grow that is less than 1 % full.
     create(system, pool, "foreign", 512 * MIB, Map.of("thick", "true"));

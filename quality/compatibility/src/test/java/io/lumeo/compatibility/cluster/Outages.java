@@ -32,7 +32,7 @@ final class Outages implements AfterAllCallback {
 
   private final int mostInATest;
   private final long spacingBytes;
-  private Path folder;
+  private Path directory;
   private ProcessCluster processes;
   private final AtomicInteger caused = new AtomicInteger();
 
@@ -45,9 +45,9 @@ final class Outages implements AfterAllCallback {
   /// The cluster for one test; the first starts it. Closing waits until it is whole again, and
   /// deletes all volumes.
   ServedVolumes serve() throws IOException {
-    if (folder == null) {
-      folder = Files.createTempDirectory("lumeo-outages-");
-      var layout = ClusterVolumes.layOut(folder, MASTERS, ClusterVolumes.REPLICAS);
+    if (directory == null) {
+      directory = Files.createTempDirectory("lumeo-outages-");
+      var layout = ClusterVolumes.layOut(directory, MASTERS, ClusterVolumes.REPLICAS);
       processes = ProcessCluster.start(layout, _ -> List.of());
     }
     return new Served();
@@ -55,13 +55,13 @@ final class Outages implements AfterAllCallback {
 
   @Override
   public void afterAll(ExtensionContext context) {
-    if (folder == null) {
+    if (directory == null) {
       return;
     }
     try (var _ = processes) {
       assertThat(caused).as("outages").hasPositiveValue();
     } finally {
-      Tool.named("rm").run("-rf", folder).expectSuccess();
+      Tool.named("rm").run("-rf", directory).expectSuccess();
     }
   }
 
@@ -74,7 +74,7 @@ final class Outages implements AfterAllCallback {
     private volatile boolean isAwaited;
 
     Served() throws IOException {
-      relay = new Relay(folder.resolve("nbd.sock"), processes.nbdSocket("gateway-1"), this::at);
+      relay = new Relay(directory.resolve("nbd.sock"), processes.nbdSocket("gateway-1"), this::at);
     }
 
     @Override

@@ -33,11 +33,11 @@ final class PatientS3Client {
   /// Makes the bucket.
   ///
   /// @param bucket its URL
-  /// @param folder for the bodies
-  PatientS3Client(String bucket, S3Cluster.Key key, Path folder) {
+  /// @param directory for the bodies
+  PatientS3Client(String bucket, S3Cluster.Key key, Path directory) {
     this.bucket = bucket;
-    body = folder.resolve("s3-body");
-    answer = folder.resolve("s3-answer");
+    body = directory.resolve("s3-body");
+    answer = directory.resolve("s3-answer");
     curl =
         Tool.of(
             List.of(

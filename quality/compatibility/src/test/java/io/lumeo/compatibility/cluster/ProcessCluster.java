@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.cluster.network.AdminClient;
-import io.lumeo.cluster.node.ClusterFolder;
+import io.lumeo.cluster.node.ClusterDirectory;
 import io.lumeo.cluster.node.LocalCluster;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.VolumeChange;
@@ -47,20 +47,20 @@ final class ProcessCluster implements AutoCloseable {
   /// Starts nothing yet.
   ///
   /// @param prefix the words before a node's command, by its name: `ip netns exec …`
-  /// @param logs the folder that gets what a process has said, when it has ended
+  /// @param logs the directory that gets what a process has said, when it has ended
   ProcessCluster(LocalCluster layout, Function<String, List<String>> prefix, Path logs)
       throws IOException {
     this.logs = logs;
     this.layout = layout;
     this.prefix = prefix;
-    admin = AdminClient.open(layout.folder().credentials());
+    admin = AdminClient.open(layout.directory().credentials());
   }
 
   /// Makes one on a loopback address of its own, and returns when it is ready.
-  static ProcessCluster start(Path folder, int masters, int datanodes, int gateways)
+  static ProcessCluster start(Path directory, int masters, int datanodes, int gateways)
       throws IOException {
     var shape = new LocalCluster.Shape(masters, datanodes, gateways, LocalCluster.randomLoopback());
-    return start(LocalCluster.create(new ClusterFolder(folder), shape), _ -> List.of());
+    return start(LocalCluster.create(new ClusterDirectory(directory), shape), _ -> List.of());
   }
 
   /// Starts one that was made, and perhaps edited, before.
@@ -68,7 +68,7 @@ final class ProcessCluster implements AutoCloseable {
       throws IOException {
     var cluster =
         new ProcessCluster(
-            layout, prefix, Files.createDirectories(layout.folder().path().resolve("output")));
+            layout, prefix, Files.createDirectories(layout.directory().path().resolve("output")));
     try {
       layout.nodes().forEach(node -> cluster.start(node.id()));
       cluster.awaitReady();
@@ -183,7 +183,7 @@ final class ProcessCluster implements AutoCloseable {
   /// Runs a command, such as `volume list`, on the cluster, in the test's own process.
   Tool.Result run(Object... words) {
     var all = new ArrayList<Object>(List.of(words));
-    all.addAll(List.of("--dir", layout.folder().path()));
+    all.addAll(List.of("--dir", layout.directory().path()));
     return WholeCommand.run(all.toArray());
   }
 

@@ -53,15 +53,15 @@ class PrometheusWatchesAClusterIT {
 
   private final Deque<AutoCloseable> open = new ArrayDeque<>();
   private final List<JsonNode> posted = new CopyOnWriteArrayList<>();
-  private Path folder;
+  private Path directory;
   private InProcessCluster cluster;
   private GreenMail mail;
   private WebProgram prometheus;
 
   @BeforeAll
   void start(@TempDir(factory = InMemory.class) Path own) throws IOException {
-    folder = own;
-    cluster = own(InProcessCluster.start(folder.resolve("c"), 1, 2, 1));
+    directory = own;
+    cluster = own(InProcessCluster.start(directory.resolve("c"), 1, 2, 1));
     var smtp = new ServerSetup(0, "127.0.0.1", ServerSetup.PROTOCOL_SMTP);
     smtp.setServerStartupTimeout(Timeouts.HANG.toMillis());
     mail = new GreenMail(smtp);
@@ -191,8 +191,9 @@ class PrometheusWatchesAClusterIT {
     return WebProgram.ready(
         Tool.named("prometheus-alertmanager")
             .start(
-                "--config.file=" + Files.writeString(folder.resolve(ALERTMANAGER), configuration),
-                "--storage.path=" + folder.resolve("alertmanager"),
+                "--config.file="
+                    + Files.writeString(directory.resolve(ALERTMANAGER), configuration),
+                "--storage.path=" + directory.resolve("alertmanager"),
                 "--cluster.listen-address=",
                 "--web.listen-address=127.0.0.1:" + port),
         port);
@@ -200,7 +201,7 @@ class PrometheusWatchesAClusterIT {
 
   private WebProgram prometheus(WebProgram alertmanager) throws IOException {
     Files.writeString(
-        folder.resolve(RULES), given(RULES).replaceAll("(interval|for): (30s|2m)", "$1: 1s"));
+        directory.resolve(RULES), given(RULES).replaceAll("(interval|for): (30s|2m)", "$1: 1s"));
     var configuration =
         given(PROMETHEUS)
             .replace("15s", "1s")
@@ -220,8 +221,8 @@ class PrometheusWatchesAClusterIT {
     return WebProgram.ready(
         Tool.named("prometheus")
             .start(
-                "--config.file=" + Files.writeString(folder.resolve(PROMETHEUS), configuration),
-                "--storage.tsdb.path=" + folder.resolve("data"),
+                "--config.file=" + Files.writeString(directory.resolve(PROMETHEUS), configuration),
+                "--storage.tsdb.path=" + directory.resolve("data"),
                 "--rules.alert.resend-delay=1s",
                 "--web.listen-address=127.0.0.1:" + port),
         port);

@@ -16,7 +16,7 @@ class QemuReadsAClusterIT extends QemuReadsOurExportIT {
   @RegisterExtension static final Outages OUTAGES = new Outages(1, 1 << 20);
 
   @Override
-  public ServedVolumes serveIn(Path folder) throws IOException {
+  public ServedVolumes serveIn(Path directory) throws IOException {
     return OUTAGES.serve();
   }
 }

@@ -1,6 +1,6 @@
 package io.lumeo.compatibility.cluster;
 
-import io.lumeo.cluster.node.ClusterFolder;
+import io.lumeo.cluster.node.ClusterDirectory;
 import io.lumeo.cluster.node.InProcessCluster;
 import io.lumeo.cluster.node.LocalCluster;
 import io.lumeo.server.WholeCommand;
@@ -27,12 +27,12 @@ public record S3Cluster(InProcessCluster nodes, Path certificate) implements Clo
     }
   }
 
-  public static S3Cluster start(Path folder) throws IOException {
+  public static S3Cluster start(Path directory) throws IOException {
     var address = LocalCluster.randomLoopback();
-    var own = new ClusterFolder(folder.resolve("c"));
+    var own = new ClusterDirectory(directory.resolve("c"));
     LocalCluster.create(own, new LocalCluster.Shape(1, 1, 2, address)).withS3();
-    var certificate = folder.resolve("s3.pem");
-    var key = folder.resolve("s3.key");
+    var certificate = directory.resolve("s3.pem");
+    var key = directory.resolve("s3.key");
     Tool.of(
             List.of(
                 "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes"
@@ -72,12 +72,12 @@ public record S3Cluster(InProcessCluster nodes, Path certificate) implements Clo
 
   /// What the master or the first gateway has logged, as `master-1.audit`.
   public String log(String name) throws IOException {
-    return Files.readString(nodes.folder().resolve("logs/" + name + ".jsonl"));
+    return Files.readString(nodes.directory().resolve("logs/" + name + ".jsonl"));
   }
 
   public Tool.Result lumeo(String line) {
     return WholeCommand.run(
-        Stream.concat(Stream.of(line.split(" ", -1)), Stream.of("--dir", nodes.folder()))
+        Stream.concat(Stream.of(line.split(" ", -1)), Stream.of("--dir", nodes.directory()))
             .toArray());
   }
 

@@ -21,14 +21,14 @@ final class ServedCluster extends ClusterVolumes {
     this.admin = AdminClient.open(nodes.credentials());
   }
 
-  static ServedCluster in(Path folder, int masters) throws IOException {
-    return in(folder, masters, REPLICAS, Interceptor.NONE);
+  static ServedCluster in(Path directory, int masters) throws IOException {
+    return in(directory, masters, REPLICAS, Interceptor.NONE);
   }
 
-  static ServedCluster in(Path folder, int masters, int datanodes, Interceptor interceptor)
+  static ServedCluster in(Path directory, int masters, int datanodes, Interceptor interceptor)
       throws IOException {
     return new ServedCluster(
-        InProcessCluster.start(layOut(folder, masters, datanodes), interceptor));
+        InProcessCluster.start(layOut(directory, masters, datanodes), interceptor));
   }
 
   InProcessCluster nodes() {
@@ -43,7 +43,7 @@ final class ServedCluster extends ClusterVolumes {
   /// Runs a command that must succeed in the end: it gives up while there is an election.
   String lumeo(String command) {
     var words = new ArrayList<Object>(List.of(command.split(" ")));
-    words.addAll(List.of("--dir", nodes.folder()));
+    words.addAll(List.of("--dir", nodes.directory()));
     return await().until(() -> WholeCommand.run(words.toArray()), it -> it.exit() == 0).stdout();
   }
 

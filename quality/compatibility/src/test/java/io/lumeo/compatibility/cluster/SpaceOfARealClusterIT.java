@@ -34,11 +34,11 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("store")
 class SpaceOfARealClusterIT {
   @TempDir(factory = InMemory.class)
-  Path folder;
+  Path directory;
 
   @Test
   void theReplayProfileGivesTheEightRows() throws IOException {
-    try (var cluster = new Real(folder)) {
+    try (var cluster = new Real(directory)) {
       new SpaceExample(cluster).inTheReplayProfile();
     }
   }
@@ -46,7 +46,7 @@ class SpaceOfARealClusterIT {
   @Nightly
   @Test
   void theStrictProfileFreesOnlyWhatIsAcknowledgedAndChargesACloneAtOnce() throws IOException {
-    try (var cluster = new Real(folder)) {
+    try (var cluster = new Real(directory)) {
       new SpaceExample(cluster).inTheStrictProfile();
     }
   }
@@ -57,8 +57,8 @@ class SpaceOfARealClusterIT {
         new ConcurrentHashMap<>();
     private final ServedCluster cluster;
 
-    Real(Path folder) throws IOException {
-      cluster = ServedCluster.in(folder, 1, 2, this::withholding);
+    Real(Path directory) throws IOException {
+      cluster = ServedCluster.in(directory, 1, 2, this::withholding);
       var nodes = cluster.nodes();
       nodes.stop("master-1");
       nodes.start(Records.with(nodes.layout().node("master-1"), "timings", SpaceExample.TIMINGS));

@@ -3,7 +3,7 @@ package io.lumeo.compatibility.cluster;
 import io.lumeo.cluster.driver.ClusterAdministration;
 import io.lumeo.cluster.driver.ClusterDriver;
 import io.lumeo.cluster.driver.RollingUpgrade;
-import io.lumeo.cluster.node.ClusterFolder;
+import io.lumeo.cluster.node.ClusterDirectory;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.testing.Timeouts;
 import java.lang.System.Logger.Level;
@@ -16,7 +16,7 @@ final class Upgrades {
 
   private Upgrades() {}
 
-  static RollingUpgrade of(ClusterFolder cluster, RollingUpgrade.Restart restart)
+  static RollingUpgrade of(ClusterDirectory cluster, RollingUpgrade.Restart restart)
       throws StorageFailure {
     var credentials = Map.of("credentials", cluster.credentials().toString());
     var system =

@@ -55,7 +55,7 @@ class AgentOnLvmIT {
   private static final long POOL_MAXIMUM = 240 * MIB;
   private static final JsonMapper MAPPER = JsonMapper.builder().build();
 
-  @TempDir static Path folder;
+  @TempDir static Path directory;
 
   private final StringBuilder said = new StringBuilder();
   private LvmGuest guest;
@@ -65,19 +65,19 @@ class AgentOnLvmIT {
 
   @BeforeAll
   void startTheAgent() throws IOException {
-    guest = LvmGuest.boot(folder, 704, 101, 41, 40);
+    guest = LvmGuest.boot(directory, 704, 101, 41, 40);
     alerts = ToldAlerts.open();
     prepare();
-    Files.writeString(folder.resolve("lumeo.yaml"), configuration());
+    Files.writeString(directory.resolve("lumeo.yaml"), configuration());
     rememberTheLastDays();
-    shell = new HostShell(guest.rig, folder, new FastTime(SPEED), Watch.factory("test"));
+    shell = new HostShell(guest.rig, directory, new FastTime(SPEED), Watch.factory("test"));
     shell.run("lumeo pool create --data-size 256MiB --dir " + elsewhere(), "another pool");
     agent = Thread.ofPlatform().name("agent").start(() -> shell.lumeo("agent", said));
   }
 
   /// A pool of Lumeo's own on another machine, so to say.
   private static Path elsewhere() {
-    return folder.resolve("elsewhere");
+    return directory.resolve("elsewhere");
   }
 
   /// Extents of 1 MiB let metadata be of 2 MiB, which are soon full.
@@ -111,7 +111,7 @@ class AgentOnLvmIT {
     audit: {file: %1$s/audit.jsonl}
     hosts:
       - {name: guest, kind: lvm}
-      - {name: elsewhere, kind: pool, folder: %5$s}
+      - {name: elsewhere, kind: pool, directory: %5$s}
     monitors: {pollInterval: 12s, slowestPoll: 24s}
     policies:
       - id: often
@@ -159,7 +159,8 @@ class AgentOnLvmIT {
     channels:
       - {name: team, kind: webhook, url: '%2$s', allowPrivate: true}
     """
-        .formatted(folder, alerts.address(), minutes(2, 4, 6), minutes(7, 22, 37, 52), elsewhere());
+        .formatted(
+            directory, alerts.address(), minutes(2, 4, 6), minutes(7, 22, 37, 52), elsewhere());
   }
 
   /// So many minutes from now on, for a schedule.
@@ -172,7 +173,7 @@ class AgentOnLvmIT {
 
   /// Of the pool's last two days it is known that it filled by 30 MiB a day.
   private void rememberTheLastDays() throws IOException {
-    var state = Files.createDirectories(folder.resolve("state"));
+    var state = Files.createDirectories(directory.resolve("state"));
     try (var database = Database.open(state.resolve("state.db"))) {
       var samples = Samples.open(database);
       var key = new SeriesKey("guest", guest.uuid("pool"), Measure.DATA_USED);
@@ -318,7 +319,7 @@ class AgentOnLvmIT {
 
   @Test
   void anOverflowIsToldBeforeAndAfterAndAStoreWithARuleIsExtended() throws InterruptedException {
-    // Lazy initialisation would write MiB at a time of the kernel's choosing, and fill both stores.
+    // Lazy initialization would write MiB at a time of the kernel's choosing, and fill both stores.
     guest.shell(
         """
         lvcreate -q -y -L 40M -n plain vg

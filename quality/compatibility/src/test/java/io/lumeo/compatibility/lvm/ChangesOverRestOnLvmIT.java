@@ -29,7 +29,7 @@ class ChangesOverRestOnLvmIT {
   private static final JsonMapper MAPPER = JsonMapper.builder().build();
   private static final String HOST = "/api/v1/systems/guest";
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private final HttpClient http = HttpClient.newHttpClient();
   private String address = "";
@@ -40,7 +40,7 @@ class ChangesOverRestOnLvmIT {
         HttpRequest.newBuilder(URI.create(address + path))
             .header(
                 "Authorization",
-                "Bearer " + Files.readString(folder.resolve("state/token")).strip())
+                "Bearer " + Files.readString(directory.resolve("state/token")).strip())
             .header("Content-Type", "application/json")
             .method(
                 method, body.isEmpty() ? BodyPublishers.noBody() : BodyPublishers.ofString(body))
@@ -64,7 +64,7 @@ class ChangesOverRestOnLvmIT {
   @Test
   void aVolumeLivesFromItsMakingToItsRemoval() throws Exception {
     Files.writeString(
-        folder.resolve("lumeo.yaml"),
+        directory.resolve("lumeo.yaml"),
         """
         state: %1$s/state
         audit: {file: %1$s/audit.jsonl}
@@ -72,11 +72,12 @@ class ChangesOverRestOnLvmIT {
         monitors: {pollInterval: 1h, slowestPoll: 1h}
         hosts: [{name: guest, kind: lvm}]
         """
-            .formatted(folder));
-    try (var guest = LvmGuest.boot(folder, 400)) {
+            .formatted(directory));
+    try (var guest = LvmGuest.boot(directory, 400)) {
       guest.shell("lvcreate -q -T -L 100M vg/pool");
-      var around = new HostShell(guest.rig, folder, TimeSource.system(), _ -> null).surroundings();
-      try (var server = new ServedHost(folder.resolve("lumeo.yaml"), around)) {
+      var around =
+          new HostShell(guest.rig, directory, TimeSource.system(), _ -> null).surroundings();
+      try (var server = new ServedHost(directory.resolve("lumeo.yaml"), around)) {
         address = server.address();
         await().until(() -> ask("GET", HOST, "").required("state").stringValue().equals("ok"));
         live(guest);

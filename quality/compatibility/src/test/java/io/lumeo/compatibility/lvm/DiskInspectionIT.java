@@ -36,13 +36,13 @@ import org.junit.jupiter.params.provider.CsvSource;
 class DiskInspectionIT {
   private static final long SUPERBLOCK = (2 << 20) + 1024;
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   /// Some kernels hand out ids of namespaces per processor. There, in one of the two rounds, the
   /// inspection's is lower than the container's, and a file could not hold it.
   @Test
   void itWorksInAMountNamespaceThatIsNotTheHosts() throws Exception {
-    var image = PartitionedDisk.image(folder);
+    var image = PartitionedDisk.image(directory);
     var processors = processors();
     for (var order : List.of(processors, processors.reversed())) {
       var container =
@@ -55,10 +55,10 @@ class DiskInspectionIT {
             words.addAll(command.arguments());
             return LocalCommands.direct().run(Command.of(words).within(command.deadline()));
           });
-      var out = Files.createTempDirectory(folder, "out");
+      var out = Files.createTempDirectory(directory, "out");
       PartitionedDisk.expect(inspect(container, image, out), out);
     }
-    assertThat(folder.resolve("look")).doesNotExist();
+    assertThat(directory.resolve("look")).doesNotExist();
   }
 
   private static List<String> processors() throws IOException {
@@ -68,19 +68,19 @@ class DiskInspectionIT {
 
   @Test
   void aDestroyedSuperblockIsDamageAndAnUnknownFeatureIsNot() throws Exception {
-    var image = PartitionedDisk.image(folder);
+    var image = PartitionedDisk.image(directory);
     Tool.named("debugfs")
         .run("-w", "-R", "feature FEATURE_I30", image + "?offset=2097152")
         .expectSuccess();
-    var tooNew = inspect(LocalCommands.direct(), image, folder);
+    var tooNew = inspect(LocalCommands.direct(), image, directory);
     assertThat(tooNew.verdict()).as(tooNew.toString()).isEqualTo(NOT_VERIFIABLE);
 
-    image = PartitionedDisk.image(Files.createDirectory(folder.resolve("another")));
+    image = PartitionedDisk.image(Files.createDirectory(directory.resolve("another")));
     try (var file = new RandomAccessFile(image.toFile(), "rw")) {
       file.seek(SUPERBLOCK);
       file.write(new byte[1024]);
     }
-    assertThat(inspect(LocalCommands.direct(), image, folder).with(FAILED))
+    assertThat(inspect(LocalCommands.direct(), image, directory).with(FAILED))
         .extracting(Finding::check)
         .contains("partition 2: check the file system");
   }
@@ -108,16 +108,16 @@ class DiskInspectionIT {
         zero() { dd if=/dev/zero of=d seek="$1" count="$2" conv=notrunc; }
         table() { truncate -s 16M d; echo 1M,4M | sfdisk -q --no-tell-kernel -X "$1" d; }
         """;
-    Tool.named("sh").run("-ec", script + making, "sh", folder).expectSuccess();
+    Tool.named("sh").run("-ec", script + making, "sh", directory).expectSuccess();
     var request = new InspectionRequest("", true, List.of(), Map.of(), List.of(), null);
     var found =
-        new DeviceInspection(new HostCommands(LocalCommands.direct()), folder.resolve("look"))
-            .inspect(folder.resolve("d").toString(), true, request, Progress.none());
+        new DeviceInspection(new HostCommands(LocalCommands.direct()), directory.resolve("look"))
+            .inspect(directory.resolve("d").toString(), true, request, Progress.none());
     assertThat(found.findings()).singleElement().asString().contains(verdict.name(), detail);
   }
 
   private Inspection inspect(Commands commands, Path image, Path out) throws StorageFailure {
-    return new DeviceInspection(new HostCommands(commands), folder.resolve("look"))
+    return new DeviceInspection(new HostCommands(commands), directory.resolve("look"))
         .inspect(image.toString(), true, PartitionedDisk.request("", out), Progress.none());
   }
 }

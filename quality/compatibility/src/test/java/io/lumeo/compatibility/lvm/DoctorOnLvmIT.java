@@ -61,7 +61,7 @@ class DoctorOnLvmIT {
           ProblemCode.POOL_DATA_FULL,
           ProblemCode.POOL_NOT_WATCHED);
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   /// Where each is found. A new check fails the test before it has its case.
   private static String subject(ProblemCode code) {
@@ -125,10 +125,10 @@ class DoctorOnLvmIT {
 
   @Test
   void everyTroubleIsFoundAndEveryAdvisedCommandIsAccepted() throws IOException, StorageFailure {
-    try (var guest = LvmGuest.boot(folder, 300)) {
+    try (var guest = LvmGuest.boot(directory, 300)) {
       makeSick(guest);
       var unchanged = remembering(guest.rig.commands());
-      var system = LvmGuest.system(unchanged, folder, DriverRules.defaults().reservePercent());
+      var system = LvmGuest.system(unchanged, directory, DriverRules.defaults().reservePercent());
       var diagnosis = system.diagnose(seen -> new Advisor(seen, system::preview, List.of()));
       var advisor = new Advisor(diagnosis.inventory(), system::preview, List.of());
       var findings = Doctor.examine(diagnosis, advisor, Rules.defaults()).findings();
@@ -154,7 +154,7 @@ class DoctorOnLvmIT {
           .flatExtracting(TextReport::headline, TextReport::consequence)
           .as("commands that were not planned")
           .noneMatch(text -> text.toString().contains("`"));
-      everyChangeIsPlannedAsTyped(new HostShell(guest.rig, folder).through(unchanged), advice);
+      everyChangeIsPlannedAsTyped(new HostShell(guest.rig, directory).through(unchanged), advice);
       mend(guest, findings);
 
       var all = new ArrayList<>(findings);

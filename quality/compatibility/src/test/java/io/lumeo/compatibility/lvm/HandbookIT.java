@@ -31,7 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 class HandbookIT {
   private static final Path PAGE = Repository.path(Path.of("docs/handbook.md"));
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   /// Makes a failure, or looks whether it is mended.
   @FunctionalInterface
@@ -176,7 +176,7 @@ class HandbookIT {
 
   private void mend(String name, Handbook.Section section, Failure failure)
       throws IOException, StorageFailure {
-    var own = folder.resolve(Integer.toString(name.hashCode() & 0xfffffff));
+    var own = directory.resolve(Integer.toString(name.hashCode() & 0xfffffff));
     assertThat(own.toFile().mkdir()).isTrue();
     disk = own.resolve("disk0");
     try (var guest = LvmGuest.boot(own, 600, 300)) {

@@ -36,8 +36,8 @@ class KilledPlansIT {
   private LvmGuest guest;
 
   @BeforeAll
-  void boot(@TempDir Path folder) throws Exception {
-    guest = LvmGuest.boot(folder, 900);
+  void boot(@TempDir Path directory) throws Exception {
+    guest = LvmGuest.boot(directory, 900);
     guest.shell(
         """
         lvcreate -q -y -L 40M -n ext vg

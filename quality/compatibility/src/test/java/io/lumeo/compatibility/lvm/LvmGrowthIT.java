@@ -25,11 +25,11 @@ import org.junit.jupiter.api.io.TempDir;
 @Order(3)
 @Tag("lvm")
 class LvmGrowthIT {
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @Test
   void volumesGrowWithTheirFileSystemsWhileTheyAreWrittenTo() throws IOException, StorageFailure {
-    try (var guest = LvmGuest.boot(folder, 1600, 300, 300, 300)) {
+    try (var guest = LvmGuest.boot(directory, 1600, 300, 300, 300)) {
       guest.rig.loadRaid();
       guest.shell(
           """
@@ -114,7 +114,7 @@ class LvmGrowthIT {
 
   @Test
   void whatIsHalfGrownIsFinishedAndWhatCannotGrowIsRefused() throws IOException, StorageFailure {
-    try (var guest = LvmGuest.boot(folder, 1200)) {
+    try (var guest = LvmGuest.boot(directory, 1200)) {
       guest.shell(
           """
           lvcreate -q -y -L 40M -n ext vg
@@ -137,7 +137,7 @@ class LvmGrowthIT {
       guest.shell("e2fsck -fn /dev/vg/ext; mount /dev/vg/ext /mnt/ext");
 
       refused(guest, "origin", 80, "only while it is inactive");
-      refused(guest, "blank", 80, "nothing that is recognised");
+      refused(guest, "blank", 80, "nothing that is recognized");
       refused(guest, "swap", 80, "holds a swap, which Lumeo does not grow");
       refused(guest, "xfs", 40, "never makes anything smaller");
       guest.shell("umount /mnt/xfs");

@@ -35,7 +35,7 @@ public final class LvmGuest implements AutoCloseable {
   public static final long MIB = 1 << 20;
 
   public final KernelRig rig;
-  private final Path folder;
+  private final Path directory;
   private final Commands commands;
 
   /// What each script begins with.
@@ -44,48 +44,48 @@ public final class LvmGuest implements AutoCloseable {
   public LvmSystem system;
   private int writers;
 
-  private LvmGuest(KernelRig rig, Path folder, Commands commands) {
+  private LvmGuest(KernelRig rig, Path directory, Commands commands) {
     this.rig = rig;
-    this.folder = folder;
+    this.directory = directory;
     this.commands = commands;
-    this.system = system(commands, folder, 0);
+    this.system = system(commands, directory, 0);
   }
 
   /// @param diskMib the sizes of the disks; only the first is in the group
-  public static LvmGuest boot(Path folder, long... diskMib) throws IOException {
-    return boot(folder, KernelRig::commands, diskMib);
+  public static LvmGuest boot(Path directory, long... diskMib) throws IOException {
+    return boot(directory, KernelRig::commands, diskMib);
   }
 
   /// A guest that is looked after with other programs than its own.
-  static LvmGuest boot(Path folder, Function<KernelRig, Commands> commands, long... diskMib)
+  static LvmGuest boot(Path directory, Function<KernelRig, Commands> commands, long... diskMib)
       throws IOException {
-    return boot(folder, KernelRig::boot, commands, diskMib);
+    return boot(directory, KernelRig::boot, commands, diskMib);
   }
 
   /// A guest with Debian 12's own kernel.
-  static LvmGuest bootDebian12(Path folder, long... diskMib) throws IOException {
-    return boot(folder, KernelRig::bootDebian12, KernelRig::commands, diskMib);
+  static LvmGuest bootDebian12(Path directory, long... diskMib) throws IOException {
+    return boot(directory, KernelRig::bootDebian12, KernelRig::commands, diskMib);
   }
 
   private static LvmGuest boot(
-      Path folder,
+      Path directory,
       Function<List<Path>, KernelRig> kernel,
       Function<KernelRig, Commands> commands,
       long... diskMib)
       throws IOException {
     var disks = new ArrayList<Path>();
     for (var size : diskMib) {
-      var disk = folder.resolve("disk" + disks.size());
+      var disk = directory.resolve("disk" + disks.size());
       FileDevice.create(disk, size * MIB).close();
       disks.add(disk);
     }
-    Files.writeString(folder.resolve("writer.pl"), WRITER);
+    Files.writeString(directory.resolve("writer.pl"), WRITER);
     var rig = kernel.apply(disks);
     rig.shell("pvcreate -q %1$s; vgcreate -q vg %1$s".formatted(rig.disk(0))).expectSuccess();
-    return new LvmGuest(rig, folder, commands.apply(rig));
+    return new LvmGuest(rig, directory, commands.apply(rig));
   }
 
-  /// Has scripts, and whoever looks after it, use the LVM of that folder.
+  /// Has scripts, and whoever looks after it, use the LVM of that directory.
   LvmGuest withLvmOf(Path programs) {
     prelude =
         """
@@ -95,42 +95,42 @@ public final class LvmGuest implements AutoCloseable {
         done
         """
             .formatted(programs);
-    system = system(rig.commands(programs), folder, 0);
+    system = system(rig.commands(programs), directory, 0);
     return this;
   }
 
   /// Where its disks, and the state of whoever looks after it, are.
-  public Path folder() {
-    return folder;
+  public Path directory() {
+    return directory;
   }
 
-  public static LvmSystem system(Commands commands, Path folder, int reservePercent) {
+  public static LvmSystem system(Commands commands, Path directory, int reservePercent) {
     return new LvmSystem(
         "guest",
         commands,
-        folder.resolve("state"),
-        new DriverRules(reservePercent, backups(folder), 50, 30, Path.of("/run/lumeo/inspect")),
+        directory.resolve("state"),
+        new DriverRules(reservePercent, backups(directory), 50, 30, Path.of("/run/lumeo/inspect")),
         InstantSource.system(),
         new Random());
   }
 
   /// Another process that looks after the same host, with its commands changed so.
   LvmSystem another(UnaryOperator<Commands> changed) {
-    return system(changed.apply(commands), folder, 0);
+    return system(changed.apply(commands), directory, 0);
   }
 
   /// Another process that looks after the same host and keeps so much of each group free.
   LvmSystem keeping(int reservePercent) {
-    return system(commands, folder, reservePercent);
+    return system(commands, directory, reservePercent);
   }
 
-  private static Path backups(Path folder) {
-    return folder.resolve("vgcfg");
+  private static Path backups(Path directory) {
+    return directory.resolve("vgcfg");
   }
 
   /// The names of the backups of the group's metadata, the oldest first.
   List<String> backups() throws IOException {
-    try (var files = Files.list(backups(folder))) {
+    try (var files = Files.list(backups(directory))) {
       return files.map(file -> file.getFileName().toString()).sorted().toList();
     }
   }
@@ -170,7 +170,7 @@ public final class LvmGuest implements AutoCloseable {
   }
 
   private GroupOnDisk onDisk() {
-    return GroupOnDisk.read(folder.resolve("disk0"));
+    return GroupOnDisk.read(directory.resolve("disk0"));
   }
 
   public String uuid(String name) {
@@ -241,14 +241,14 @@ public final class LvmGuest implements AutoCloseable {
       """
       use strict;
       use Fcntl;
-      my ($folder, $stop) = @ARGV;
+      my ($directory, $stop) = @ARGV;
       my @written;
 
-      sub content { return sprintf("%-63s\\n", "$folder $_[0]") x 2048 }
+      sub content { return sprintf("%-63s\\n", "$directory $_[0]") x 2048 }
 
       sub put {
         my ($number) = @_;
-        my $file = "$folder/file" . $number % 12;
+        my $file = "$directory/file" . $number % 12;
         my $content = content($number);
         sysopen(my $out, $file, O_WRONLY | O_CREAT | O_TRUNC | O_SYNC) or die "$file: $!\\n";
         syswrite($out, $content) == length($content) or die "$file: $!\\n";
@@ -260,9 +260,9 @@ public final class LvmGuest implements AutoCloseable {
       until (-e $stop) { put(++$number); sleep 1 }
       put(++$number);
       for my $i (grep { $written[$_] } 0 .. $#written) {
-        open(my $in, "<", "$folder/file$i") or die "$folder/file$i: $!\\n";
+        open(my $in, "<", "$directory/file$i") or die "$directory/file$i: $!\\n";
         local $/;
-        <$in> eq content($written[$i]) or die "$folder/file$i is not as it was written\\n";
+        <$in> eq content($written[$i]) or die "$directory/file$i is not as it was written\\n";
       }
       """;
 
@@ -278,7 +278,7 @@ public final class LvmGuest implements AutoCloseable {
           perl %2$s /mnt/%1$s /run/stop-%1$s && echo well >/run/ended-%1$s || echo badly >/run/ended-%1$s
         ) >/run/writer-%1$s 2>&1 &
         """,
-        name, folder.resolve("writer.pl"));
+        name, directory.resolve("writer.pl"));
   }
 
   /// Ends these writers, none of which may have met an error. Each has written once more since, and

@@ -12,11 +12,11 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Hosts as virtualisation managers, container runtimes and people with a fast disk set them up, on
+/// Hosts as virtualization managers, container runtimes and people with a fast disk set them up, on
 /// real LVM and with the commands as they are typed.
 @Tag("lvm")
 class LvmInTheFieldIT {
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private LvmGuest guest;
   private HostShell shell;
@@ -24,7 +24,7 @@ class LvmInTheFieldIT {
   @BeforeEach
   void boot() throws IOException {
     Files.writeString(
-        folder.resolve("lumeo.yaml"),
+        directory.resolve("lumeo.yaml"),
         """
         state: %1$s/state
         audit: {file: %1$s/audit.jsonl}
@@ -34,9 +34,9 @@ class LvmInTheFieldIT {
         growth:
           - {name: pools, pool: vg/pool, threshold: 60%%, step: 16MiB, reserve: 20MiB}
         """
-            .formatted(folder));
-    guest = LvmGuest.boot(folder, 600, 8);
-    shell = new HostShell(guest.rig, folder);
+            .formatted(directory));
+    guest = LvmGuest.boot(directory, 600, 8);
+    shell = new HostShell(guest.rig, directory);
   }
 
   @AfterEach

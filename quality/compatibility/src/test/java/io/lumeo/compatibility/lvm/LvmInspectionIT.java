@@ -35,11 +35,11 @@ class LvmInspectionIT {
   private static final String SUM =
       "458417e207076307e3f131d19bf5f67c6423a3298beb4af6a196f61849ae0157";
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @Test
   void snapshotsAreCheckedAndFilesComeOutOfThem() throws IOException, StorageFailure {
-    try (var guest = LvmGuest.boot(folder, 2000)) {
+    try (var guest = LvmGuest.boot(directory, 2000)) {
       guest.shell(
           """
           lvcreate -q -T -L 500M -V 304M -n xfs vg/pool
@@ -85,7 +85,7 @@ class LvmInspectionIT {
       assertThat(guest.output("dmesg | tail -3")).contains("duplicate UUID");
       var mounts = guest.output("wc -l < /proc/mounts");
       for (var name : ALL) {
-        var out = Files.createDirectory(folder.resolve(name));
+        var out = Files.createDirectory(directory.resolve(name));
         var found = guest.system.inspect(request(guest, name + "-snap", out), Progress.none());
         assertThat(found.findings().stream().filter(finding -> !finding.passed()))
             .as(name + ": " + found)
@@ -138,8 +138,8 @@ class LvmInspectionIT {
         lvcreate -q -s -n mbr-snap vg/mbr
         umount --detach-loop /mnt/look
         """,
-        PartitionedDisk.image(folder));
-    var out = Files.createDirectory(folder.resolve("partitions"));
+        PartitionedDisk.image(directory));
+    var out = Files.createDirectory(directory.resolve("partitions"));
     var ofGpt = PartitionedDisk.request(guest.uuid("gpt-snap"), out);
     PartitionedDisk.expect(guest.system.inspect(ofGpt, Progress.none()), out);
 

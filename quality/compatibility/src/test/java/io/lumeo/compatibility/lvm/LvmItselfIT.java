@@ -27,13 +27,13 @@ import org.junit.jupiter.api.io.TempDir;
 class LvmItselfIT {
   private LvmGuest guest;
 
-  LvmGuest open(Path folder) throws IOException {
-    return LvmGuest.boot(folder, 9000, 100);
+  LvmGuest open(Path directory) throws IOException {
+    return LvmGuest.boot(directory, 9000, 100);
   }
 
   @BeforeAll
-  void boot(@TempDir Path folder) throws Exception {
-    guest = open(folder);
+  void boot(@TempDir Path directory) throws Exception {
+    guest = open(directory);
     guest.shell(
         """
         lvcreate -q -y -L 20M -n data vg

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Order(8)
 @Tag("lvm")
 class LvmOfDebian13IT {
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private final Set<Class<?>> made = new HashSet<>();
   private LvmGuest guest;
@@ -39,7 +39,7 @@ class LvmOfDebian13IT {
   @Test
   void everyKindOfChangeIsMadeByItToo() throws Exception {
     try (var booted =
-        LvmGuest.boot(folder, rig -> rig.commands(LvmTools.ofDebian13()), 2000, 200, 200)) {
+        LvmGuest.boot(directory, rig -> rig.commands(LvmTools.ofDebian13()), 2000, 200, 200)) {
       guest = booted;
       guest.rig.letDmeventdWatch();
       var version = guest.rig.commands(LvmTools.ofDebian13()).run(Command.of("lvm", "version"));
@@ -198,7 +198,7 @@ class LvmOfDebian13IT {
         vgcfgbackup -q -f %s/vgcfg/by-hand other
         lvremove -q -y other/lost
         """,
-        folder);
+        directory);
     make(new Change.RestoreGroupMetadata(group, "by-hand"));
     assertThat(guest.output("lvs --noheadings -o lv_name other")).isEqualTo("lost");
   }

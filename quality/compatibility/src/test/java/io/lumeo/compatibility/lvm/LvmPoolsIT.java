@@ -25,11 +25,11 @@ import org.junit.jupiter.api.io.TempDir;
 @Order(4)
 @Tag("lvm")
 class LvmPoolsIT {
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @Test
   void poolsAreMadeFilledExtendedAndTrimmed() throws IOException, StorageFailure {
-    try (var guest = LvmGuest.boot(folder, 600, 400, 300)) {
+    try (var guest = LvmGuest.boot(directory, 600, 400, 300)) {
       var devices =
           new Change.AddDevices(guest.group(), List.of(guest.rig.disk(1), guest.rig.disk(2)));
       guest.shell("mkfs.ext4 -q %s", guest.rig.disk(2));
@@ -147,7 +147,7 @@ class LvmPoolsIT {
             "set-discards");
     var lvm = Tool.named("lvm");
     for (var name : guest.backups()) {
-      var file = folder.resolve("vgcfg").resolve(name);
+      var file = directory.resolve("vgcfg").resolve(name);
       assertThat(lvm.run("vgcfgrestore", "--list", "-f", file, "vg").expectSuccess().stdout())
           .containsPattern("VG name:\\s+vg\n");
     }
@@ -160,7 +160,7 @@ class LvmPoolsIT {
 
   @Test
   void whatIsRemovedComesBackAndOnlyWhatLumeoMadeGoes() throws IOException, StorageFailure {
-    try (var guest = LvmGuest.boot(folder, 600)) {
+    try (var guest = LvmGuest.boot(directory, 600)) {
       guest.shell("lvcreate -q -y -L 20M -n foreign vg");
       guest.apply(
           new Change.CreateVolume(
@@ -189,7 +189,7 @@ class LvmPoolsIT {
 
       // Even that can be undone, as long as nothing has been made there since.
       guest.shell("lvchange -an vg/foreign");
-      var backup = guest.output("ls -t %s | grep purge | head -1", folder.resolve("vgcfg"));
+      var backup = guest.output("ls -t %s | grep purge | head -1", directory.resolve("vgcfg"));
       var restored = guest.apply(new Change.RestoreGroupMetadata(guest.group(), backup));
       assertThat(restored.result()).isEqualTo(Result.DONE);
       var name = guest.output("lvs --noheadings -o lv_name -S lv_uuid=%s vg", uuid);
@@ -198,7 +198,7 @@ class LvmPoolsIT {
       guest.shell("mount /dev/vg/ours /mnt/mine; grep -q here /mnt/mine/file; umount /mnt/mine");
 
       // As if vg/foreign had been brought here by pvmove since.
-      guest.shell("sed -i 's/\"pv0\", 0$/\"pv0\", 100/' %s", folder.resolve("vgcfg/" + backup));
+      guest.shell("sed -i 's/\"pv0\", 0$/\"pv0\", 100/' %s", directory.resolve("vgcfg/" + backup));
       guest.shell("lvchange -an vg/ours");
       assertThatThrownBy(() -> guest.apply(new Change.RestoreGroupMetadata(guest.group(), backup)))
           .isInstanceOf(Refused.class)

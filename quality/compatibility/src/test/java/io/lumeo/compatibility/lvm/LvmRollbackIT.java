@@ -27,11 +27,11 @@ import org.junit.jupiter.api.io.TempDir;
 /// Rollbacks on real LVM: in any order, and on damaged storage.
 @Tag("lvm")
 class LvmRollbackIT {
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @Test
   void anySequenceOfThinRollbacksKeepsIdentitiesAndOrigins() throws IOException, StorageFailure {
-    try (var guest = LvmGuest.boot(folder, 200)) {
+    try (var guest = LvmGuest.boot(directory, 200)) {
       guest.shell("lvcreate -q -T -L 64M -V 8M -n data vg/pool; lvchange --addtag mine vg/data");
       var data = guest.uuid("data");
       write(guest, "one");
@@ -77,7 +77,7 @@ class LvmRollbackIT {
 
   @Test
   void aTruncatedSnapshotIsRefusedAndAFailedMergeIsAFailure() throws IOException, StorageFailure {
-    try (var guest = LvmGuest.boot(folder, 200, 40)) {
+    try (var guest = LvmGuest.boot(directory, 200, 40)) {
       guest.shell(
           """
           lvcreate -q -y -L 32M -n data vg
@@ -129,7 +129,7 @@ class LvmRollbackIT {
 
   @Test
   void aReadOnlyPoolRefusesDeletionsAndItsSnapshotsAreRescued() throws IOException, StorageFailure {
-    try (var guest = LvmGuest.boot(folder, 300)) {
+    try (var guest = LvmGuest.boot(directory, 300)) {
       guest.shell(
           """
           echo 'activation { monitoring=0 }' >/run/lvm-system/lvmlocal.conf
@@ -170,7 +170,7 @@ class LvmRollbackIT {
   @Test
   void aPoolThatTurnsReadOnlyAfterTheLastCheckFailsTheRollback()
       throws IOException, StorageFailure {
-    try (var guest = LvmGuest.boot(folder, 100)) {
+    try (var guest = LvmGuest.boot(directory, 100)) {
       guest.shell(
           """
           echo 'activation { monitoring=0 }' >/run/lvm-system/lvmlocal.conf

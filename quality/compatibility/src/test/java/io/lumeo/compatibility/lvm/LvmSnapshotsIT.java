@@ -29,11 +29,11 @@ import org.junit.jupiter.api.io.TempDir;
 @Order(5)
 @Tag("lvm")
 class LvmSnapshotsIT {
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @Test
   void classicSnapshotsAreSizedExtendedOverflowAndAreMerged() throws IOException, StorageFailure {
-    try (var guest = LvmGuest.boot(folder, 1800)) {
+    try (var guest = LvmGuest.boot(directory, 1800)) {
       guest.shell(
           """
           lvcreate -q -y -L 200M -n data vg
@@ -140,7 +140,7 @@ class LvmSnapshotsIT {
 
   @Test
   void thinSnapshotsAreTakenClonedMergedAndKept() throws IOException, StorageFailure {
-    try (var guest = LvmGuest.boot(folder, 1600)) {
+    try (var guest = LvmGuest.boot(directory, 1600)) {
       guest.shell(
           """
           lvcreate -q -T -L 600M --poolmetadatasize 8M -V 304M -n data vg/pool
@@ -206,7 +206,7 @@ class LvmSnapshotsIT {
   @Test
   void aPoolAboveItsThresholdOrShortOfMetadataTakesNoSnapshotAndThatIsForeseen()
       throws IOException, StorageFailure {
-    try (var guest = LvmGuest.boot(folder, 1200)) {
+    try (var guest = LvmGuest.boot(directory, 1200)) {
       guest.shell(
           """
           echo 'activation { monitoring=0 }' >/run/lvm-system/lvmlocal.conf # no dmeventd
@@ -283,7 +283,7 @@ class LvmSnapshotsIT {
 
   @Test
   void aFileSystemIsFrozenThroughTheLayersAboveItsVolume() throws IOException, StorageFailure {
-    try (var guest = LvmGuest.boot(folder, 300)) {
+    try (var guest = LvmGuest.boot(directory, 300)) {
       guest.rig.loadEncryption();
       guest.rig.loadLoop();
       guest.shell(
@@ -337,7 +337,7 @@ class LvmSnapshotsIT {
   @Test
   void aFrozenFileSystemIsBusyForDebian12sKernelAndNothingIsLeftOfTheAttempt()
       throws IOException, StorageFailure {
-    try (var guest = LvmGuest.bootDebian12(folder, 100)) {
+    try (var guest = LvmGuest.bootDebian12(directory, 100)) {
       guest.shell(
           """
           mkdir -p %s/vgcfg /mnt/cold
@@ -346,7 +346,7 @@ class LvmSnapshotsIT {
           mount /dev/vg/cold /mnt/cold
           fsfreeze --freeze /mnt/cold
           """,
-          folder);
+          directory);
       assertThatThrownBy(
               () -> guest.apply(snapshot(guest, "cold", "no", new StoreSize.OfOrigin(20))))
           .isInstanceOf(StorageFailure.Busy.class)

@@ -19,11 +19,11 @@ import org.junit.jupiter.api.io.TempDir;
 /// A pool that LVM extends by itself, and one whose metadata are repaired.
 @Tag("lvm")
 class LvmWatchedPoolIT {
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @Test
   void lvmExtendsAPoolByTheProfileThatItWasGiven() throws IOException, StorageFailure {
-    try (var guest = LvmGuest.boot(folder, 1000)) {
+    try (var guest = LvmGuest.boot(directory, 1000)) {
       guest.rig.letDmeventdWatch();
       guest.shell(
           """
@@ -55,7 +55,7 @@ class LvmWatchedPoolIT {
 
   @Test
   void aRepairKeepsTheMetadataOfBeforeAndIsNotDoneTwice() throws IOException, StorageFailure {
-    try (var guest = LvmGuest.boot(folder, 600)) {
+    try (var guest = LvmGuest.boot(directory, 600)) {
       guest.shell("lvcreate -q -T -L 100M --poolmetadatasize 8M -V 100M -n data vg/pool");
       guest.mountNew("ext4", "data");
       guest.shell("echo here > /mnt/data/file");
@@ -67,7 +67,7 @@ class LvmWatchedPoolIT {
       assertThat(guest.apply(repair).result()).isEqualTo(Result.DONE);
       assertThat(guest.output("lvs --noheadings -o lv_tags vg/pool_meta0"))
           .contains("lumeo.repaired");
-      assertThat(guest.output("zcat %s/*.xml.gz", folder.resolve("vgcfg")))
+      assertThat(guest.output("zcat %s/*.xml.gz", directory.resolve("vgcfg")))
           .contains("<superblock", "<single_mapping", "</superblock>");
       guest.shell(
           "lvchange -ay vg/data; mount /dev/vg/data /mnt/data; grep -q here /mnt/data/file");

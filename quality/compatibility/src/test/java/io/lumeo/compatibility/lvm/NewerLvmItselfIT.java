@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Tag;
 @Nightly
 class NewerLvmItselfIT extends LvmItselfIT {
   @Override
-  LvmGuest open(Path folder) throws IOException {
-    return super.open(folder).withLvmOf(LvmTools.ofDebian13());
+  LvmGuest open(Path directory) throws IOException {
+    return super.open(directory).withLvmOf(LvmTools.ofDebian13());
   }
 }

@@ -26,8 +26,8 @@ class OperationsOnLvmIT extends OperationsSuite {
   private LvmGuest guest;
 
   @Override
-  public Place open(Path folder) throws Exception {
-    guest = LvmGuest.boot(folder, 1600, 100);
+  public Place open(Path directory) throws Exception {
+    guest = LvmGuest.boot(directory, 1600, 100);
     guest.shell(
         """
         lvcreate -q -T -L 600M --poolmetadatasize 8M -V 120M -n busy vg/pool

@@ -21,8 +21,8 @@ public final class PartitionedDisk {
 
   private PartitionedDisk() {}
 
-  /// Makes its image in a folder.
-  public static Path image(Path folder) {
+  /// Makes its image in a directory.
+  public static Path image(Path directory) {
     var script =
         """
         cd "$1"; PATH=$PATH:/usr/sbin:/sbin
@@ -37,8 +37,8 @@ public final class PartitionedDisk {
         mkswap guest.swap
         dd if=guest.swap of=guest.img bs=1M seek=12 conv=notrunc
         """;
-    Tool.named("sh").run("-ec", script, "sh", folder).expectSuccess();
-    return folder.resolve("guest.img");
+    Tool.named("sh").run("-ec", script, "sh", directory).expectSuccess();
+    return directory.resolve("guest.img");
   }
 
   /// Asks for everything, through a link that on the host leads to the host's `/etc`.

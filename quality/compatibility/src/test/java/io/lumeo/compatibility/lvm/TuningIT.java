@@ -39,7 +39,7 @@ class TuningIT {
           ? List.of(64L << 10, 128L << 10, 256L << 10, 512L << 10)
           : List.of(64L << 10, 512L << 10);
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @Test
   void chunkSizesAreCompared() throws IOException, StorageFailure {
@@ -90,8 +90,8 @@ class TuningIT {
   private Study study(Measurement measurement, String name, Function<Study, String> table)
       throws IOException, StorageFailure {
     int scale = REWRITE ? 2 : 1;
-    try (var guest = LvmGuest.boot(folder, 500 * scale, 200 * scale, 200 * scale, 200 * scale);
-        var database = Database.open(folder.resolve("state.db"))) {
+    try (var guest = LvmGuest.boot(directory, 500 * scale, 200 * scale, 200 * scale, 200 * scale);
+        var database = Database.open(directory.resolve("state.db"))) {
       guest.shell("lvcreate -q -y -L 16M -n precious vg; sha256sum /dev/vg/precious >/run/sum");
       var baseline = TuningResults.open(database);
       var tuner =
@@ -127,8 +127,8 @@ class TuningIT {
   /// What is left of a study that was killed is found by its tags.
   @Test
   void whatAKilledStudyLeftIsRemoved() throws IOException, StorageFailure {
-    try (var guest = LvmGuest.boot(folder, 300, 100);
-        var database = Database.open(folder.resolve("state.db"))) {
+    try (var guest = LvmGuest.boot(directory, 300, 100);
+        var database = Database.open(directory.resolve("state.db"))) {
       guest.shell(
           """
           lvcreate -q -y --addtag lumeo.tune --type thin-pool -L 64M -n lumeo_tune_pool1 vg

@@ -40,8 +40,8 @@ public class CopiesOfSharedDataAreWholeIT {
   private final Map<String, byte[]> contents = new TreeMap<>();
 
   /// What the suite is run on.
-  public ServedVolumes serveIn(Path folder) throws IOException {
-    return ServedPool.in(folder);
+  public ServedVolumes serveIn(Path dir) throws IOException {
+    return ServedPool.in(dir);
   }
 
   @Test

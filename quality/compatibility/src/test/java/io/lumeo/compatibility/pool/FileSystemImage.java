@@ -16,10 +16,10 @@ import java.util.TreeMap;
 public final class FileSystemImage {
   private FileSystemImage() {}
 
-  /// Fills a folder with files of many sizes.
-  public static void fill(Path folder, Random random, int fileCount) throws IOException {
+  /// Fills a directory with files of many sizes.
+  public static void fill(Path directory, Random random, int fileCount) throws IOException {
     for (int i = 0; i < fileCount; i++) {
-      var parent = Files.createDirectories(folder.resolve("d" + i % 7));
+      var parent = Files.createDirectories(directory.resolve("d" + i % 7));
       Files.write(parent.resolve("f" + i), Contents.random(random, random.nextInt(300_000)));
     }
   }
@@ -39,12 +39,12 @@ public final class FileSystemImage {
     assertThat(digests(scratch)).isEqualTo(digests(expected));
   }
 
-  private static Map<String, Long> digests(Path folder) throws IOException {
+  private static Map<String, Long> digests(Path directory) throws IOException {
     var found = new TreeMap<String, Long>();
-    try (var files = Files.walk(folder)) {
+    try (var files = Files.walk(directory)) {
       for (var file : files.filter(Files::isRegularFile).toList()) {
         try (var device = FileDevice.open(file, FileDevice.Access.READ_ONLY)) {
-          found.put(folder.relativize(file).toString(), Contents.crc32c(device));
+          found.put(directory.relativize(file).toString(), Contents.crc32c(device));
         }
       }
     }

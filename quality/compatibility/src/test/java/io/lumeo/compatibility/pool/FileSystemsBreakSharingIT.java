@@ -94,7 +94,7 @@ class FileSystemsBreakSharingIT {
     }
   }
 
-  /// Makes the file system on the volume with files in it. Answers a folder with the same files.
+  /// Makes the file system on the volume with files in it. Answers a directory with the same files.
   private Path fill(FileSystemKind kind, HostMounts mounts) throws IOException {
     var content = Files.createDirectory(directory.resolve("content"));
     FileSystemImage.fill(content, new Random(11), FILES);
@@ -122,9 +122,9 @@ class FileSystemsBreakSharingIT {
   }
 
   /// Writes other bytes over half of each file, from a quarter of it on.
-  private static void overwriteHalf(Path folder, int seed) throws IOException {
+  private static void overwriteHalf(Path dir, int seed) throws IOException {
     var random = new Random(seed);
-    try (var files = Files.walk(folder)) {
+    try (var files = Files.walk(dir)) {
       for (var file : files.filter(Files::isRegularFile).sorted().toList()) {
         int half = (int) Files.size(file) / 2;
         try (var channel = FileChannel.open(file, StandardOpenOption.WRITE)) {

@@ -48,8 +48,8 @@ public class FileSystemsOnOurExportIT {
   private ServedVolumes served;
 
   /// What the suite is run on.
-  public ServedVolumes serveIn(Path folder) throws IOException {
-    return ServedPool.in(folder);
+  public ServedVolumes serveIn(Path dir) throws IOException {
+    return ServedPool.in(dir);
   }
 
   @BeforeEach
@@ -134,10 +134,10 @@ public class FileSystemsOnOurExportIT {
   }
 
   /// Writes other bytes over those of every file, where they lie. Returns how many.
-  private static long overwriteAll(Path folder) throws IOException {
+  private static long overwriteAll(Path dir) throws IOException {
     var random = new Random(13);
     long overwritten = 0;
-    try (var files = Files.walk(folder)) {
+    try (var files = Files.walk(dir)) {
       for (var file : files.filter(Files::isRegularFile).toList()) {
         try (var channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
           var bytes = new byte[(int) channel.size()];

@@ -126,7 +126,7 @@ class KernelAcceptsOurPoolIT {
     expectRepairToFindTheKernelsSnapshot(files);
   }
 
-  /// The closing note is from before the kernel's commits, and the catalogue lacks its snapshot.
+  /// The closing note is from before the kernel's commits, and the catalog lacks its snapshot.
   private static void expectRepairToFindTheKernelsSnapshot(PoolFiles files) throws IOException {
     try (var metadata = FileDevice.open(files.metadata(), FileDevice.Access.READ_WRITE)) {
       metadata.writeZeroes(0, 4 * KIB, ZeroMode.KEEP_ALLOCATED);

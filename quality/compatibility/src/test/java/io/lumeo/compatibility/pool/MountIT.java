@@ -101,8 +101,8 @@ class MountIT {
     expectSame(content, mountPoint);
   }
 
-  /// Whoever owns that could put a link in the place of any folder there, and have root mount over
-  /// what it names.
+  /// Whoever owns that could put a link in the place of any directory there, and have root mount
+  /// over what it names.
   @Test
   void nothingIsMountedWithinThePoolsDirectory() throws Exception {
     lumeo.mount("v", mountPoint, "--fs", "ext4");

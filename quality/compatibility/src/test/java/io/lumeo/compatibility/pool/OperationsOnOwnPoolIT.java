@@ -33,13 +33,13 @@ class OperationsOnOwnPoolIT extends OperationsSuite {
   private static final long MIB = 1 << 20;
 
   @Override
-  public Place open(Path folder) throws Exception {
+  public Place open(Path directory) throws Exception {
     var format = new Volumes.Format(BLOCK, 256 * MIB, 4 * MIB, PoolOptions.DEFAULT);
-    var volumes = Volumes.create(PoolFiles.in(folder), format);
+    var volumes = Volumes.create(PoolFiles.in(directory), format);
     for (var name : List.of("busy", "quiet", "foreign")) {
       volumes.createVolume(name, 64 * MIB, Set.of(), null, null);
     }
-    return new InProcess(folder, volumes, Writer.start(volumes));
+    return new InProcess(directory, volumes, Writer.start(volumes));
   }
 
   @Test
@@ -47,7 +47,7 @@ class OperationsOnOwnPoolIT extends OperationsSuite {
     expectACutPlanIsFoundAndFinished(((InProcess) place()).dyingHalfway());
   }
 
-  private record InProcess(Path folder, Volumes volumes, Writer writer) implements Place {
+  private record InProcess(Path directory, Volumes volumes, Writer writer) implements Place {
     @Override
     public StorageSystem system() {
       return system(() -> new OpenPool(volumes, Serving.NOBODY).lend());
@@ -81,11 +81,11 @@ class OperationsOnOwnPoolIT extends OperationsSuite {
 
             @Override
             public List<String> options() {
-              return List.of("--dir", folder.toString());
+              return List.of("--dir", directory.toString());
             }
           };
       return new PoolSystem(
-          "own", access, folder.resolve("state"), InstantSource.system(), new Random());
+          "own", access, directory.resolve("state"), InstantSource.system(), new Random());
     }
 
     @Override

@@ -37,21 +37,21 @@ class OperationsOnServedPoolIT extends OperationsSuite {
   private Served served;
 
   @Override
-  public Place open(Path folder) throws Exception {
-    var directory = folder.resolve("pool");
+  public Place open(Path dir) throws Exception {
+    var directory = dir.resolve("pool");
     WholeCommand.run("pool", "create", "--data-size", "512M", "--dir", directory).expectSuccess();
     var lumeo = LumeoUp.in(directory);
     for (var name : List.of("busy", "quiet", "foreign")) {
       lumeo.run("volume", "create", name, "128M").expectSuccess();
     }
-    var points = Files.createDirectory(folder.resolve("points"));
+    var points = Files.createDirectory(dir.resolve("points"));
     for (var point : List.of("busy", "quiet", "look")) {
       Files.createDirectory(points.resolve(point));
     }
     lumeo.mount("quiet", points.resolve("quiet"), "--fs", "ext4");
     lumeo.umount("quiet");
     lumeo.mount("busy", points.resolve("busy"), "--fs", "ext4");
-    served = new Served(folder, lumeo, points, Writer.start(points.resolve("busy")));
+    served = new Served(dir, lumeo, points, Writer.start(points.resolve("busy")));
     return served;
   }
 
@@ -72,14 +72,14 @@ class OperationsOnServedPoolIT extends OperationsSuite {
         system.inspect(PartitionedDisk.request(snapshot, out), Progress.none()), out);
   }
 
-  private record Served(Path folder, LumeoUp lumeo, Path points, Writer writer) implements Place {
+  private record Served(Path dir, LumeoUp lumeo, Path points, Writer writer) implements Place {
     @Override
     public StorageSystem system() {
       return new DirectoryPool(
           "own",
-          folder.resolve("pool"),
+          dir.resolve("pool"),
           ServedVolumes.seenBy(LocalCommands.direct(), false),
-          folder.resolve("state"),
+          dir.resolve("state"),
           InstantSource.system(),
           new Random());
     }
@@ -141,19 +141,19 @@ class OperationsOnServedPoolIT extends OperationsSuite {
   private static final class Writer {
     private static final int FILES = 12;
 
-    private final Path folder;
+    private final Path dir;
     private final Thread thread;
     private final int[] written = new int[FILES];
     private final AtomicReference<Throwable> trouble = new AtomicReference<>();
     private volatile boolean stopped;
 
-    private Writer(Path folder) {
-      this.folder = folder;
+    private Writer(Path dir) {
+      this.dir = dir;
       this.thread = Thread.ofPlatform().unstarted(this::write);
     }
 
-    static Writer start(Path folder) {
-      var writer = new Writer(folder);
+    static Writer start(Path dir) {
+      var writer = new Writer(dir);
       writer.thread.start();
       return writer;
     }
@@ -161,7 +161,7 @@ class OperationsOnServedPoolIT extends OperationsSuite {
     private void write() {
       try {
         for (int i = 1; !stopped; i++) {
-          write(folder.resolve("file" + i % FILES), i);
+          write(dir.resolve("file" + i % FILES), i);
           written[i % FILES] = i;
         }
       } catch (IOException e) {
@@ -189,7 +189,7 @@ class OperationsOnServedPoolIT extends OperationsSuite {
       assertThat(trouble.get()).isNull();
       for (int i = 0; i < FILES; i++) {
         if (written[i] > 0) {
-          assertThat(Files.readAllBytes(folder.resolve("file" + i))).isEqualTo(content(written[i]));
+          assertThat(Files.readAllBytes(dir.resolve("file" + i))).isEqualTo(content(written[i]));
         }
       }
     }

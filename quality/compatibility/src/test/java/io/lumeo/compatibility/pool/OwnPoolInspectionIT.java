@@ -65,9 +65,9 @@ class OwnPoolInspectionIT {
     assertThat(written.stdout() + written.stderr()).contains("No space left");
   }
 
-  private void restoreAndVerify(Path folder) {
-    run("snapshot", "restore", "v@s", "--file", "note", "--to", folder);
-    assertThat(folder.resolve("note")).hasContent("as it was");
+  private void restoreAndVerify(Path directory) {
+    run("snapshot", "restore", "v@s", "--file", "note", "--to", directory);
+    assertThat(directory.resolve("note")).hasContent("as it was");
     assertThat(run("snapshot", "verify", "v@s")).contains("can be read");
     assertThat(run("volume", "list")).doesNotContain("verify");
   }

@@ -113,11 +113,11 @@ class PoolOnBlockDevicesIT {
   }
 
   @Test
-  void withoutACatalogueNothingIsMade() throws IOException {
+  void withoutACatalogNothingIsMade() throws IOException {
     var refused =
         WholeCommand.run("pool", "create", "--meta", metadata.device(), "--data", data.device())
             .expectExit(2);
-    assertThat(refused.stderr()).contains("say where with --catalogue FILE");
+    assertThat(refused.stderr()).contains("say where with --catalog FILE");
     try (var file = FileDevice.open(metadata.backing(), FileDevice.Access.READ_ONLY)) {
       assertThat(Contents.read(file, 0, 16 * MIB)).containsOnly(0);
     }
@@ -130,14 +130,14 @@ class PoolOnBlockDevicesIT {
     try (var device = FileDevice.open(metadata.device(), FileDevice.Access.READ_ONLY)) {
       before = Contents.read(device, 0, 16 * MIB);
     }
-    Files.delete(catalogue());
+    Files.delete(catalog());
     assertThat(lumeo("pool", "create").expectExit(11).stderr()).contains("has something in it");
     try (var device = FileDevice.open(metadata.device(), FileDevice.Access.READ_ONLY)) {
       assertThat(Arrays.equals(Contents.read(device, 0, 16 * MIB), before)).isTrue();
     }
   }
 
-  private Path catalogue() {
+  private Path catalog() {
     return scratch.resolve("names");
   }
 
@@ -146,8 +146,7 @@ class PoolOnBlockDevicesIT {
   }
 
   private List<Object> where() {
-    return List.of(
-        "--meta", metadata.device(), "--data", data.device(), "--catalogue", catalogue());
+    return List.of("--meta", metadata.device(), "--data", data.device(), "--catalog", catalog());
   }
 
   /// A command that opens the pool itself.

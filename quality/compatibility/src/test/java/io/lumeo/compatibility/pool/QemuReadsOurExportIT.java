@@ -29,8 +29,8 @@ public class QemuReadsOurExportIT {
   private ServedVolumes served;
 
   /// What the suite is run on.
-  public ServedVolumes serveIn(Path folder) throws IOException {
-    return ServedPool.in(folder);
+  public ServedVolumes serveIn(Path dir) throws IOException {
+    return ServedPool.in(dir);
   }
 
   @BeforeEach

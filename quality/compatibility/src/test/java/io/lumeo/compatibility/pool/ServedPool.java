@@ -15,7 +15,7 @@ import java.nio.file.Path;
 import java.util.Set;
 
 /// A new pool whose volumes are served over NBD as `lumeo up` serves them, on a Unix socket in the
-/// same folder.
+/// same directory.
 final class ServedPool implements ServedVolumes {
   private static final int BLOCK_BYTES = 64 << 10;
 
@@ -35,15 +35,15 @@ final class ServedPool implements ServedVolumes {
   }
 
   /// Makes the pool and starts to serve it; 2 GiB of data in blocks of 64 KiB.
-  static ServedPool in(Path folder) throws IOException {
-    return in(folder, 2L << 30, PoolOptions.DEFAULT);
+  static ServedPool in(Path directory) throws IOException {
+    return in(directory, 2L << 30, PoolOptions.DEFAULT);
   }
 
   /// As above, with that much data and those options.
-  static ServedPool in(Path folder, long dataBytes, PoolOptions options) throws IOException {
+  static ServedPool in(Path directory, long dataBytes, PoolOptions options) throws IOException {
     return new ServedPool(
-        PoolFiles.in(folder),
-        folder.resolve("nbd.sock"),
+        PoolFiles.in(directory),
+        directory.resolve("nbd.sock"),
         new Volumes.Format(BLOCK_BYTES, dataBytes, 16 << 20, options));
   }
 

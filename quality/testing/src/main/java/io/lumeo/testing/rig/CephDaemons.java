@@ -16,7 +16,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/// The daemons of a real Ceph, as children of this process with all their files in one folder.
+/// The daemons of a real Ceph, as children of this process with all their files in one directory.
 /// Monitors are called `m0`, `m1`…; OSDs keep their data in files. For one thread.
 public final class CephDaemons implements AutoCloseable {
   @SuppressWarnings("InlineFormatString") // a file, which would bury the method that writes it
@@ -39,7 +39,7 @@ public final class CephDaemons implements AutoCloseable {
       mon_data_avail_crit = 0
       """;
 
-  private final Path folder;
+  private final Path directory;
   private final List<String> launcher;
   private final List<Tool.Background> monitors = new ArrayList<>();
   private final List<Tool.Background> osds = new ArrayList<>();
@@ -48,14 +48,14 @@ public final class CephDaemons implements AutoCloseable {
   /// Starts nothing yet.
   ///
   /// @param launcher the words before each of Ceph's programs; empty for those that are installed
-  public CephDaemons(Path folder, List<String> launcher) {
-    this.folder = folder;
+  public CephDaemons(Path directory, List<String> launcher) {
+    this.directory = directory;
     this.launcher = List.copyOf(launcher);
   }
 
   /// Its `ceph.conf`, by which a client is the administrator.
   public Path configuration() {
-    return folder.resolve("ceph.conf");
+    return directory.resolve("ceph.conf");
   }
 
   /// One of Ceph's programs, told of this cluster.
@@ -73,7 +73,7 @@ public final class CephDaemons implements AutoCloseable {
   public void start(String settings, int monitorCount, int osdCount) throws IOException {
     var fsid = UUID.randomUUID().toString();
     var addresses = new ArrayList<String>();
-    var map = folder.resolve("monmap");
+    var map = directory.resolve("monmap");
     var making = new ArrayList<Object>(List.of("--create", "--fsid", fsid, map));
     for (int number = 0; number < monitorCount; number++) {
       try (var free = new ServerSocket(0)) {
@@ -82,8 +82,8 @@ public final class CephDaemons implements AutoCloseable {
       making.addAll(List.of("--addv", "m" + number, addresses.getLast()));
     }
     Files.writeString(
-        configuration(), PLACES.formatted(fsid, String.join(",", addresses), folder) + settings);
-    Files.writeString(folder.resolve("keyring"), keyring(osdCount));
+        configuration(), PLACES.formatted(fsid, String.join(",", addresses), directory) + settings);
+    Files.writeString(directory.resolve("keyring"), keyring(osdCount));
     tool("monmaptool").run(making.toArray()).expectSuccess();
     for (int number = 0; number < monitorCount; number++) {
       tool("ceph-mon").run("-i", "m" + number, "--mkfs", "--monmap", map).expectSuccess();
@@ -92,7 +92,7 @@ public final class CephDaemons implements AutoCloseable {
     for (int number = 0; number < osdCount; number++) {
       var uuid = UUID.randomUUID();
       tool("ceph").run("osd", "new", uuid, number).expectSuccess();
-      Files.createDirectory(folder.resolve("osd." + number));
+      Files.createDirectory(directory.resolve("osd." + number));
       // Side by side: each is a shell that becomes its OSD.
       var script =
           "ceph-osd -c \"$0\" -i $1 --mkfs --osd-uuid $2 && exec ceph-osd -c \"$0\" -i $1 -f";
@@ -126,7 +126,7 @@ public final class CephDaemons implements AutoCloseable {
 
   /// Without one there are no figures of usage.
   public void startManager() throws IOException {
-    Files.createDirectories(folder.resolve("mgr.x"));
+    Files.createDirectories(directory.resolve("mgr.x"));
     managers.add(tool("ceph-mgr").start("-i", "x", "-f"));
   }
 

@@ -82,29 +82,30 @@ public final class CephRig implements AutoCloseable {
     }
   }
 
-  private final Path folder;
+  private final Path directory;
   private final List<String> launcher;
   private final CephDaemons daemons;
 
-  private CephRig(Path folder, List<String> launcher) {
-    this.folder = folder;
+  private CephRig(Path directory, List<String> launcher) {
+    this.directory = directory;
     this.launcher = launcher;
-    this.daemons = new CephDaemons(folder, launcher);
+    this.daemons = new CephDaemons(directory, launcher);
   }
 
   /// Starts the installed Ceph, and waits until its pool can be used.
   ///
-  /// @param folder made here; its path must be short enough for sockets
-  public static CephRig start(Path folder) throws IOException {
-    return start(folder, Release.INSTALLED);
+  /// @param directory made here; its path must be short enough for sockets
+  public static CephRig start(Path directory) throws IOException {
+    return start(directory, Release.INSTALLED);
   }
 
   /// The same of any release.
-  public static CephRig start(Path folder, Release release) throws IOException {
-    var rig = new CephRig(Files.createDirectories(folder), release.launcher());
+  public static CephRig start(Path directory, Release release) throws IOException {
+    var rig = new CephRig(Files.createDirectories(directory), release.launcher());
     try {
       // Those of Debian 13 take long to fail to load, and the figures need none.
-      var modules = release == Release.INSTALLED ? "" : "mgr_module_path = %s\n".formatted(folder);
+      var modules =
+          release == Release.INSTALLED ? "" : "mgr_module_path = %s\n".formatted(directory);
       rig.daemons.start(SETTINGS + modules, 1, OSDS);
       rig.daemons.startManager();
       var keyring =
@@ -118,7 +119,7 @@ public final class CephRig implements AutoCloseable {
               "allow r",
               "osd",
               "profile rbd");
-      Files.writeString(folder.resolve("lumeo.keyring"), keyring);
+      Files.writeString(directory.resolve("lumeo.keyring"), keyring);
       await()
           .pollInterval(Duration.ofSeconds(2))
           .until(() -> rig.ceph("osd", "stat").contains(OSDS + " up"));
@@ -162,7 +163,7 @@ public final class CephRig implements AutoCloseable {
         "user",
         "lumeo",
         "keyring",
-        folder.resolve("lumeo.keyring").toString());
+        directory.resolve("lumeo.keyring").toString());
   }
 
   /// This host, with the programs of this Ceph.

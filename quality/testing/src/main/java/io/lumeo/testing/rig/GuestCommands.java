@@ -27,8 +27,8 @@ import org.jspecify.annotations.Nullable;
 /// The guest of a [KernelRig] as a host whose storage is managed: the same contract as for this
 /// host or one behind ssh, deadlines and all. A guest that was powered off is unreachable.
 ///
-/// @param folders of programs that come before the host's own
-record GuestCommands(KernelRig guest, List<Path> folders) implements Commands {
+/// @param directories of programs that come before the host's own
+record GuestCommands(KernelRig guest, List<Path> directories) implements Commands {
 
   /// How long what is to end may take: the guest's one processor is slow.
   private static final Duration GRACE = Duration.ofSeconds(4);
@@ -94,7 +94,7 @@ record GuestCommands(KernelRig guest, List<Path> folders) implements Commands {
     var variables = new TreeMap<>(command.wholeEnvironment());
     variables.merge(
         "PATH",
-        folders.stream().map(Path::toString).collect(Collectors.joining(":")),
+        directories.stream().map(Path::toString).collect(Collectors.joining(":")),
         (path, more) -> more.isEmpty() ? path : more + ":" + path);
     variables.put("DM_DISABLE_UDEV", "1");
     variables.put("LD_PRELOAD", KernelRig.AHEAD.toString());

@@ -48,11 +48,11 @@ import org.jspecify.annotations.Nullable;
 /// Whoever manages a host does so through [#commands], as on any other.
 ///
 /// **How a command gets in.** A small shell loop, the first process of the guest, reads the names
-/// of request folders from its console; the command, its output and its status are files in there.
-/// Commands run beside each other, each in a session of its own, so that one can be ended with all
-/// that it started. Kernel messages go to another console. To start a program costs a guest as much
-/// as all that a small one does, so nothing is started between the loop and the command that could
-/// be left out.
+/// of request directories from its console; the command, its output and its status are files in
+/// there. Commands run beside each other, each in a session of its own, so that one can be ended
+/// with all that it started. Kernel messages go to another console. To start a program costs a
+/// guest as much as all that a small one does, so nothing is started between the loop and the
+/// command that could be left out.
 public final class KernelRig implements AutoCloseable {
 
   /// In the order in which they need one another.
@@ -106,22 +106,22 @@ public final class KernelRig implements AutoCloseable {
           "drivers/block/rbd");
 
   /// Preloaded into every program of the guest: `quality/rig/ahead.c` says why.
-  static final Path AHEAD = ThinTools.folder().resolve("ahead.so");
+  static final Path AHEAD = ThinTools.directory().resolve("ahead.so");
 
   /// Where programs are looked for in the guest.
   private static final String PATH = "/usr/local/sbin:/usr/sbin:/sbin:/usr/local/bin:/usr/bin:/bin";
 
-  private final Path kernelFolder;
-  private final Path folder;
+  private final Path kernelDirectory;
+  private final Path directory;
   private final Process kernel;
   private final Writer toGuest;
   private final CountDownLatch ready = new CountDownLatch(1);
   private final Map<Path, CompletableFuture<Void>> waiting = new ConcurrentHashMap<>();
   private final AtomicInteger requestCount = new AtomicInteger();
 
-  private KernelRig(Path kernelFolder, Path folder, Process kernel) {
-    this.kernelFolder = kernelFolder;
-    this.folder = folder;
+  private KernelRig(Path kernelDirectory, Path directory, Process kernel) {
+    this.kernelDirectory = kernelDirectory;
+    this.directory = directory;
     this.kernel = kernel;
     this.toGuest = kernel.outputWriter(UTF_8);
     Thread.ofVirtual().start(this::listen);
@@ -130,13 +130,13 @@ public final class KernelRig implements AutoCloseable {
   /// Boots a kernel with `disks` as its [#disk]s; the files must exist, and nobody else may write
   /// to them until it is closed.
   public static KernelRig boot(List<Path> disks) {
-    return boot(kernelFolder("kernel"), disks, List.of());
+    return boot(kernelDirectory("kernel"), disks, List.of());
   }
 
   /// The same with the kernel of Debian 12, which does some things otherwise, and its programs at a
   /// third of the speed.
   public static KernelRig bootDebian12(List<Path> disks) {
-    return boot(kernelFolder("kernel-debian12"), disks, List.of());
+    return boot(kernelDirectory("kernel-debian12"), disks, List.of());
   }
 
   /// Boots one without disks and with a network, in which `127.0.0.1` is this host. That takes
@@ -147,7 +147,7 @@ public final class KernelRig implements AutoCloseable {
     var address = "198.18.%d.%d".formatted(number >> 8, number & 0xff); // set aside by RFC 2544
     // IPv6 would speak before this end is up, and the guest's driver gives up at its first error.
     var options = List.of("vec0:transport=tap,gro=1,ifname=" + link, "ipv6.disable=1");
-    var rig = boot(kernelFolder("kernel"), List.of(), options);
+    var rig = boot(kernelDirectory("kernel"), List.of(), options);
     try {
       rig.shell(
               "ip address add %s/32 dev vec0\n%s".formatted(address, routing("vec0", "127.0.0.1")))
@@ -169,15 +169,15 @@ public final class KernelRig implements AutoCloseable {
         .formatted(Tool.find("ip"), link, otherEnd);
   }
 
-  private static KernelRig boot(Path kernelFolder, List<Path> disks, List<String> options) {
+  private static KernelRig boot(Path kernelDirectory, List<Path> disks, List<String> options) {
     try {
-      var folder = Files.createTempDirectory("lumeo-kernel-").toRealPath();
-      writeInit(kernelFolder, folder.resolve("init"));
+      var directory = Files.createTempDirectory("lumeo-kernel-").toRealPath();
+      writeInit(kernelDirectory, directory.resolve("init"));
       var builder =
-          new ProcessBuilder(commandLine(folder, disks, options))
-              .directory(kernelFolder.toFile())
-              .redirectError(folder.resolve("kernel.log").toFile());
-      var rig = new KernelRig(kernelFolder, folder, CpuAffinity.startPinned(builder));
+          new ProcessBuilder(commandLine(directory, disks, options))
+              .directory(kernelDirectory.toFile())
+              .redirectError(directory.resolve("kernel.log").toFile());
+      var rig = new KernelRig(kernelDirectory, directory, CpuAffinity.startPinned(builder));
       rig.awaitBoot();
       return rig;
     } catch (IOException failure) {
@@ -211,7 +211,7 @@ public final class KernelRig implements AutoCloseable {
 
   /// Loads what RAID and mirrored volumes need; it takes a while and most tests can do without.
   public void loadRaid() {
-    var loads = loads(kernelFolder, RAID_MODULES.stream().map(name -> "kernel/" + name));
+    var loads = loads(kernelDirectory, RAID_MODULES.stream().map(name -> "kernel/" + name));
     shell(loads).expectSuccess();
   }
 
@@ -222,25 +222,26 @@ public final class KernelRig implements AutoCloseable {
 
   /// Loads more of the kernel's drivers, in this order: `block/loop`.
   public void loadDrivers(String... names) {
-    shell(loads(kernelFolder, Stream.of(names).map(name -> "kernel/drivers/" + name)))
+    shell(loads(kernelDirectory, Stream.of(names).map(name -> "kernel/drivers/" + name)))
         .expectSuccess();
   }
 
   /// Loads the kernel's client of Ceph's images.
   public void loadRbd() {
-    shell(loads(kernelFolder, RBD_MODULES.stream().map(name -> "kernel/" + name))).expectSuccess();
+    shell(loads(kernelDirectory, RBD_MODULES.stream().map(name -> "kernel/" + name)))
+        .expectSuccess();
   }
 
   /// Loads the driver of loop devices.
   public void loadLoop() {
-    shell(loads(kernelFolder, Stream.of("kernel/drivers/block/loop"))).expectSuccess();
+    shell(loads(kernelDirectory, Stream.of("kernel/drivers/block/loop"))).expectSuccess();
   }
 
   /// Loads what encrypted volumes need. `cryptsetup` makes a key from a passphrase in a second or
   /// two, whatever the processor; that is many seconds of a guest's, so its own is told not to.
   public void loadEncryption() {
     var cryptsetup = Tool.find("cryptsetup");
-    var loads = loads(kernelFolder, ENCRYPTION_MODULES.stream().map(name -> "kernel/" + name));
+    var loads = loads(kernelDirectory, ENCRYPTION_MODULES.stream().map(name -> "kernel/" + name));
     shell(
             """
             %1$s
@@ -257,17 +258,19 @@ public final class KernelRig implements AutoCloseable {
         .expectSuccess();
   }
 
-  private static void writeInit(Path kernelFolder, Path init) throws IOException {
-    var loads = loads(kernelFolder, WANTED_MODULES.stream().map(name -> "kernel/drivers/" + name));
-    var oneNbdDevice = loads(kernelFolder, Stream.of("kernel/drivers/block/nbd")) + " nbds_max=1";
+  private static void writeInit(Path kernelDirectory, Path init) throws IOException {
+    var loads =
+        loads(kernelDirectory, WANTED_MODULES.stream().map(name -> "kernel/drivers/" + name));
+    var oneNbdDevice =
+        loads(kernelDirectory, Stream.of("kernel/drivers/block/nbd")) + " nbds_max=1";
     Files.writeString(init, initScript(loads + "\n" + oneNbdDevice));
     Files.setPosixFilePermissions(init, PosixFilePermissions.fromString("rwx------"));
   }
 
-  private static String loads(Path kernelFolder, Stream<String> modules) {
-    var folder = kernelFolder.resolve("modules");
+  private static String loads(Path kernelDirectory, Stream<String> modules) {
+    var directory = kernelDirectory.resolve("modules");
     return modules
-        .map(name -> folder.resolve(name + ".ko"))
+        .map(name -> directory.resolve(name + ".ko"))
         .map(module -> "busybox insmod " + quoted(module.toString()))
         .collect(Collectors.joining("\n"));
   }
@@ -320,17 +323,17 @@ public final class KernelRig implements AutoCloseable {
         .formatted(PATH, AHEAD, loads);
   }
 
-  private static Path kernelFolder(String name) {
-    var folder = ThinTools.folder().resolve(name);
-    if (!Files.isExecutable(folder.resolve("linux.uml")) || Files.notExists(AHEAD)) {
+  private static Path kernelDirectory(String name) {
+    var directory = ThinTools.directory().resolve(name);
+    if (!Files.isExecutable(directory.resolve("linux.uml")) || Files.notExists(AHEAD)) {
       throw new AssertionError(
           "User Mode Linux or %s is missing in %s; run quality/rig/fetch-tools"
-              .formatted(AHEAD.getFileName(), folder.getParent()));
+              .formatted(AHEAD.getFileName(), directory.getParent()));
     }
-    return folder;
+    return directory;
   }
 
-  private static List<String> commandLine(Path folder, List<Path> disks, List<String> options)
+  private static List<String> commandLine(Path directory, List<Path> disks, List<String> options)
       throws IOException {
     Tool.find("busybox");
     var line =
@@ -349,8 +352,8 @@ public final class KernelRig implements AutoCloseable {
                 "rootfstype=hostfs",
                 "rootflags=/",
                 "rw",
-                "init=" + folder.resolve("init"),
-                "uml_dir=" + folder + "/",
+                "init=" + directory.resolve("init"),
+                "uml_dir=" + directory + "/",
                 "con=null",
                 "con0=fd:0,fd:1",
                 "ssl=null",
@@ -406,10 +409,10 @@ public final class KernelRig implements AutoCloseable {
     return new GuestCommands(this, List.of());
   }
 
-  /// The guest as a host that is managed, with the programs in `folder` before all others, such as
-  /// those of [LvmTools].
-  public Commands commands(Path folder) {
-    return new GuestCommands(this, List.of(folder));
+  /// The guest as a host that is managed, with the programs in `directory` before all others, such
+  /// as those of [LvmTools].
+  public Commands commands(Path directory) {
+    return new GuestCommands(this, List.of(directory));
   }
 
   /// Runs a program of the host in the guest, given as its arguments.
@@ -441,32 +444,32 @@ public final class KernelRig implements AutoCloseable {
   /// Has the guest begin to run a program.
   ///
   /// @param before what its shell does first, in a process that is only for this program
-  /// @param path the folders where the program is looked for, `:` between them
+  /// @param path the directories where the program is looked for, `:` between them
   /// @param command the program and its arguments
   /// @param input what it reads; null for nothing
   Request begin(String before, String path, List<String> command, @Nullable ByteBuffer input)
       throws GuestGone {
     try {
-      var folder = this.folder.resolve("request-" + requestCount.incrementAndGet());
+      var directory = this.directory.resolve("request-" + requestCount.incrementAndGet());
       if (!kernel.isAlive()) {
         throw new GuestGone();
       }
-      Files.createDirectory(folder);
+      Files.createDirectory(directory);
       var words =
           Stream.concat(Stream.of(find(command.getFirst(), path)), command.stream().skip(1))
               .map(KernelRig::quoted)
               .collect(Collectors.joining(" "));
-      Files.writeString(folder.resolve("command"), before + "\nset -- " + words + "\n");
+      Files.writeString(directory.resolve("command"), before + "\nset -- " + words + "\n");
       if (input == null) {
-        Files.createSymbolicLink(folder.resolve("stdin"), Path.of("/dev/null"));
+        Files.createSymbolicLink(directory.resolve("stdin"), Path.of("/dev/null"));
       } else {
         var bytes = new byte[input.remaining()];
         input.duplicate().get(bytes);
-        Files.write(folder.resolve("stdin"), bytes);
+        Files.write(directory.resolve("stdin"), bytes);
       }
-      var request = new Request(folder, new CompletableFuture<>());
-      waiting.put(folder, request.end());
-      tell("run", folder);
+      var request = new Request(directory, new CompletableFuture<>());
+      waiting.put(directory, request.end());
+      tell("run", directory);
       return request;
     } catch (IOException failure) {
       throw new UncheckedIOException(failure);
@@ -480,7 +483,7 @@ public final class KernelRig implements AutoCloseable {
       return program;
     }
     return Stream.of(path.split(":", -1))
-        .map(folder -> Path.of(folder, program))
+        .map(directory -> Path.of(directory, program))
         .filter(Files::isExecutable)
         .findFirst()
         .map(Path::toString)
@@ -500,11 +503,11 @@ public final class KernelRig implements AutoCloseable {
 
   /// A command in the guest.
   final class Request {
-    private final Path folder;
+    private final Path directory;
     private final CompletableFuture<Void> end;
 
-    private Request(Path folder, CompletableFuture<Void> end) {
-      this.folder = folder;
+    private Request(Path directory, CompletableFuture<Void> end) {
+      this.directory = directory;
       this.end = end;
     }
 
@@ -523,12 +526,12 @@ public final class KernelRig implements AutoCloseable {
 
     /// Asks it and all that it started to end.
     void ask() throws GuestGone {
-      tell("ask", folder);
+      tell("ask", directory);
     }
 
     /// Ends it and all that it started.
     void kill() throws GuestGone {
-      tell("kill", folder);
+      tell("kill", directory);
     }
 
     int status() {
@@ -541,9 +544,10 @@ public final class KernelRig implements AutoCloseable {
 
     byte[] bytes(String file) {
       try {
-        return Files.readAllBytes(folder.resolve(file));
+        return Files.readAllBytes(directory.resolve(file));
       } catch (IOException failure) {
-        throw new AssertionError("no %s in %s:%n%s".formatted(file, folder, kernelLog()), failure);
+        throw new AssertionError(
+            "no %s in %s:%n%s".formatted(file, directory, kernelLog()), failure);
       }
     }
   }
@@ -555,7 +559,7 @@ public final class KernelRig implements AutoCloseable {
   /// What the guest's kernel has reported so far.
   public String kernelLog() {
     try {
-      return Files.readString(folder.resolve("kernel.log"));
+      return Files.readString(directory.resolve("kernel.log"));
     } catch (IOException failure) {
       throw new UncheckedIOException(failure);
     }
@@ -567,7 +571,7 @@ public final class KernelRig implements AutoCloseable {
     kernel.descendants().forEach(ProcessHandle::destroyForcibly);
     kernel.toHandle().destroyForcibly();
     waitForEnd();
-    removeFolder();
+    removeDirectory();
   }
 
   /// Writes everything out and powers the guest off. What is still mounted or mapped is not undone
@@ -575,7 +579,7 @@ public final class KernelRig implements AutoCloseable {
   @Override
   public void close() {
     if (!kernel.isAlive()) {
-      removeFolder();
+      removeDirectory();
       return;
     }
     try {
@@ -584,7 +588,7 @@ public final class KernelRig implements AutoCloseable {
       // All the better.
     }
     waitForEnd();
-    removeFolder();
+    removeDirectory();
   }
 
   private void waitForEnd() {
@@ -600,11 +604,11 @@ public final class KernelRig implements AutoCloseable {
     }
   }
 
-  private void removeFolder() {
-    if (!Files.exists(folder)) {
+  private void removeDirectory() {
+    if (!Files.exists(directory)) {
       return;
     }
-    try (var files = Files.walk(folder)) {
+    try (var files = Files.walk(directory)) {
       for (var file : files.sorted(Comparator.reverseOrder()).toList()) {
         Files.delete(file);
       }

@@ -7,14 +7,14 @@ import java.nio.file.Path;
 public final class LvmTools {
   private LvmTools() {}
 
-  /// The folder of its programs, where `quality/rig/fetch-tools` put them: `lvm/bin` in
+  /// The directory of its programs, where `quality/rig/fetch-tools` put them: `lvm/bin` in
   /// `$LUMEO_TOOLS`, else in `~/.cache/lumeo/tools`.
   public static Path ofDebian13() {
-    var folder = ThinTools.folder().resolve("lvm").resolve("bin");
-    if (!Files.isExecutable(folder.resolve("lvm"))) {
+    var directory = ThinTools.directory().resolve("lvm").resolve("bin");
+    if (!Files.isExecutable(directory.resolve("lvm"))) {
       throw new AssertionError(
-          "Debian 13's LVM is missing in %s; run quality/rig/fetch-tools".formatted(folder));
+          "Debian 13's LVM is missing in %s; run quality/rig/fetch-tools".formatted(directory));
     }
-    return folder;
+    return directory;
   }
 }

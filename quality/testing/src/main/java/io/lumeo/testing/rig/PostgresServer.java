@@ -18,8 +18,8 @@ import java.util.StringJoiner;
 import java.util.stream.Stream;
 
 /// A PostgreSQL server for the tests of this process: that of Debian's package, with its files in a
-/// temporary folder, on a free port of the loopback address. It ends with the process, however that
-/// ends.
+/// temporary directory, on a free port of the loopback address. It ends with the process, however
+/// that ends.
 ///
 /// ```
 /// var address = PostgresServer.shared().newDatabase(); // postgresql://lumeo@127.0.0.1:40123/test1
@@ -92,11 +92,11 @@ public final class PostgresServer {
     try {
       var programs = programs();
       var port = freePort();
-      var folder = Files.createTempDirectory("lumeo-postgres-");
+      var directory = Files.createTempDirectory("lumeo-postgres-");
       var command = new ArrayList<String>();
       if (System.getProperty("user.name").equals("root")) {
-        var user = folder.getFileSystem().getUserPrincipalLookupService();
-        Files.setOwner(folder, user.lookupPrincipalByName(USER));
+        var user = directory.getFileSystem().getUserPrincipalLookupService();
+        Files.setOwner(directory, user.lookupPrincipalByName(USER));
         command.addAll(
             List.of(
                 Tool.find("setpriv").toString(),
@@ -110,7 +110,7 @@ public final class PostgresServer {
               "-c",
               SCRIPT,
               "sh",
-              folder.toString(),
+              directory.toString(),
               programs.toString(),
               Integer.toString(port),
               PASSWORD,
@@ -142,7 +142,7 @@ public final class PostgresServer {
     }
   }
 
-  /// Debian keeps them beside one another, each version in a folder of its own.
+  /// Debian keeps them beside one another, each version in a directory of its own.
   private static Path programs() throws IOException {
     if (Files.notExists(VERSIONS)) {
       throw new AssertionError("PostgreSQL is missing; install the package postgresql");

@@ -8,22 +8,22 @@ import java.nio.file.StandardOpenOption;
 
 /// A tmpfs that a test fills to its last byte. Needs root.
 ///
-/// @param folder where it is mounted
-public record SmallDisk(Path folder) implements AutoCloseable {
-  /// Makes the folder and mounts one there.
-  public static SmallDisk mount(Path folder, int mebibytes) throws IOException {
-    Files.createDirectories(folder);
+/// @param directory where it is mounted
+public record SmallDisk(Path directory) implements AutoCloseable {
+  /// Makes the directory and mounts one there.
+  public static SmallDisk mount(Path directory, int mebibytes) throws IOException {
+    Files.createDirectories(directory);
     Tool.named("mount")
-        .run("-t", "tmpfs", "-o", "mode=755,size=" + mebibytes + "m", "lumeo-test", folder)
+        .run("-t", "tmpfs", "-o", "mode=755,size=" + mebibytes + "m", "lumeo-test", directory)
         .expectSuccess();
-    return new SmallDisk(folder);
+    return new SmallDisk(directory);
   }
 
   /// Takes all that is free now.
   public void fill() throws IOException {
     try (var out =
         Files.newOutputStream(
-            folder.resolve("filler"), StandardOpenOption.CREATE, StandardOpenOption.APPEND)) {
+            directory.resolve("filler"), StandardOpenOption.CREATE, StandardOpenOption.APPEND)) {
       var block = new byte[64 << 10];
       while (true) {
         out.write(block);
@@ -37,11 +37,11 @@ public record SmallDisk(Path folder) implements AutoCloseable {
 
   /// Gives back what [#fill] took.
   public void free() throws IOException {
-    Files.delete(folder.resolve("filler"));
+    Files.delete(directory.resolve("filler"));
   }
 
   @Override
   public void close() {
-    Tool.named("umount").run("--lazy", folder).expectSuccess();
+    Tool.named("umount").run("--lazy", directory).expectSuccess();
   }
 }

@@ -21,14 +21,14 @@ public final class ThinTools {
 
   /// Where one of the tools is.
   public static Path program(String name) {
-    var program = folder().resolve("bin").resolve(name);
+    var program = directory().resolve("bin").resolve(name);
     if (!Files.isExecutable(program)) {
       throw new AssertionError("%s 1.x is missing; run quality/rig/fetch-tools".formatted(name));
     }
     return program;
   }
 
-  static Path folder() {
+  static Path directory() {
     var told = System.getenv("LUMEO_TOOLS");
     return told == null || told.isBlank()
         ? Path.of(System.getProperty("user.home"), ".cache", "lumeo", "tools")

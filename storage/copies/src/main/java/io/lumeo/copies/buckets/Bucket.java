@@ -314,12 +314,12 @@ public final class Bucket {
   }
 
   /// Objects with other names are somebody else's, and are neither read nor deleted.
-  private static Map<String, Listed> bySum(List<Listed> listing, String folder, String ending) {
+  private static Map<String, Listed> bySum(List<Listed> listing, String directory, String ending) {
     var found = new HashMap<String, Listed>();
     for (var object : listing) {
       var key = object.key();
       if (key.endsWith(ending)) {
-        var sum = key.substring(0, key.length() - ending.length()).substring(folder.length());
+        var sum = key.substring(0, key.length() - ending.length()).substring(directory.length());
         if (SUM.matcher(sum).matches()) {
           found.put(sum, object);
         }

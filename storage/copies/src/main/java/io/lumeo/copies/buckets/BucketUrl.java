@@ -23,7 +23,7 @@ public record BucketUrl(String bucket, String prefix) {
     var parts = FORM.matcher(text);
     if (!parts.matches()) {
       throw new InvalidArgument(
-          "that is no place in a bucket; write s3://BUCKET/PREFIX, with 3 to 63 of a-z 0-9 . - as BUCKET and folders of letters, digits and _ . = + - as PREFIX; keys and endpoint come from the AWS_* variables");
+          "that is no place in a bucket; write s3://BUCKET/PREFIX, with 3 to 63 of a-z 0-9 . - as BUCKET and directories of letters, digits and _ . = + - as PREFIX; keys and endpoint come from the AWS_* variables");
     }
     var path = parts.group(2);
     return new BucketUrl(parts.group(1), path.isEmpty() ? "" : path.substring(1) + "/");

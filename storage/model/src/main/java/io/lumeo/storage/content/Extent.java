@@ -37,7 +37,7 @@ public record Extent(long offset, long lengthBytes) {
     return units * unitBytes;
   }
 
-  /// Sorts the extents, merges neighbours and clips them to the volume's size.
+  /// Sorts the extents, merges neighbors and clips them to the volume's size.
   ///
   /// @param extents which do not overlap
   public static List<Extent> tidy(List<Extent> extents, long volumeBytes) {

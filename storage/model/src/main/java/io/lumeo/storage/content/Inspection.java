@@ -56,7 +56,7 @@ public record Inspection(List<Finding> findings, List<String> copied) {
   }
 
   /// Whether there were checks, and none of them found anything that has a signature.
-  public boolean recognisedNothing() {
+  public boolean recognizedNothing() {
     return !findings.isEmpty() && findings.stream().allMatch(Finding::noSignature);
   }
 

@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
 /// @param checkFileSystem run the file system's own checker, changing nothing
 /// @param sentinels paths inside that must exist
 /// @param checksums path inside → the SHA-256 it must have, in hex
-/// @param copyOut files and folders inside to copy to `copyTo`, for restoring single files
-/// @param copyTo an existing folder of the host's, or null when nothing is to be copied
+/// @param copyOut files and directories inside to copy to `copyTo`, for restoring single files
+/// @param copyTo an existing directory of the host's, or null when nothing is to be copied
 /// @param downloadTo an existing file of this process's machine, or null. It receives the one
 ///   regular file that `copyOut` names, and nothing is written on the host
 /// @param sectorBytes the sector size to present the content with; null for that of the device

@@ -461,8 +461,8 @@ public final class Advisor {
     var rest = new ArrayList<>(options);
     var system = "";
     if (!rest.isEmpty() && List.of("--host", "--dir").contains(rest.getFirst())) {
-      boolean isFolder = rest.removeFirst().equals("--dir");
-      system = isFolder ? Address.systemOf(Path.of(rest.removeFirst())) : rest.removeFirst();
+      boolean isDirectory = rest.removeFirst().equals("--dir");
+      system = isDirectory ? Address.systemOf(Path.of(rest.removeFirst())) : rest.removeFirst();
     }
     return new ChangeRemedies(inventory, system).of(change).withOptions(rest);
   }

@@ -4,7 +4,7 @@ import io.lumeo.problem.Remedy;
 import io.lumeo.problem.RemedyAction;
 import java.util.List;
 
-/// What a command line needs to reach one system from any folder. A driver writes its commands
+/// What a command line needs to reach one system from any directory. A driver writes its commands
 /// without knowing that.
 ///
 /// @param options by which a command of Lumeo's finds the system

@@ -7,10 +7,10 @@ import java.util.Optional;
 /// The address of a volume, snapshot or pool as people type it:
 /// `[SYSTEM:][POOL/]VOLUME[@SNAPSHOT]`. `SYSTEM:` alone means the whole system.
 ///
-/// The system ends at the last colon: a folder or an ssh destination may contain colons, and a name
-/// may not.
+/// The system ends at the last colon: a directory or an ssh destination may contain colons, and a
+/// name may not.
 ///
-/// @param system a configured name, an ssh destination, `local`, or a folder with a slash in it;
+/// @param system a configured name, an ssh destination, `local`, or a directory with a slash in it;
 ///   empty for the default system
 /// @param path the rest, which a [NameResolver] looks up; empty for the whole system
 public record Address(String system, String path) {
@@ -45,7 +45,7 @@ public record Address(String system, String path) {
       return system.isEmpty() ? Optional.of("it is empty") : Optional.empty();
     }
     if (path.matches("(\\.{0,2}|~)/.*") && !path.startsWith("/dev/")) {
-      return Optional.of("a folder needs a ':' after it, as in ./demo:photos");
+      return Optional.of("a directory needs a ':' after it, as in ./demo:photos");
     }
     if (path.startsWith("@")) {
       return Optional.of("the volume before '@' is missing");
@@ -58,22 +58,22 @@ public record Address(String system, String path) {
         : Optional.empty();
   }
 
-  /// Whether it is a URL of a scheme that no system has. Its slashes would make it a folder.
+  /// Whether it is a URL of a scheme that no system has. Its slashes would make it a directory.
   public static boolean isForeignUrl(String text) {
     return text.contains("://") && text.matches("(?s)(?!ssh:|s3:)[A-Za-z][A-Za-z0-9+.-]*://.*");
   }
 
-  /// The folder that a SYSTEM names, if it is one.
-  public static Optional<Path> folderOf(String system) {
+  /// The directory that a SYSTEM names, if it is one.
+  public static Optional<Path> directoryOf(String system) {
     return system.contains("/") && !system.startsWith("ssh://")
         ? Optional.of(Path.of(system))
         : Optional.empty();
   }
 
-  /// The SYSTEM that names a folder.
-  public static String systemOf(Path folder) {
-    var text = folder.toString();
-    return folder.isAbsolute() || text.startsWith("./") || text.startsWith("../")
+  /// The SYSTEM that names a directory.
+  public static String systemOf(Path directory) {
+    var text = directory.toString();
+    return directory.isAbsolute() || text.startsWith("./") || text.startsWith("../")
         ? text
         : "./" + text;
   }

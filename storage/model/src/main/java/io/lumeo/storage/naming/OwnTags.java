@@ -17,7 +17,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/// Lumeo's own volume tags. They are stored with the volume, by LVM or in the pool's catalogue, so
+/// Lumeo's own volume tags. They are stored with the volume, by LVM or in the pool's catalog, so
 /// they survive a rename, a move to another host and the loss of Lumeo's state.
 public final class OwnTags {
   /// Lumeo made it. Policies remove nothing without this tag, and on LVM nobody does.

@@ -2,7 +2,7 @@ package io.lumeo.storage.plan;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
-import io.lumeo.block.TrustedFolder;
+import io.lumeo.block.TrustedDirectory;
 import io.lumeo.common.RetryWindow;
 import io.lumeo.common.text.Words;
 import io.lumeo.storage.StorageFailure;
@@ -27,7 +27,7 @@ import java.util.stream.Stream;
 
 /// File locks that allow one writer per pool or volume group. Threads queue; another process is
 /// awaited only for a limited time. The kernel drops a lock when its process ends, so none is left
-/// behind. The folder may be another user's: see [TrustedFolder].
+/// behind. The directory may be another user's: see [TrustedDirectory].
 ///
 /// Safe for use by several threads.
 public final class ChangeLocks {
@@ -44,20 +44,20 @@ public final class ChangeLocks {
 
   private static final int LONGEST_PID = 20;
 
-  private final Path folder;
+  private final Path directory;
   private final Duration patience;
   private final Map<String, ReentrantLock> queues = new ConcurrentHashMap<>();
 
-  /// Locks that are files of a folder. Another process is waited for for half a minute.
+  /// Locks that are files of a directory. Another process is waited for for half a minute.
   ///
-  /// @param folder where they are; made when it is first needed
-  public ChangeLocks(Path folder) {
-    this(folder, PATIENCE);
+  /// @param directory where they are; made when it is first needed
+  public ChangeLocks(Path directory) {
+    this(directory, PATIENCE);
   }
 
   /// @param patience how long another process is waited for
-  ChangeLocks(Path folder, Duration patience) {
-    this.folder = folder;
+  ChangeLocks(Path directory, Duration patience) {
+    this.directory = directory;
     this.patience = patience;
   }
 
@@ -137,7 +137,7 @@ public final class ChangeLocks {
   /// Deletes a lock that is never needed again. The caller must hold it.
   public void forget(String uuid) throws CommandFailed {
     queues.remove(uuid);
-    try (var trusted = TrustedFolder.makeForOwner(folder)) {
+    try (var trusted = TrustedDirectory.makeForOwner(directory)) {
       trusted.delete(uuid + SUFFIX);
     } catch (IOException e) {
       throw new CommandFailed("a lock could not be removed: " + e.getMessage(), e);
@@ -146,7 +146,7 @@ public final class ChangeLocks {
 
   /// The names of all locks, held or left by a killed process.
   public List<String> known() throws CommandFailed {
-    try (var files = Files.exists(folder) ? Files.list(folder) : Stream.<Path>empty()) {
+    try (var files = Files.exists(directory) ? Files.list(directory) : Stream.<Path>empty()) {
       return files
           .map(file -> file.getFileName().toString())
           .filter(name -> name.endsWith(SUFFIX))
@@ -159,8 +159,8 @@ public final class ChangeLocks {
 
   private Held lockFile(ReentrantLock queue, String uuid, String what) throws StorageFailure {
     var name = uuid + SUFFIX;
-    try (var trusted = TrustedFolder.makeForOwner(folder)) {
-      var file = folder.toRealPath().resolve(name);
+    try (var trusted = TrustedDirectory.makeForOwner(directory)) {
+      var file = directory.toRealPath().resolve(name);
       if (!OPEN.add(file)) {
         throw busy(what, Long.toString(ProcessHandle.current().pid()));
       }
@@ -172,8 +172,8 @@ public final class ChangeLocks {
       }
     } catch (IOException e) {
       throw new CommandFailed(
-          "cannot lock %s by %s: %s; check that the state folder is there and writable"
-              .formatted(what, folder.resolve(name), e.getMessage()),
+          "cannot lock %s by %s: %s; check that the state directory is there and writable"
+              .formatted(what, directory.resolve(name), e.getMessage()),
           e);
     }
   }

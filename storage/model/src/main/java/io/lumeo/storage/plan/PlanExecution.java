@@ -52,7 +52,7 @@ public final class PlanExecution<S> {
   /// dropped, as it may no longer be wanted. A rollback that has not happened is not done late: it
   /// would lose what was written since.
   public Outcome finish() throws StorageFailure {
-    recognise();
+    recognize();
     if (entry.stepsDone() < stepCount() && system.isMoot()) {
       return end(Result.UNDONE, "what it was about is no longer there");
     }
@@ -79,7 +79,7 @@ public final class PlanExecution<S> {
 
   /// Undoes an interrupted plan: all of it, or nothing if one step cannot be undone.
   public Outcome undo() throws StorageFailure {
-    recognise();
+    recognize();
     var taken = effective();
     for (int i = 0; i < stepCount(); i++) {
       // The progress of a begun repeatable step cannot be observed.
@@ -97,7 +97,7 @@ public final class PlanExecution<S> {
 
   /// Checks the system for the result of interrupted steps. After the commit point of a rollback,
   /// an administrator may have done the next steps by hand to get the volume back.
-  private void recognise() throws StorageFailure {
+  private void recognize() throws StorageFailure {
     system.look();
     for (int i = 0; i < stepCount(); i++) {
       boolean followsCommit =

@@ -5,7 +5,7 @@ import java.time.Instant;
 import java.util.Locale;
 import java.util.random.RandomGenerator;
 
-/// A plan's id: a [Ulid]. What the plan creates is tagged with it, so that recovery recognises
+/// A plan's id: a [Ulid]. What the plan creates is tagged with it, so that recovery recognizes
 /// half-made volumes.
 public record PlanId(String text) {
 

@@ -1,7 +1,7 @@
 package io.lumeo.storage.plan;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.block.TrustedFolder;
+import io.lumeo.block.TrustedDirectory;
 import io.lumeo.common.json.InvalidJson;
 import io.lumeo.common.text.Words;
 import io.lumeo.storage.StorageFailure;
@@ -18,8 +18,8 @@ import java.util.Optional;
 /// Write-ahead journal of running plans: one file each, replaced atomically before and after every
 /// step and synced before the step starts. So every change to a system is on record.
 ///
-/// The folder may be another user's. Anybody's plans are listed, but steps are handed out only if
-/// the caller or root wrote them: they are run with the caller's rights.
+/// The directory may be another user's. Anybody's plans are listed, but steps are handed out only
+/// if the caller or root wrote them: they are run with the caller's rights.
 ///
 /// Safe for use by several threads as long as each writes another plan.
 ///
@@ -32,25 +32,25 @@ public final class PlanJournal<S> {
 
   private static final int MAX_ENTRY_BYTES = 256 << 20;
 
-  private final Path folder;
+  private final Path dir;
   private final Path ended;
   private final Class<S> step;
 
-  /// A journal in a folder, which is made when it is first needed.
+  /// A journal in a directory, which is made when it is first needed.
   ///
   /// @param step a record class
-  public PlanJournal(Path folder, Class<S> step) {
-    this.folder = folder;
-    this.ended = folder.resolve("ended");
+  public PlanJournal(Path dir, Class<S> step) {
+    this.dir = dir;
+    this.ended = dir.resolve("ended");
     this.step = step;
   }
 
   /// Returns when the entry is on the disk.
   public void write(PlanEntry<S> entry) throws CommandFailed {
-    try (var running = TrustedFolder.makeForOwner(folder);
-        var history = TrustedFolder.makeForOwner(ended)) {
+    try (var running = TrustedDirectory.makeForOwner(dir);
+        var history = TrustedDirectory.makeForOwner(ended)) {
       var name = entry.id() + ENDING;
-      running.write(name, entry.encode(), TrustedFolder.READABLE);
+      running.write(name, entry.encode(), TrustedDirectory.READABLE);
       running.flush();
       if (entry.hasEnded()) {
         running.move(name, history);
@@ -60,12 +60,12 @@ public final class PlanJournal<S> {
     } catch (IOException e) {
       throw new CommandFailed(
           "the journal in %s cannot be written, so nothing is changed: %s; free space there or mend the disk"
-              .formatted(folder, e.getMessage()),
+              .formatted(dir, e.getMessage()),
           e);
     }
   }
 
-  private static void forget(TrustedFolder history) throws IOException {
+  private static void forget(TrustedDirectory history) throws IOException {
     var old = names(history);
     for (var name : old.subList(0, Math.max(0, old.size() - ENDED_KEPT))) {
       history.delete(name);
@@ -75,8 +75,8 @@ public final class PlanJournal<S> {
   /// Plans that were begun and have not ended, whoever began them, oldest first.
   public List<UnfinishedPlan> unfinished() throws CommandFailed {
     var plans = new ArrayList<UnfinishedPlan>();
-    if (Files.isDirectory(folder)) {
-      try (var running = TrustedFolder.open(folder)) {
+    if (Files.isDirectory(dir)) {
+      try (var running = TrustedDirectory.open(dir)) {
         for (var name : names(running)) {
           listed(running, name).ifPresent(plans::add);
         }
@@ -87,7 +87,7 @@ public final class PlanJournal<S> {
     return plans;
   }
 
-  private Optional<UnfinishedPlan> listed(TrustedFolder running, String name)
+  private Optional<UnfinishedPlan> listed(TrustedDirectory running, String name)
       throws IOException, CommandFailed {
     try {
       var entry = decode(name, running.readShared(name, MAX_ENTRY_BYTES));
@@ -110,7 +110,7 @@ public final class PlanJournal<S> {
       return Optional.empty();
     }
     var name = id + ENDING;
-    try (var running = TrustedFolder.open(folder)) {
+    try (var running = TrustedDirectory.open(dir)) {
       return Optional.of(decode(name, running.readOwn(name, MAX_ENTRY_BYTES)))
           .filter(entry -> entry.id().equals(id) && !entry.hasEnded());
     } catch (StorageException.Denied foreign) {
@@ -124,10 +124,10 @@ public final class PlanJournal<S> {
 
   private CommandFailed unreadable(IOException e) {
     return new CommandFailed(
-        "the journal in %s cannot be read: %s".formatted(folder, e.getMessage()), e);
+        "the journal in %s cannot be read: %s".formatted(dir, e.getMessage()), e);
   }
 
-  private static List<String> names(TrustedFolder directory) throws IOException {
+  private static List<String> names(TrustedDirectory directory) throws IOException {
     return directory.names().stream().filter(name -> name.endsWith(ENDING)).toList();
   }
 
@@ -137,7 +137,7 @@ public final class PlanJournal<S> {
     } catch (InvalidJson | RuntimeException e) {
       throw new CommandFailed(
           "%s tells of a plan that was begun and cannot be read: %s; look at the system, then move the file away"
-              .formatted(folder.resolve(name), Words.printable(String.valueOf(e.getMessage()))),
+              .formatted(dir.resolve(name), Words.printable(String.valueOf(e.getMessage()))),
           e);
     }
   }

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 class ExtentTest {
 
   @Test
-  void neighboursBecomeOneAndNothingIsBeyondTheEnd() {
+  void neighborsBecomeOneAndNothingIsBeyondTheEnd() {
     var extents =
         List.of(new Extent(80, 40), new Extent(10, 10), new Extent(0, 10), new Extent(200, 5));
     var tidy = Extent.tidy(extents, 100);

@@ -22,10 +22,10 @@ class AddressTest {
   }
 
   @Test
-  void aFolderHasASlashAndIsQuotedForTheShell() {
-    assertThat(Address.folderOf("demo")).isEmpty();
-    assertThat(Address.folderOf("ssh://db1")).isEmpty();
-    assertThat(Address.folderOf("demo/")).contains(Path.of("demo"));
+  void aDirectoryHasASlashAndIsQuotedForTheShell() {
+    assertThat(Address.directoryOf("demo")).isEmpty();
+    assertThat(Address.directoryOf("ssh://db1")).isEmpty();
+    assertThat(Address.directoryOf("demo/")).contains(Path.of("demo"));
     assertThat(new Address(Address.systemOf(Path.of("anna's pool")), "v").quoted())
         .isEqualTo("'./anna'\\''s pool:v'");
   }
@@ -34,7 +34,7 @@ class AddressTest {
   void whatIsMalformedIsExplained() {
     assertRefused("", "it is empty");
     assertRefused(":photos", "the system before ':' is missing");
-    assertRefused("./demo", "a folder needs a ':'");
+    assertRefused("./demo", "a directory needs a ':'");
     assertRefused("-oProxyCommand=x:", "cannot begin with '-'");
     assertRefused("https://db1/photos", "a URL names no system");
     assertRefused("https://db1:8443/photos", "a URL names no system");

@@ -16,11 +16,11 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// One writer per pool.
 class ChangeLocksTest {
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @Test
   void whoComesLaterInThisProcessWaits() throws Exception {
-    var locks = new ChangeLocks(folder);
+    var locks = new ChangeLocks(directory);
     var order = new ArrayBlockingQueue<String>(2);
     var held = locks.take("u", "pool p");
     var second =
@@ -41,7 +41,7 @@ class ChangeLocksTest {
 
   @Test
   void aLockThatCannotBeMadeSaysWhereAndLeavesNobodyWaiting() throws Exception {
-    var obstacle = Files.createFile(folder.resolve("locks"));
+    var obstacle = Files.createFile(directory.resolve("locks"));
     var locks = new ChangeLocks(obstacle);
     assertThatThrownBy(() -> locks.takeIfFree("u", "pool p"))
         .isInstanceOf(StorageFailure.CommandFailed.class)
@@ -59,19 +59,19 @@ class ChangeLocksTest {
 
   @Test
   void anotherWriterIsRefusedByItsNumberAndAnotherPoolIsFree() throws StorageFailure {
-    try (var _ = new ChangeLocks(folder).take("u", "pool p")) {
-      assertThatThrownBy(() -> new ChangeLocks(folder, Duration.ZERO).take("u", "pool p"))
+    try (var _ = new ChangeLocks(directory).take("u", "pool p")) {
+      assertThatThrownBy(() -> new ChangeLocks(directory, Duration.ZERO).take("u", "pool p"))
           .isInstanceOf(StorageFailure.Busy.class)
           .hasMessageContaining(
               "pool p is being changed by process " + ProcessHandle.current().pid());
-      new ChangeLocks(folder).take("v", "pool q").close();
+      new ChangeLocks(directory).take("v", "pool q").close();
     }
-    new ChangeLocks(folder).take("u", "pool p").close();
+    new ChangeLocks(directory).take("u", "pool p").close();
   }
 
   @Test
   void whatIsLockedOrWasLeftIsKnownUntilItIsForgotten() throws StorageFailure {
-    var locks = new ChangeLocks(folder.resolve("locks"));
+    var locks = new ChangeLocks(directory.resolve("locks"));
     assertThat(locks.known()).isEmpty();
     locks.take("u", "pool p").close();
     assertThat(locks.known()).containsExactly("u");
@@ -81,7 +81,7 @@ class ChangeLocksTest {
 
   @Test
   void anotherWriterIsWaitedFor() throws Exception {
-    var held = new ChangeLocks(folder).take("u", "pool p");
+    var held = new ChangeLocks(directory).take("u", "pool p");
     var waiting = new FutureTask<>(this::takeAndGiveUp);
     var waiter = Thread.ofVirtual().start(waiting);
     while (waiter.isAlive() && waiter.getState() != Thread.State.TIMED_WAITING) {
@@ -92,17 +92,17 @@ class ChangeLocksTest {
   }
 
   private boolean takeAndGiveUp() throws StorageFailure {
-    try (var _ = new ChangeLocks(folder).take("u", "pool p")) {
+    try (var _ = new ChangeLocks(directory).take("u", "pool p")) {
       return true;
     }
   }
 
   @Test
   void whoAsksInVainInThisProcessLeavesTheKernelsLock() throws Exception {
-    try (var _ = new ChangeLocks(folder).take("u", "pool p")) {
-      assertThat(new ChangeLocks(folder).takeIfFree("u", "pool p")).isEmpty();
+    try (var _ = new ChangeLocks(directory).take("u", "pool p")) {
+      assertThat(new ChangeLocks(directory).takeIfFree("u", "pool p")).isEmpty();
 
-      assertThat(descriptorsOf(folder.resolve("u.lock"))).containsPattern("(?m)^lock:.* WRITE ");
+      assertThat(descriptorsOf(directory.resolve("u.lock"))).containsPattern("(?m)^lock:.* WRITE ");
     }
   }
 
@@ -122,23 +122,23 @@ class ChangeLocksTest {
 
   @Test
   void noLinkInThePlaceOfAFileIsFollowed() throws Exception {
-    var precious = Files.writeString(folder.resolve("precious"), "kept");
-    var locks = new ChangeLocks(folder);
-    Files.createSymbolicLink(folder.resolve("u.lock"), precious);
+    var precious = Files.writeString(directory.resolve("precious"), "kept");
+    var locks = new ChangeLocks(directory);
+    Files.createSymbolicLink(directory.resolve("u.lock"), precious);
     for (var attempt = 0; attempt < 2; attempt++) {
       assertThatThrownBy(() -> locks.take("u", "pool p"))
           .isInstanceOf(StorageFailure.CommandFailed.class)
           .hasMessageContainingAll("cannot lock pool p", "is a link");
     }
-    StateFiles.write(Files.createSymbolicLink(folder.resolve("mark"), precious), "marked");
+    StateFiles.write(Files.createSymbolicLink(directory.resolve("mark"), precious), "marked");
 
     assertThat(precious).hasContent("kept");
-    assertThat(folder.resolve("mark")).hasContent("marked");
+    assertThat(directory.resolve("mark")).hasContent("marked");
   }
 
   @Test
   void whoWaitsCanBeInterrupted() throws Exception {
-    var locks = new ChangeLocks(folder);
+    var locks = new ChangeLocks(directory);
     var said = new ArrayBlockingQueue<String>(1);
     try (var _ = locks.take("u", "pool p")) {
       var waiting =
@@ -157,8 +157,8 @@ class ChangeLocksTest {
   }
 
   @Test
-  void aFolderThatCannotBeMadeIsSaid() throws IOException {
-    var file = Files.writeString(folder.resolve("file"), "in the way");
+  void aDirectoryThatCannotBeMadeIsSaid() throws IOException {
+    var file = Files.writeString(directory.resolve("file"), "in the way");
     assertThatThrownBy(() -> new ChangeLocks(file).take("u", "pool p"))
         .isInstanceOf(StorageFailure.CommandFailed.class)
         .hasMessageContaining("pool p");

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 class PlanExecutionTest {
   private static final Instant NOW = Instant.parse("2026-03-01T12:00:00Z");
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private final Shelf shelf = new Shelf();
 
@@ -139,7 +139,7 @@ class PlanExecutionTest {
   }
 
   private PlanJournal<Word> journal() {
-    return new PlanJournal<>(folder, Word.class);
+    return new PlanJournal<>(directory, Word.class);
   }
 
   private static PlanEntry<Word> entry(Word... steps) {
@@ -340,7 +340,7 @@ class PlanExecutionTest {
     journal().write(entry);
     assertThat(journal().toResume(entry.id())).contains(entry);
     assertThat(entry.draft().doesTheSameAs(entry.draft().plan())).isTrue();
-    Files.writeString(folder.resolve(entry.id() + ".json"), "{\"version\": 1}");
+    Files.writeString(directory.resolve(entry.id() + ".json"), "{\"version\": 1}");
     assertThatThrownBy(() -> journal().unfinished()).hasMessageContaining("version 1");
   }
 }

@@ -18,10 +18,10 @@ import org.junit.jupiter.api.io.TempDir;
 class PlanJournalIT {
   private static final int SERVER = 54321;
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
-  private static PlanJournal<Step> journal(Path folder) {
-    return new PlanJournal<>(folder, Step.class);
+  private static PlanJournal<Step> journal(Path directory) {
+    return new PlanJournal<>(directory, Step.class);
   }
 
   private static String id(int second) {
@@ -41,13 +41,13 @@ class PlanJournalIT {
   /// Giving files to other users takes root.
   @Test
   void rootListsWhatTheUserOfAServerWroteAndGetsOnlyItsOwnSteps() throws Exception {
-    Files.setAttribute(folder, "unix:uid", SERVER);
-    var journal = journal(folder);
+    Files.setAttribute(directory, "unix:uid", SERVER);
+    var journal = journal(directory);
     for (int i = 1; i <= 3; i++) {
       journal.write(entry(i));
     }
-    Files.setAttribute(folder.resolve(id(1) + ".json"), "unix:uid", SERVER);
-    Files.setAttribute(folder.resolve(id(2) + ".json"), "unix:mode", 0664);
+    Files.setAttribute(directory.resolve(id(1) + ".json"), "unix:uid", SERVER);
+    Files.setAttribute(directory.resolve(id(2) + ".json"), "unix:mode", 0664);
 
     assertThat(journal.unfinished()).hasSize(3);
     assertThatThrownBy(() -> journal.toResume(id(1)))
@@ -55,18 +55,18 @@ class PlanJournalIT {
         .hasMessageContainingAll("the user who began it", "belongs to user " + SERVER);
     assertThatThrownBy(() -> journal.toResume(id(2))).hasMessageContaining("written by others");
     assertThat(journal.toResume(id(3))).contains(entry(3));
-    assertThat(Files.getAttribute(folder.resolve("ended"), "unix:uid")).isEqualTo(SERVER);
+    assertThat(Files.getAttribute(directory.resolve("ended"), "unix:uid")).isEqualTo(SERVER);
   }
 
   @Test
   void noLinkIsReadOrWrittenThrough(@TempDir Path elsewhere) throws Exception {
-    Files.setAttribute(folder, "unix:uid", SERVER);
+    Files.setAttribute(directory, "unix:uid", SERVER);
     var secret = Files.write(elsewhere.resolve("secret"), entry(1).encode());
-    Files.createLink(folder.resolve(id(2) + ".json.new"), secret);
-    journal(folder).write(entry(2));
+    Files.createLink(directory.resolve(id(2) + ".json.new"), secret);
+    journal(directory).write(entry(2));
     assertThat(secret).hasBinaryContent(entry(1).encode());
 
-    Files.createSymbolicLink(folder.resolve(id(1) + ".json"), secret);
-    assertThatThrownBy(() -> journal(folder).toResume(id(1))).hasMessageContaining("is a link");
+    Files.createSymbolicLink(directory.resolve(id(1) + ".json"), secret);
+    assertThatThrownBy(() -> journal(directory).toResume(id(1))).hasMessageContaining("is a link");
   }
 }

@@ -20,10 +20,10 @@ import org.junit.jupiter.params.provider.CsvSource;
 /// A journal gives back what it was given, and refuses what is damaged.
 class PlanJournalTest {
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
-  private static PlanJournal<Step> journal(Path folder) {
-    return new PlanJournal<>(folder, Step.class);
+  private static PlanJournal<Step> journal(Path directory) {
+    return new PlanJournal<>(directory, Step.class);
   }
 
   private static String id(int second) {
@@ -56,11 +56,11 @@ class PlanJournalTest {
           """)
   void aDamagedOrForeignEntryIsRefused(String intact, String damaged, String message)
       throws IOException, StorageFailure {
-    var journal = journal(folder);
+    var journal = journal(directory);
     journal.write(entry(0));
     assertThat(journal.unfinished()).containsExactly(entry(0).unfinished());
 
-    var file = folder.resolve(id(0) + ".json");
+    var file = directory.resolve(id(0) + ".json");
     Files.writeString(file, Files.readString(file).replace(intact, damaged));
 
     assertThatThrownBy(journal::unfinished)
@@ -70,24 +70,24 @@ class PlanJournalTest {
 
   @Test
   void whatIsUnfinishedIsFoundAgainOldestFirst() throws StorageFailure {
-    assertThat(journal(folder.resolve("none")).unfinished()).isEmpty();
+    assertThat(journal(directory.resolve("none")).unfinished()).isEmpty();
     var written = List.of(entry(1), entry(2), entry(3));
     for (var entry : written) {
-      journal(folder).write(entry);
+      journal(directory).write(entry);
     }
-    assertThat(journal(folder).unfinished())
+    assertThat(journal(directory).unfinished())
         .isEqualTo(written.stream().map(PlanEntry::unfinished).toList());
-    assertThat(journal(folder).toResume(id(2))).contains(written.get(1));
-    assertThat(journal(folder).toResume(id(4))).isEmpty();
+    assertThat(journal(directory).toResume(id(2))).contains(written.get(1));
+    assertThat(journal(directory).toResume(id(4))).isEmpty();
   }
 
   @Test
   void whatHasEndedIsKeptForAWhileAndNoLongerUnfinished() throws StorageFailure, IOException {
     for (int i = 0; i < 210; i++) {
-      journal(folder).write(entry(i).ended("done"));
+      journal(directory).write(entry(i).ended("done"));
     }
-    assertThat(journal(folder).unfinished()).isEmpty();
-    try (var files = Files.list(folder.resolve("ended"))) {
+    assertThat(journal(directory).unfinished()).isEmpty();
+    try (var files = Files.list(directory.resolve("ended"))) {
       assertThat(files.map(file -> file.getFileName().toString()))
           .hasSize(200)
           .doesNotContain(id(9) + ".json")
@@ -97,18 +97,18 @@ class PlanJournalTest {
 
   @Test
   void aTornFileIsSaidAloudAndAHalfWrittenOneIsNone() throws StorageFailure, IOException {
-    journal(folder).write(entry(1));
-    Files.writeString(folder.resolve(id(1) + ".json.new"), "1");
-    assertThat(journal(folder).unfinished()).hasSize(1);
-    Files.writeString(folder.resolve(id(1) + ".json"), "1");
-    assertThatThrownBy(() -> journal(folder).unfinished())
+    journal(directory).write(entry(1));
+    Files.writeString(directory.resolve(id(1) + ".json.new"), "1");
+    assertThat(journal(directory).unfinished()).hasSize(1);
+    Files.writeString(directory.resolve(id(1) + ".json"), "1");
+    assertThatThrownBy(() -> journal(directory).unfinished())
         .isInstanceOf(StorageFailure.CommandFailed.class)
         .hasMessageContaining("cannot be read");
   }
 
   @Test
   void aJournalThatCannotBeWrittenStopsThePlan() throws IOException {
-    var file = Files.writeString(folder.resolve("file"), "in the way");
+    var file = Files.writeString(directory.resolve("file"), "in the way");
     assertThatThrownBy(() -> journal(file).write(entry(1)))
         .isInstanceOf(StorageFailure.CommandFailed.class)
         .hasMessageContaining("nothing is changed");

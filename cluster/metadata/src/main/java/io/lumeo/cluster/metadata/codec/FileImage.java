@@ -8,7 +8,7 @@ import io.lumeo.cluster.metadata.files.SegmentRow;
 import io.lumeo.cluster.metadata.files.SpanRow;
 import io.lumeo.cluster.metadata.files.UploadRow;
 import io.lumeo.cluster.metadata.files.VersionRow;
-import io.lumeo.cluster.protocol.files.FolderRule;
+import io.lumeo.cluster.protocol.files.DirectoryRule;
 import io.lumeo.cluster.protocol.files.Redundancy;
 import io.lumeo.cluster.protocol.files.Upload;
 import java.io.IOException;
@@ -174,7 +174,7 @@ final class FileImage {
     }
 
     private void rule() {
-      var rule = in.json(FolderRule.class);
+      var rule = in.json(DirectoryRule.class);
       files.rules.put(rule.prefix(), rule);
     }
 

@@ -6,9 +6,9 @@ import io.lumeo.cluster.metadata.Command;
 import io.lumeo.cluster.metadata.tables.Tables;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
+import io.lumeo.cluster.protocol.files.DirectoryRule;
 import io.lumeo.cluster.protocol.files.FileChange;
 import io.lumeo.cluster.protocol.files.FileVersion;
-import io.lumeo.cluster.protocol.files.FolderRule;
 import io.lumeo.cluster.protocol.files.Precondition;
 import io.lumeo.cluster.protocol.files.Upload;
 import io.lumeo.problem.RemedyAction;
@@ -81,8 +81,8 @@ public final class FileChanges {
       case FileChange.AbortUpload c -> abortUpload(c);
       case FileChange.SetRule c -> setRule(c.rule());
       case FileChange.RemoveRule c -> removeRule(c.prefix());
-      case FileChange.EnableVersioning c -> enableVersioning(folder(c.bucket()));
-      case FileChange.EndVersioning c -> endVersioning(folder(c.bucket()));
+      case FileChange.EnableVersioning c -> enableVersioning(directory(c.bucket()));
+      case FileChange.EndVersioning c -> endVersioning(directory(c.bucket()));
       case FileChange.SetProperty c -> setProperty(c);
       case FileChange.CreateSegment c -> segments.create(c.redundancy());
       case FileChange.SealSegment c -> segments.seal(c.segment());
@@ -315,16 +315,16 @@ public final class FileChanges {
 
   // Rules and properties
 
-  private void setRule(FolderRule rule) throws ClusterException {
+  private void setRule(DirectoryRule rule) throws ClusterException {
     if (!rule.prefix().isEmpty()) {
       FilePaths.checked(rule.prefix());
     }
     SegmentChanges.check(rule.redundancy());
     for (var keep : List.of(rule.keepVersions(), rule.keepTrash())) {
-      if (keep.isNegative() || keep.compareTo(FolderRule.FOREVER) > 0) {
+      if (keep.isNegative() || keep.compareTo(DirectoryRule.FOREVER) > 0) {
         throw invalid(
             "a rule cannot keep files for %s; give 0 to %d days"
-                .formatted(keep, FolderRule.FOREVER.toDays()));
+                .formatted(keep, DirectoryRule.FOREVER.toDays()));
       }
     }
     if (files.rules.size() >= MAX_RULES && !files.rules.containsKey(rule.prefix())) {
@@ -336,30 +336,30 @@ public final class FileChanges {
 
   private void removeRule(String prefix) {
     files.rules.remove(prefix);
-    files.rules.putIfAbsent("", FolderRule.DEFAULT);
+    files.rules.putIfAbsent("", DirectoryRule.DEFAULT);
   }
 
-  private void enableVersioning(String folder) throws ClusterException {
-    var rule = files.rule(folder);
+  private void enableVersioning(String directory) throws ClusterException {
+    var rule = files.rule(directory);
     if (rule.keepVersions().isZero()) {
-      setRule(versioned(folder, rule));
+      setRule(versioned(directory, rule));
     }
   }
 
-  private void endVersioning(String folder) {
-    if (versioned(folder, files.rule("")).equals(files.rules.get(folder))
-        && !files.hasVersions(folder)) {
-      removeRule(folder);
+  private void endVersioning(String directory) {
+    if (versioned(directory, files.rule("")).equals(files.rules.get(directory))
+        && !files.hasVersions(directory)) {
+      removeRule(directory);
     }
   }
 
-  private static FolderRule versioned(String folder, FolderRule like) {
-    return new FolderRule(folder, FolderRule.FOREVER, like.keepTrash(), like.redundancy());
+  private static DirectoryRule versioned(String directory, DirectoryRule like) {
+    return new DirectoryRule(directory, DirectoryRule.FOREVER, like.keepTrash(), like.redundancy());
   }
 
-  private static String folder(String bucket) throws ClusterException {
+  private static String directory(String bucket) throws ClusterException {
     if (FilePaths.checked(bucket).contains("/")) {
-      throw invalid("%s is no bucket; name a top folder, without a slash".formatted(bucket));
+      throw invalid("%s is no bucket; name a top directory, without a slash".formatted(bucket));
     }
     return bucket + "/";
   }

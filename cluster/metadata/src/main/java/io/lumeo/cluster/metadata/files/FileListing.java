@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// Answers one [FileQuery]. A folder costs one step, however much is in it.
+/// Answers one [FileQuery]. A directory costs one step, however much is in it.
 public final class FileListing {
   /// Paths that show nothing are passed over only so long: a page may be empty and not the last.
   private static final int MAX_STEPS = 20_000;
@@ -22,7 +22,7 @@ public final class FileListing {
   private final FileQuery query;
   private final int limit;
   private final List<FileVersion> files = new ArrayList<>();
-  private final List<String> folders = new ArrayList<>();
+  private final List<String> directories = new ArrayList<>();
   private String after;
   private long afterVersion;
   private long pageBytes;
@@ -43,36 +43,36 @@ public final class FileListing {
   public FilePage page() {
     var path = first();
     for (int steps = 0; path != null && path.startsWith(query.prefix()); steps++) {
-      var folder = folderOf(path);
+      var directory = directoryOf(path);
       var rows = rowsOf(path);
       if (rows.isEmpty()) {
-        if (steps >= MAX_STEPS && !path.equals(folder)) {
+        if (steps >= MAX_STEPS && !path.equals(directory)) {
           after = path;
           afterVersion = 0;
           return unfinished();
         }
         path = next(path, false);
-      } else if (folder != null) {
+      } else if (directory != null) {
         if (isFull()) {
           return unfinished();
         }
-        folders.add(folder);
-        passed(folder, 0, folder.length());
-        path = next(FilePaths.beyond(folder), false);
+        directories.add(directory);
+        passed(directory, 0, directory.length());
+        path = next(FilePaths.beyond(directory), false);
       } else if (addAll(rows)) {
         path = next(path, false);
       } else {
         return unfinished();
       }
     }
-    return new FilePage(files, folders, null, false);
+    return new FilePage(files, directories, null, false);
   }
 
   private @Nullable String first() {
     if (FilePaths.ORDER.compare(after, query.prefix()) < 0) {
       return next(query.prefix(), true);
     }
-    return after.startsWith(query.prefix()) && after.equals(folderOf(after))
+    return after.startsWith(query.prefix()) && after.equals(directoryOf(after))
         ? next(FilePaths.beyond(after), false)
         : next(after, afterVersion != 0);
   }
@@ -97,7 +97,7 @@ public final class FileListing {
     return cursor != null && cursor.path.equals(path) ? cursor : null;
   }
 
-  private @Nullable String folderOf(String path) {
+  private @Nullable String directoryOf(String path) {
     var delimiter = query.delimiter();
     int at = delimiter.isEmpty() ? -1 : path.indexOf(delimiter, query.prefix().length());
     return at < 0 ? null : path.substring(0, at + delimiter.length());
@@ -142,13 +142,13 @@ public final class FileListing {
   }
 
   private boolean isFull() {
-    return files.size() + folders.size() >= limit || pageBytes >= MAX_PAGE_BYTES;
+    return files.size() + directories.size() >= limit || pageBytes >= MAX_PAGE_BYTES;
   }
 
   private FilePage unfinished() {
     var next =
         new FileQuery(
             query.scope(), query.prefix(), query.delimiter(), after, afterVersion, query.limit());
-    return new FilePage(files, folders, next, false);
+    return new FilePage(files, directories, next, false);
   }
 }

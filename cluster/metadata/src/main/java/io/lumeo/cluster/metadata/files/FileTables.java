@@ -3,7 +3,7 @@ package io.lumeo.cluster.metadata.files;
 import static java.util.Objects.requireNonNull;
 
 import io.lumeo.cluster.protocol.Geometry;
-import io.lumeo.cluster.protocol.files.FolderRule;
+import io.lumeo.cluster.protocol.files.DirectoryRule;
 import io.lumeo.cluster.protocol.files.S3Properties;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -36,7 +36,7 @@ public final class FileTables {
   public final TreeMap<Long, List<SpanRow>> drafts = new TreeMap<>();
   public final TreeMap<Long, UploadRow> uploads = new TreeMap<>();
   public final TreeMap<UploadRow.Key, UploadRow> uploadsByPath = new TreeMap<>(UploadRow.Key.ORDER);
-  public final TreeMap<String, FolderRule> rules = new TreeMap<>(FilePaths.ORDER);
+  public final TreeMap<String, DirectoryRule> rules = new TreeMap<>(FilePaths.ORDER);
   public final TreeMap<String, String> properties = new TreeMap<>(FilePaths.ORDER);
   public final TreeMap<Long, SegmentRow> segments = new TreeMap<>();
   public final TreeMap<Long, SegmentRow> unsealed = new TreeMap<>();
@@ -52,11 +52,11 @@ public final class FileTables {
 
   public FileTables(Geometry geometry) {
     this.geometry = geometry;
-    rules.put("", FolderRule.DEFAULT);
+    rules.put("", DirectoryRule.DEFAULT);
   }
 
   /// That of the longest prefix.
-  FolderRule rule(String path) {
+  DirectoryRule rule(String path) {
     for (var bound = path; ; ) {
       var rule = requireNonNull(rules.floorEntry(bound)).getValue();
       if (path.startsWith(rule.prefix())) {

@@ -4,7 +4,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Which old versions and delete markers their folders' rules no longer keep.
+/// Which old versions and delete markers their directories' rules no longer keep.
 public final class Retention {
   /// The work of one [io.lumeo.cluster.protocol.files.FileChange.Expire].
   private static final int PAGE_PATHS = 500;

@@ -12,7 +12,7 @@ public final class PidSet {
   private final TreeMap<Long, long[]> pages = new TreeMap<>();
   private int size;
 
-  // Neighbours are changed one after another, and then need no search.
+  // Neighbors are changed one after another, and then need no search.
   private long recentKey;
   private long @Nullable [] recent;
 

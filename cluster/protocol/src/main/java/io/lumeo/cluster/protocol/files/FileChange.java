@@ -78,17 +78,17 @@ public sealed interface FileChange {
 
   // Rules and properties
 
-  record SetRule(FolderRule rule) implements FileChange {}
+  record SetRule(DirectoryRule rule) implements FileChange {}
 
   record RemoveRule(String prefix) implements FileChange {}
 
-  /// Makes a top folder keep its versions for ever, unless its rule keeps them for some time. This
-  /// and [EndVersioning] are all that a gateway may do to rules.
+  /// Makes a top directory keep its versions for ever, unless its rule keeps them for some time.
+  /// This and [EndVersioning] are all that a gateway may do to rules.
   ///
-  /// @param bucket the folder's name, without a slash
+  /// @param bucket the directory's name, without a slash
   record EnableVersioning(String bucket) implements FileChange {}
 
-  /// Removes the rule of a top folder, if it says no more than [EnableVersioning] did, and no
+  /// Removes the rule of a top directory, if it says no more than [EnableVersioning] did, and no
   /// version is there that it keeps.
   record EndVersioning(String bucket) implements FileChange {}
 

@@ -8,4 +8,4 @@ import org.jspecify.annotations.Nullable;
 /// @param next what asks for the rest, or null if there is none
 /// @param stale whether it comes from a master that could not confirm that it leads
 public record FilePage(
-    List<FileVersion> files, List<String> folders, @Nullable FileQuery next, boolean stale) {}
+    List<FileVersion> files, List<String> directories, @Nullable FileQuery next, boolean stale) {}

@@ -6,7 +6,7 @@ import io.lumeo.block.StorageException;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
-/// What an operator wants changed in a [FolderRule]. What is null stays as it is.
+/// What an operator wants changed in a [DirectoryRule]. What is null stays as it is.
 ///
 /// @param coding data and parity fragments, as `6+3`; or `none`
 public record RuleEdit(
@@ -19,8 +19,8 @@ public record RuleEdit(
   /// The rule for `prefix`, where `old` has held so far.
   ///
   /// @throws StorageException.InvalidArgument if coding lacks its numbers
-  public FolderRule applyTo(String prefix, FolderRule old) throws StorageException {
-    return new FolderRule(
+  public DirectoryRule applyTo(String prefix, DirectoryRule old) throws StorageException {
+    return new DirectoryRule(
         prefix,
         requireNonNullElse(keepVersions, old.keepVersions()),
         requireNonNullElse(keepTrash, old.keepTrash()),

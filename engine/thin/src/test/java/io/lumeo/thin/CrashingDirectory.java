@@ -13,10 +13,10 @@ import java.util.Map;
 import java.util.Random;
 import org.jspecify.annotations.Nullable;
 
-/// A folder of small files on a disk whose power can fail. Bytes that no sync of their file covered
-/// may then be lost or torn; and so may names that no sync of the folder covered: they are as they
-/// were at some moment since.
-public final class CrashingFolder {
+/// A directory of small files on a disk whose power can fail. Bytes that no sync of their file
+/// covered may then be lost or torn; and so may names that no sync of the directory covered: they
+/// are as they were at some moment since.
+public final class CrashingDirectory {
   private static final long MAX_FILE_BYTES = 1 << 20;
 
   /// What is in a file, under whatever name.
@@ -72,31 +72,31 @@ public final class CrashingFolder {
   private final CrashingDisk names = new CrashingDisk(BlockDevice.SECTOR_BYTES);
   private Map<String, Content> now;
 
-  /// What was named how since the last sync of the folder, as it was then first.
+  /// What was named how since the last sync of the directory, as it was then first.
   private final List<Map<String, Content>> past = new ArrayList<>();
 
   private Fault fault = Fault.NONE;
 
-  public CrashingFolder() {
+  public CrashingDirectory() {
     this(Map.of());
   }
 
-  private CrashingFolder(Map<String, Content> files) {
+  private CrashingDirectory(Map<String, Content> files) {
     now = Map.copyOf(files);
     past.add(now);
   }
 
-  /// The folder as it may be found when the power is back.
-  public CrashingFolder crash(Random random) {
+  /// The directory as it may be found when the power is back.
+  public CrashingDirectory crash(Random random) {
     var survivors = new HashMap<String, Content>();
     var seen = new IdentityHashMap<Content, Content>();
     past.get(random.nextInt(past.size()))
         .forEach((name, content) ->
             survivors.put(name, seen.computeIfAbsent(content, file -> file.crash(random))));
-    return new CrashingFolder(survivors);
+    return new CrashingDirectory(survivors);
   }
 
-  /// Lets `fault` look at every operation on the folder and its files from now on.
+  /// Lets `fault` look at every operation on the directory and its files from now on.
   public void inject(Fault looking) {
     fault = looking;
     names.inject(looking);

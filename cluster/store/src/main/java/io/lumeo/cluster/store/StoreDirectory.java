@@ -14,8 +14,8 @@ import java.util.EnumMap;
 import java.util.Map;
 import java.util.Objects;
 
-/// The folder of a store, locked against other openers in this process and in others.
-final class StoreFolder implements StoreFiles {
+/// The directory of a store, locked against other openers in this process and in others.
+final class StoreDirectory implements StoreFiles {
   private static final String LOCK = "store.lock";
 
   /// There while the files are being made: a store that was never whole is not a damaged one.
@@ -26,18 +26,18 @@ final class StoreFolder implements StoreFiles {
   private final FileDevice lock;
   private final Map<Part, StoreFile> files = new EnumMap<>(Part.class);
 
-  private StoreFolder(Path dir, FileStore fileSystem, FileDevice lock) {
+  private StoreDirectory(Path dir, FileStore fileSystem, FileDevice lock) {
     this.dir = dir;
     this.fileSystem = fileSystem;
     this.lock = lock;
   }
 
-  /// @throws StorageException.NotFound if there is no such folder
+  /// @throws StorageException.NotFound if there is no such directory
   /// @throws StorageException.Busy if another has it locked
-  static StoreFolder lock(Path dir) throws IOException {
+  static StoreDirectory lock(Path dir) throws IOException {
     if (!Files.isDirectory(dir)) {
       throw new StorageException.NotFound(
-          "there is no folder %s; mount its disk, or make the folder for a new store"
+          "there is no directory %s; mount its disk, or make the directory for a new store"
               .formatted(dir));
     }
     var fileSystem = Files.getFileStore(dir);
@@ -52,7 +52,7 @@ final class StoreFolder implements StoreFiles {
       lock.close();
       throw e;
     }
-    return new StoreFolder(dir, fileSystem, lock);
+    return new StoreDirectory(dir, fileSystem, lock);
   }
 
   /// Whether anything of a store is there that was once whole.
@@ -103,7 +103,7 @@ final class StoreFolder implements StoreFiles {
     device.lockExclusively();
   }
 
-  /// Moves the files into a new folder inside this one, and returns that.
+  /// Moves the files into a new directory inside this one, and returns that.
   Path setAside() throws IOException {
     closeFiles();
     files.clear();
@@ -136,8 +136,8 @@ final class StoreFolder implements StoreFiles {
     return dir.resolve(part.fileName());
   }
 
-  private static void sync(Path folder) throws IOException {
-    try (var channel = FileChannel.open(folder)) {
+  private static void sync(Path directory) throws IOException {
+    try (var channel = FileChannel.open(directory)) {
       channel.force(true);
     }
   }

@@ -19,15 +19,15 @@ import java.util.List;
 
 /// A configuration's files: the main one, and those of `conf.d` beside it by the order of their
 /// names.
-public final class ConfigurationFolder {
+public final class ConfigurationDirectory {
   private static final String MORE = "conf.d";
   private static final int MAX_FILES = 200;
   private static final int MAX_BYTES = 4 * YamlText.MAX_CHARACTERS;
 
   private final Path main;
 
-  /// The folder of a main file.
-  public ConfigurationFolder(Path main) {
+  /// The directory of a main file.
+  public ConfigurationDirectory(Path main) {
     this.main = main.toAbsolutePath();
   }
 
@@ -87,8 +87,8 @@ public final class ConfigurationFolder {
       }
     }
     for (var file : changed) {
-      var folder = (Files.exists(file.resolveSibling("")) ? file : main).resolveSibling("");
-      if (!Files.isDirectory(folder) || !Files.isWritable(folder)) {
+      var directory = (Files.exists(file.resolveSibling("")) ? file : main).resolveSibling("");
+      if (!Files.isDirectory(directory) || !Files.isWritable(directory)) {
         throw new StorageFailure.Refused(
             "%s cannot be changed by this user, so nothing was done; use the command line, as a user who can"
                 .formatted(file));
@@ -109,11 +109,11 @@ public final class ConfigurationFolder {
   }
 
   private List<Path> more() throws IOException {
-    var folder = main.resolveSibling(MORE);
-    if (!Files.isDirectory(folder)) {
+    var directory = main.resolveSibling(MORE);
+    if (!Files.isDirectory(directory)) {
       return List.of();
     }
-    try (var entries = Files.list(folder)) {
+    try (var entries = Files.list(directory)) {
       var files =
           entries
               .filter(file -> isOne(String.valueOf(file.getFileName())))
@@ -121,7 +121,7 @@ public final class ConfigurationFolder {
               .limit(MAX_FILES + 1)
               .toList();
       if (files.size() > MAX_FILES) {
-        throw new IOException("%s has more than %d files".formatted(folder, MAX_FILES));
+        throw new IOException("%s has more than %d files".formatted(directory, MAX_FILES));
       }
       return files;
     }

@@ -14,17 +14,18 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// A cluster's folder is not taken for one that lacks a pool. A fake system stands for the cluster.
-class ClusterFolderTest {
-  @TempDir Path folder;
+/// A cluster's directory is not taken for one that lacks a pool. A fake system stands for the
+/// cluster.
+class ClusterDirectoryTest {
+  @TempDir Path directory;
 
   private Path cluster;
   private HostFixture lumeo;
 
   @BeforeEach
   void make() throws IOException {
-    lumeo = new HostFixture(folder, new SimulatedHost());
-    cluster = folder.resolve("cluster");
+    lumeo = new HostFixture(directory, new SimulatedHost());
+    cluster = directory.resolve("cluster");
     Files.createFile(Files.createDirectories(cluster.resolve("admin")).resolve("masters"));
     Files.writeString(
         cluster.resolve("lumeo.yaml"),
@@ -47,11 +48,11 @@ class ClusterFolderTest {
 
   @Test
   void aCopyGoesToTheClusterAndMakesNoPoolBesideIt() {
-    lumeo.ok("pool create --dir %s/home --data-size 16M".formatted(folder));
-    lumeo.ok("volume create %s/home:photos 4M".formatted(folder));
-    lumeo.ok("snapshot create %s/home:photos monday".formatted(folder));
+    lumeo.ok("pool create --dir %s/home --data-size 16M".formatted(directory));
+    lumeo.ok("volume create %s/home:photos 4M".formatted(directory));
+    lumeo.ok("snapshot create %s/home:photos monday".formatted(directory));
 
-    lumeo.ok("snapshot copy %s/home:photos@monday %s:lower".formatted(folder, cluster));
+    lumeo.ok("snapshot copy %s/home:photos@monday %s:lower".formatted(directory, cluster));
 
     assertThat(PoolDirectories.holdsPool(cluster)).isFalse();
     assertThat(lumeo.ok("snapshot list %s:".formatted(cluster))).contains("monday");

@@ -36,9 +36,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine;
 
-/// Every file of a pool's folder as a link and as a stranger's, before the commands that use it. A
-/// new file fails the first test until it has its line here. Needs root.
-class HostileFolderIT {
+/// Every file of a pool's directory as a link and as a stranger's, before the commands that use it.
+/// A new file fails the first test until it has its line here. Needs root.
+class HostileDirectoryIT {
   private static final int STRANGER = 54321;
   private static final FileTime LONG_AGO = FileTime.fromMillis(0);
 
@@ -55,7 +55,7 @@ class HostileFolderIT {
       Map.ofEntries(
           entry("pool.meta", List.of(UP, UP + " --read-only", LIST, CHANGE, CHECK, DUMP, REPAIR)),
           entry("pool.data", List.of(UP, LIST, CHANGE, REPAIR, "pool create --dir DIR")),
-          entry("pool.catalogue", List.of(UP, UP + " --read-only", LIST, CHANGE, REPAIR)),
+          entry("pool.catalog", List.of(UP, UP + " --read-only", LIST, CHANGE, REPAIR)),
           entry("server.json", List.of(UP, LIST, CHANGE, CHECK, DUMP, REPAIR, MOUNT)),
           entry("token", List.of(UP)),
           entry("lumeo.log", List.of(UP)),
@@ -69,14 +69,14 @@ class HostileFolderIT {
 
   /// What is only written, and then renamed.
   private static final Set<String> WRITTEN =
-      Set.of("pool.catalogue.new", "server.json.new", "token.new", "lumeo.yaml.new");
+      Set.of("pool.catalog.new", "server.json.new", "token.new", "lumeo.yaml.new");
 
   @TempDir Path scratch;
 
   private Path pool;
 
   @BeforeEach
-  void makeAFolder() throws IOException {
+  void makeADirectory() throws IOException {
     pool = Files.createDirectory(scratch.resolve("pool"));
   }
 
@@ -117,11 +117,11 @@ class HostileFolderIT {
     for (var name : WRITTEN) {
       Files.createSymbolicLink(pool.resolve(name), victim);
     }
-    Files.createSymbolicLink(pool.resolve("pool.catalogue.served"), victim);
+    Files.createSymbolicLink(pool.resolve("pool.catalog.served"), victim);
 
     ok(UP);
     ok(
-        "up DIR/other --rest 0 --read-only --meta DIR/pool.meta --data DIR/pool.data --catalogue DIR/pool.catalogue");
+        "up DIR/other --rest 0 --read-only --meta DIR/pool.meta --data DIR/pool.data --catalog DIR/pool.catalog");
 
     assertThat(victim).hasContent("root's");
     assertThat(pool).isDirectoryNotContaining(Files::isSymbolicLink);
@@ -178,7 +178,7 @@ class HostileFolderIT {
     assertThat(pool.resolve("state/audit.jsonl")).hasContent(record);
   }
 
-  /// The folder is the stranger's, and the socket that it names is served by root.
+  /// The directory is the stranger's, and the socket that it names is served by root.
   @Test
   void anotherUsersPoolIsNamedBeforeItIsMountedAndLeadsToNobodyElsesVolumes() throws IOException {
     try (var _ = Server.start(ServerOptions.onFreePorts(pool))) {
@@ -197,7 +197,7 @@ class HostileFolderIT {
     }
   }
 
-  /// The environment is asked between the check of the folder and the reading.
+  /// The environment is asked between the check of the directory and the reading.
   @Test
   void aConfigurationThatAppearsAfterTheCheckIsNotObeyed() throws IOException {
     ok(UP);

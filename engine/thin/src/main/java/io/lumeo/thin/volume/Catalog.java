@@ -1,7 +1,7 @@
 package io.lumeo.thin.volume;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.block.TrustedFolder;
+import io.lumeo.block.TrustedDirectory;
 import io.lumeo.thin.AutoExtension;
 import io.lumeo.thin.ClosingNote;
 import io.lumeo.thin.DiscardMode;
@@ -66,10 +66,10 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Not for many threads: [Volumes] guards it. Only [#withdrawNote] and [#uuid(Volume)] are called
 /// without that guard.
-public final class Catalogue implements Closeable {
+public final class Catalog implements Closeable {
   private static final int MAX_BYTES = 1 << 30;
-  private static final System.Logger LOG = System.getLogger(Catalogue.class.getName());
-  private static final String HEADER = "lumeo-catalogue 2";
+  private static final System.Logger LOG = System.getLogger(Catalog.class.getName());
+  private static final String HEADER = "lumeo-catalog 2";
   private static final String NOTE = "closed";
 
   /// Where the record begins in a line: after the checksum and a space.
@@ -133,12 +133,12 @@ public final class Catalogue implements Closeable {
   /// The note that may be in the file after [#end]. Under the monitor, as is the next field.
   private @Nullable ClosingNote note;
 
-  /// Whether the catalogue or the metadata was changed since the opening or the last note.
+  /// Whether the catalog or the metadata was changed since the opening or the last note.
   private boolean noteDue;
 
   private PoolOptions options = PoolOptions.DEFAULT;
 
-  /// The uuid of a pool that came without a catalogue follows from where that would be, until the
+  /// The uuid of a pool that came without a catalog follows from where that would be, until the
   /// first change writes it down.
   private volatile UUID uuid;
 
@@ -162,30 +162,30 @@ public final class Catalogue implements Closeable {
   private int mostLines = MIN_HISTORY_LINES;
   private Optional<String> foreignOwner = Optional.empty();
 
-  private Catalogue(Path file) {
+  private Catalog(Path file) {
     this.file = file;
     this.uuid = nameBasedUuid("lumeo pool " + file.toAbsolutePath());
   }
 
-  /// Reads the catalogue; a missing one is empty.
+  /// Reads the catalog; a missing one is empty.
   ///
   /// @throws StorageException.Damaged if the file is something else
   /// @throws StorageException.Unsupported if a newer Lumeo wrote it
-  public static Catalogue open(Path file) throws IOException {
-    var catalogue = new Catalogue(file);
-    catalogue.load(catalogue.readFile());
-    return catalogue;
+  public static Catalog open(Path file) throws IOException {
+    var catalog = new Catalog(file);
+    catalog.load(catalog.readFile());
+    return catalog;
   }
 
-  /// The owner of its folder, if that is neither the caller nor root.
+  /// The owner of its directory, if that is neither the caller nor root.
   Optional<String> foreignOwner() {
     return foreignOwner;
   }
 
   private byte[] readFile() throws IOException {
-    try (var folder = TrustedFolder.around(file)) {
-      foreignOwner = folder.foreignOwner();
-      return folder.read(fileName(), MAX_BYTES);
+    try (var dir = TrustedDirectory.around(file)) {
+      foreignOwner = dir.foreignOwner();
+      return dir.read(fileName(), MAX_BYTES);
     } catch (NoSuchFileException _) {
       return new byte[0];
     }
@@ -206,7 +206,7 @@ public final class Catalogue implements Closeable {
       next = stop + 1;
       note = null; // it counts only as the last line
       if (stop == content.length || !isWhole(content, begin, stop)) {
-        requireCatalogue(begin > 0, content);
+        requireCatalog(begin > 0, content);
         damaged++;
         continue;
       }
@@ -249,11 +249,11 @@ public final class Catalogue implements Closeable {
   }
 
   /// A file whose first line is not ours is foreign, unless it is the beginning of ours.
-  private void requireCatalogue(boolean hasHeader, byte[] content) throws StorageException {
+  private void requireCatalog(boolean hasHeader, byte[] content) throws StorageException {
     var text = new String(content, StandardCharsets.UTF_8);
     if (!hasHeader && !line(HEADER).startsWith(text)) {
       throw new StorageException.Damaged(
-          "%s is not a Lumeo catalogue; move it away, and volumes will appear as thin-<id>"
+          "%s is not a Lumeo catalog; move it away, and volumes will appear as thin-<id>"
               .formatted(file));
     }
   }
@@ -261,7 +261,7 @@ public final class Catalogue implements Closeable {
   private void take(String record) throws StorageException {
     if (lines++ == 0 && !isHeader(record)) {
       throw new StorageException.Damaged(
-          "%s does not begin as a Lumeo catalogue; move it away, and volumes will appear as thin-<id>"
+          "%s does not begin as a Lumeo catalog; move it away, and volumes will appear as thin-<id>"
               .formatted(file));
     }
     try {
@@ -280,7 +280,7 @@ public final class Catalogue implements Closeable {
   }
 
   private static boolean isHeader(String record) {
-    return record.startsWith("lumeo-catalogue ");
+    return record.startsWith("lumeo-catalog ");
   }
 
   private void takeRecord(String record) throws StorageException {
@@ -315,7 +315,7 @@ public final class Catalogue implements Closeable {
         wholeHistory |= changeCount < 0;
         uuid = UUID.fromString(required(fields, "uuid"));
       }
-      case "lumeo-catalogue" -> {
+      case "lumeo-catalog" -> {
         if (!record.equals(HEADER)) {
           throw new StorageException.Unsupported(
               "%s was written by a newer Lumeo (%s); open the pool with that one"
@@ -504,8 +504,8 @@ public final class Catalogue implements Closeable {
   /// Replaces what follows the journal, durably.
   private void replaceTail(byte[] bytes) throws IOException {
     toItsEnd(() -> {
-      try (var folder = TrustedFolder.around(file);
-          var to = folder.openFile(fileName(), StandardOpenOption.WRITE)) {
+      try (var dir = TrustedDirectory.around(file);
+          var to = dir.openFile(fileName(), StandardOpenOption.WRITE)) {
         to.truncate(end);
         writeFully(to, bytes, end);
         to.force(false);
@@ -566,9 +566,9 @@ public final class Catalogue implements Closeable {
   private void append(byte[] bytes) throws IOException {
     var to = channel;
     if (to == null) {
-      try (var folder = TrustedFolder.around(file)) {
-        folder.delete(temporaryName());
-        to = folder.openFile(fileName(), StandardOpenOption.WRITE);
+      try (var dir = TrustedDirectory.around(file)) {
+        dir.delete(temporaryName());
+        to = dir.openFile(fileName(), StandardOpenOption.WRITE);
       }
       channel = to;
     }
@@ -662,16 +662,16 @@ public final class Catalogue implements Closeable {
 
   /// Returns the new file, open for writing.
   private FileChannel replaceFile(byte[] bytes) throws IOException {
-    try (var folder = TrustedFolder.around(file)) {
-      var fresh = folder.create(temporaryName(), TrustedFolder.READABLE);
+    try (var dir = TrustedDirectory.around(file)) {
+      var fresh = dir.create(temporaryName(), TrustedDirectory.READABLE);
       try {
         writeFully(fresh, bytes, 0);
         fresh.force(true);
-        folder.rename(temporaryName(), fileName());
+        dir.rename(temporaryName(), fileName());
         return fresh;
       } catch (IOException e) {
         fresh.close();
-        folder.delete(temporaryName());
+        dir.delete(temporaryName());
         throw e;
       }
     }

@@ -23,19 +23,19 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.function.Consumer;
 
-/// The files of a cluster, mounted as a folder for the user of this process. Files are read
+/// The files of a cluster, mounted as a directory for the user of this process. Files are read
 /// anywhere and written from start to end; one is stored, whole, when it is closed.
 ///
 /// One thread opens, serves and closes it; any may [#stop] it.
-public final class FolderMount implements Closeable {
-  private static final System.Logger LOG = System.getLogger(FolderMount.class.getName());
+public final class DirectoryMount implements Closeable {
+  private static final System.Logger LOG = System.getLogger(DirectoryMount.class.getName());
 
   /// A write, and room for its headers.
   private static final int REQUEST_BYTES = Replies.MAX_WRITE_BYTES + 4096;
 
   private static final String OPTIONS = "fsname=lumeo,subtype=lumeo,default_permissions";
 
-  private final Path folder;
+  private final Path directory;
   private final FuseDevice device;
   private final Session session;
 
@@ -46,33 +46,34 @@ public final class FolderMount implements Closeable {
   private boolean stopped;
   private boolean unmounted;
 
-  private FolderMount(
-      FileStore files, String prefix, Path folder, boolean readOnly, Consumer<String> warnings)
+  private DirectoryMount(
+      FileStore files, String prefix, Path directory, boolean readOnly, Consumer<String> warnings)
       throws IOException {
     var self = Path.of("/proc/self");
     var replies =
         new Replies(
             (int) Files.getAttribute(self, "unix:uid"), (int) Files.getAttribute(self, "unix:gid"));
     var processes = new ProcFileSystem(helpers);
-    this.folder = folder;
+    this.directory = directory;
     session =
         new Session(files, prefix, replies, processes, helpers, InstantSource.system(), warnings);
-    device = FuseDevice.mount(folder, OPTIONS + (readOnly ? ",ro" : ""));
+    device = FuseDevice.mount(directory, OPTIONS + (readOnly ? ",ro" : ""));
   }
 
-  /// Mounts. Programs that use the folder wait until [#serve] is called.
+  /// Mounts. Programs that use the directory wait until [#serve] is called.
   ///
   /// @param prefix of the paths that are shown: empty, or ending with `/`
   /// @param warnings is told, on any thread, why a program's call has failed
-  /// @throws StorageException if `folder` is no empty folder, or FUSE is missing or not allowed
-  public static FolderMount open(
-      FileStore files, String prefix, Path folder, boolean readOnly, Consumer<String> warnings)
+  /// @throws StorageException if `directory` is no empty directory, or FUSE is missing or not
+  ///   allowed
+  public static DirectoryMount open(
+      FileStore files, String prefix, Path directory, boolean readOnly, Consumer<String> warnings)
       throws IOException {
-    requireEmpty(folder);
-    return new FolderMount(files, prefix, folder.toRealPath(), readOnly, warnings);
+    requireEmpty(directory);
+    return new DirectoryMount(files, prefix, directory.toRealPath(), readOnly, warnings);
   }
 
-  /// Answers the kernel until the folder is unmounted, or until [#stop].
+  /// Answers the kernel until the directory is unmounted, or until [#stop].
   public void serve() throws IOException {
     try (var arena = Arena.ofConfined()) {
       var buffer = arena.allocate(REQUEST_BYTES);
@@ -99,7 +100,7 @@ public final class FolderMount implements Closeable {
   }
 
   /// Answers the requests that it has taken, drops the files that are still being written, and
-  /// unmounts, also if the folder is in use.
+  /// unmounts, also if the directory is in use.
   @Override
   public void close() throws IOException {
     stop();
@@ -112,20 +113,22 @@ public final class FolderMount implements Closeable {
     }
   }
 
-  private static void requireEmpty(Path folder) throws IOException {
-    try (var entries = Files.newDirectoryStream(folder)) {
+  private static void requireEmpty(Path directory) throws IOException {
+    try (var entries = Files.newDirectoryStream(directory)) {
       if (entries.iterator().hasNext()) {
         throw new StorageException.InvalidArgument(
-            folder + " is not empty, and a mount would hide what is in it; name an empty folder");
+            directory
+                + " is not empty, and a mount would hide what is in it; name an empty directory");
       }
     } catch (NoSuchFileException | NotDirectoryException _) {
-      throw new StorageException.NotFound("there is no folder %s; make it first".formatted(folder));
+      throw new StorageException.NotFound(
+          "there is no directory %s; make it first".formatted(directory));
     } catch (AccessDeniedException _) {
-      throw StorageException.Denied.to(folder);
+      throw StorageException.Denied.to(directory);
     } catch (FileSystemException e) {
       throw new StorageException.Failed(
           "%s cannot be read: %s; if a mount there was killed, clear it with 'fusermount3 -u'"
-              .formatted(folder, e.getReason()),
+              .formatted(directory, e.getReason()),
           e);
     }
   }
@@ -152,7 +155,7 @@ public final class FolderMount implements Closeable {
 
   private void unmount() throws IOException {
     try {
-      var command = Command.of("fusermount3", "-u", "-z", "--", folder.toString());
+      var command = Command.of("fusermount3", "-u", "-z", "--", directory.toString());
       var result = LocalCommands.direct().run(command);
       if (result.exit() != 0) {
         throw notUnmounted(result.stderr().strip());
@@ -168,7 +171,7 @@ public final class FolderMount implements Closeable {
   private StorageException notUnmounted(String why) {
     return new StorageException.Failed(
         "%s is served no more, but could not be unmounted: %s; try 'umount'"
-            .formatted(folder, why));
+            .formatted(directory, why));
   }
 
   private static ExecutorService threads(String name) {

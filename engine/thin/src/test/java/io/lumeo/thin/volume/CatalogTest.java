@@ -32,20 +32,20 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-class CatalogueTest {
+class CatalogTest {
   private static final List<Volume.Kind> KINDS = List.of(Volume.Kind.values());
 
-  @TempDir private Path folder;
+  @TempDir private Path directory;
 
   private Path file;
 
   @BeforeEach
   void name() {
-    file = folder.resolve("catalogue");
+    file = directory.resolve("catalog");
   }
 
-  private static Catalogue.Entry entry(int id, String name) {
-    return new Catalogue.Entry(
+  private static Catalog.Entry entry(int id, String name) {
+    return new Catalog.Entry(
         new Volume(
             name,
             new ThinId(id),
@@ -61,14 +61,14 @@ class CatalogueTest {
         id % 2 == 0 ? null : new ThinId(id / 2));
   }
 
-  private static Map<ThinId, Catalogue.Entry> content(Catalogue catalogue) {
-    var content = new HashMap<ThinId, Catalogue.Entry>();
-    catalogue.entries().forEach(entry -> content.put(entry.volume().id(), entry));
+  private static Map<ThinId, Catalog.Entry> content(Catalog catalog) {
+    var content = new HashMap<ThinId, Catalog.Entry>();
+    catalog.entries().forEach(entry -> content.put(entry.volume().id(), entry));
     return content;
   }
 
-  private Catalogue open() throws IOException {
-    return Catalogue.open(file);
+  private Catalog open() throws IOException {
+    return Catalog.open(file);
   }
 
   /// A line as it must be, written down here once more.
@@ -82,13 +82,13 @@ class CatalogueTest {
   void aVolumeKeepsItsUuidWhenTheFileIsMoved() throws IOException {
     var volume = entry(1, "v").volume();
     String uuid;
-    try (var catalogue = open()) {
-      catalogue.put(List.of(entry(1, "v")));
-      uuid = catalogue.uuid(volume);
+    try (var catalog = open()) {
+      catalog.put(List.of(entry(1, "v")));
+      uuid = catalog.uuid(volume);
     }
     file = Files.move(file, file.resolveSibling("moved"));
-    try (var catalogue = open()) {
-      assertThat(catalogue.uuid(volume)).isEqualTo(uuid);
+    try (var catalog = open()) {
+      assertThat(catalog.uuid(volume)).isEqualTo(uuid);
     }
   }
 
@@ -105,56 +105,56 @@ class CatalogueTest {
             new AutoExtension(1, 2),
             3,
             java.time.Duration.ofSeconds(30));
-    try (var catalogue = open()) {
+    try (var catalog = open()) {
       for (int id = 0; id < 40; id++) {
-        catalogue.put(List.of(entry(id, "v" + id)));
+        catalog.put(List.of(entry(id, "v" + id)));
       }
-      catalogue.setOptions(options);
+      catalog.setOptions(options);
     }
-    try (var catalogue = open()) {
-      assertThat(catalogue.entries()).hasSize(40);
-      assertThat(catalogue.entries())
+    try (var catalog = open()) {
+      assertThat(catalog.entries()).hasSize(40);
+      assertThat(catalog.entries())
           .allSatisfy(entry ->
               assertThat(entry)
                   .isEqualTo(entry(entry.volume().id().value(), entry.volume().name())));
-      assertThat(catalogue.options()).isEqualTo(options);
+      assertThat(catalog.options()).isEqualTo(options);
     }
   }
 
   @Test
   void openingAndReadingWritesNothing() throws IOException {
-    try (var catalogue = open()) {
-      assertThat(catalogue.entries()).isEmpty();
-      assertThat(catalogue.options()).isEqualTo(PoolOptions.DEFAULT);
-      catalogue.drop(List.of());
-      catalogue.put(List.of());
+    try (var catalog = open()) {
+      assertThat(catalog.entries()).isEmpty();
+      assertThat(catalog.options()).isEqualTo(PoolOptions.DEFAULT);
+      catalog.drop(List.of());
+      catalog.put(List.of());
     }
-    assertThat(folder).isEmptyDirectory();
+    assertThat(directory).isEmptyDirectory();
 
-    try (var catalogue = open()) {
-      catalogue.put(List.of(entry(1, "v")));
+    try (var catalog = open()) {
+      catalog.put(List.of(entry(1, "v")));
     }
     Files.write(
         file, "torn".getBytes(StandardCharsets.UTF_8), java.nio.file.StandardOpenOption.APPEND);
     var before = Files.readAllBytes(file);
     open().close();
     assertThat(file).hasBinaryContent(before);
-    assertThat(folder.toFile().list()).containsExactly("catalogue");
+    assertThat(directory.toFile().list()).containsExactly("catalog");
   }
 
   /// A random history; then the power is cut after every byte.
   @SeededTest(seeds = 1, nightly = 3)
   void cutAfterAnyByteItSaysWhatWasSaidBefore(Random random) throws IOException {
-    var states = new TreeMap<Long, Map<ThinId, Catalogue.Entry>>();
-    try (var catalogue = open()) {
+    var states = new TreeMap<Long, Map<ThinId, Catalog.Entry>>();
+    try (var catalog = open()) {
       for (int step = 0; step < Repetitions.of(12, 60); step++) {
         int id = random.nextInt(12);
         switch (random.nextInt(4)) {
-          case 0 -> catalogue.drop(List.of(new ThinId(id)));
-          case 1 -> catalogue.setOptions(PoolOptions.DEFAULT.withLowWaterBlocks(id));
-          default -> catalogue.put(List.of(entry(id, "v" + step)));
+          case 0 -> catalog.drop(List.of(new ThinId(id)));
+          case 1 -> catalog.setOptions(PoolOptions.DEFAULT.withLowWaterBlocks(id));
+          default -> catalog.put(List.of(entry(id, "v" + step)));
         }
-        states.put(Files.size(file), content(catalogue));
+        states.put(Files.size(file), content(catalog));
       }
     }
     var whole = Files.readAllBytes(file);
@@ -162,22 +162,22 @@ class CatalogueTest {
     for (int length = 0; length <= whole.length; length++) {
       Files.write(file, Arrays.copyOf(whole, length));
       var before = states.floorEntry((long) length);
-      Map<ThinId, Catalogue.Entry> expected = before == null ? Map.of() : before.getValue();
-      try (var catalogue = open()) {
-        assertThat(content(catalogue)).as("cut at %d", length).isEqualTo(expected);
-        catalogue.put(List.of(added));
+      Map<ThinId, Catalog.Entry> expected = before == null ? Map.of() : before.getValue();
+      try (var catalog = open()) {
+        assertThat(content(catalog)).as("cut at %d", length).isEqualTo(expected);
+        catalog.put(List.of(added));
       }
-      try (var catalogue = open()) {
-        assertThat(catalogue.entries()).hasSize(expected.size() + 1).contains(added);
+      try (var catalog = open()) {
+        assertThat(catalog.entries()).hasSize(expected.size() + 1).contains(added);
       }
     }
   }
 
   @Test
   void aDamagedLineLosesItselfAlone() throws IOException {
-    try (var catalogue = open()) {
+    try (var catalog = open()) {
       for (int id = 0; id < 20; id++) {
-        catalogue.put(List.of(entry(id, "v" + id)));
+        catalog.put(List.of(entry(id, "v" + id)));
       }
     }
     var lines = Files.readAllLines(file);
@@ -186,13 +186,13 @@ class CatalogueTest {
     damaged.set(9, "");
     Files.write(file, damaged);
 
-    try (var catalogue = open()) {
-      assertThat(catalogue.entries()).hasSize(18);
-      catalogue.put(List.of(entry(50, "new")));
+    try (var catalog = open()) {
+      assertThat(catalog.entries()).hasSize(18);
+      catalog.put(List.of(entry(50, "new")));
     }
     assertThat(Files.readAllLines(file)).as("in order again").doesNotContain("").hasSize(21);
-    try (var catalogue = open()) {
-      assertThat(catalogue.entries()).hasSize(19);
+    try (var catalog = open()) {
+      assertThat(catalog.entries()).hasSize(19);
     }
   }
 
@@ -201,7 +201,7 @@ class CatalogueTest {
       strings = {
         "x",
         "[Unit]\nDescription=foreign",
-        "00000000 lumeo-catalogue 2\n",
+        "00000000 lumeo-catalog 2\n",
         "\n\n",
         "\u0000"
       })
@@ -210,16 +210,16 @@ class CatalogueTest {
 
     assertThatThrownBy(this::open)
         .isInstanceOf(StorageException.Damaged.class)
-        .hasMessageContaining("is not a Lumeo catalogue");
+        .hasMessageContaining("is not a Lumeo catalog");
     assertThat(file).hasContent(content);
   }
 
   @Test
   void whatANewerLumeoWroteIsRefused() throws IOException {
-    Files.writeString(file, line("lumeo-catalogue 3"));
+    Files.writeString(file, line("lumeo-catalog 3"));
     assertThatThrownBy(this::open).isInstanceOf(StorageException.Unsupported.class);
 
-    Files.writeString(file, line("lumeo-catalogue 2") + line("encrypt id=7"));
+    Files.writeString(file, line("lumeo-catalog 2") + line("encrypt id=7"));
     assertThatThrownBy(this::open)
         .isInstanceOf(StorageException.Unsupported.class)
         .hasMessageContaining("'encrypt'");
@@ -240,7 +240,7 @@ class CatalogueTest {
         "options zero=true"
       })
   void aLineThatMakesNoSenseIsToldByItsNumber(String record) throws IOException {
-    Files.writeString(file, line("lumeo-catalogue 2") + line(record));
+    Files.writeString(file, line("lumeo-catalog 2") + line(record));
 
     assertThatThrownBy(this::open)
         .isInstanceOf(StorageException.Damaged.class)
@@ -258,15 +258,15 @@ class CatalogueTest {
   void everyChangeIsCountedThoughHistoryIsForgotten() throws IOException {
     long changes = 0;
     for (int round = 0; round < 5; round++) {
-      try (var catalogue = open()) {
-        assertThat(catalogue.changeCount()).isEqualTo(changes);
+      try (var catalog = open()) {
+        assertThat(catalog.changeCount()).isEqualTo(changes);
         for (int i = 0; i < 300; i++) {
-          catalogue.put(List.of(entry(i % 3, "v" + i)));
+          catalog.put(List.of(entry(i % 3, "v" + i)));
         }
-        catalogue.drop(List.of(new ThinId(0), new ThinId(1)));
-        catalogue.setOptions(PoolOptions.DEFAULT.withLowWaterBlocks(round));
+        catalog.drop(List.of(new ThinId(0), new ThinId(1)));
+        catalog.setOptions(PoolOptions.DEFAULT.withLowWaterBlocks(round));
         changes += 303;
-        assertThat(catalogue.changeCount()).isEqualTo(changes);
+        assertThat(catalog.changeCount()).isEqualTo(changes);
       }
     }
     assertThat(Files.readAllLines(file)).hasSizeLessThan(600);
@@ -276,164 +276,164 @@ class CatalogueTest {
   void aNoteIsNoChangeAndIsCutOffByTheNextChangeOrCommit() throws IOException {
     var note = new ClosingNote(5, 6, Map.of(5L, -1, 6L, 7));
     String journal;
-    try (var catalogue = open()) {
-      catalogue.put(List.of(entry(1, "v")));
+    try (var catalog = open()) {
+      catalog.put(List.of(entry(1, "v")));
       journal = Files.readString(file);
-      catalogue.writeNote(note);
+      catalog.writeNote(note);
     }
     var noted = journal + line("closed checksums=5:ffffffff,6:7 details-root=6 mapping-root=5");
     assertThat(file).content().isEqualTo(noted);
-    try (var catalogue = open()) {
-      assertThat(catalogue.note()).isEqualTo(note);
-      assertThat(catalogue.changeCount()).isOne();
-      assertThat(catalogue.isNoteDue()).isFalse();
-      catalogue.withdrawNote();
+    try (var catalog = open()) {
+      assertThat(catalog.note()).isEqualTo(note);
+      assertThat(catalog.changeCount()).isOne();
+      assertThat(catalog.isNoteDue()).isFalse();
+      catalog.withdrawNote();
       assertThat(file).content().isEqualTo(journal);
-      catalogue.writeNote(note);
+      catalog.writeNote(note);
     }
-    try (var catalogue = open()) {
-      catalogue.drop(List.of(new ThinId(1)));
-      catalogue.withdrawNote();
+    try (var catalog = open()) {
+      catalog.drop(List.of(new ThinId(1)));
+      catalog.withdrawNote();
       assertThat(file).content().isEqualTo(journal + line("drop 1"));
     }
     for (var more : List.of(line("drop 1"), "cut")) {
       Files.writeString(file, noted + more);
-      try (var catalogue = open()) {
-        assertThat(catalogue.note()).isNull();
+      try (var catalog = open()) {
+        assertThat(catalog.note()).isNull();
       }
     }
   }
 
   @Test
   void whereHistoryIsForgottenAnUnknownDeviceCountsAsDeleted() throws IOException {
-    try (var catalogue = open()) {
-      catalogue.put(List.of(entry(1, "v"), entry(2, "w")));
-      catalogue.drop(List.of(new ThinId(2)));
+    try (var catalog = open()) {
+      catalog.put(List.of(entry(1, "v"), entry(2, "w")));
+      catalog.drop(List.of(new ThinId(2)));
     }
-    try (var catalogue = open()) {
-      assertThat(catalogue.countsAsDeleted(new ThinId(2))).isTrue();
-      assertThat(catalogue.countsAsDeleted(new ThinId(3))).isFalse();
-      catalogue.put(Collections.nCopies(300, entry(1, "v")));
+    try (var catalog = open()) {
+      assertThat(catalog.countsAsDeleted(new ThinId(2))).isTrue();
+      assertThat(catalog.countsAsDeleted(new ThinId(3))).isFalse();
+      catalog.put(Collections.nCopies(300, entry(1, "v")));
     }
-    try (var catalogue = open()) {
-      assertThat(catalogue.countsAsDeleted(new ThinId(2))).isTrue();
+    try (var catalog = open()) {
+      assertThat(catalog.countsAsDeleted(new ThinId(2))).isTrue();
     }
   }
 
   @Test
   void aRollbackIsKnownUntilItsEndIsWrittenDown() throws IOException {
-    var rollback = new Catalogue.Rollback(entry(1, "after"), 7);
-    try (var catalogue = open()) {
-      catalogue.put(List.of(entry(2, "other")));
-      catalogue.put(entry(1, "before"), rollback);
+    var rollback = new Catalog.Rollback(entry(1, "after"), 7);
+    try (var catalog = open()) {
+      catalog.put(List.of(entry(2, "other")));
+      catalog.put(entry(1, "before"), rollback);
       for (int i = 0; i < 600; i++) {
-        catalogue.put(List.of(entry(2, "other" + i)));
+        catalog.put(List.of(entry(2, "other" + i)));
       }
     }
-    try (var catalogue = open()) {
-      assertThat(catalogue.rollbacks()).containsExactly(rollback);
-      assertThat(catalogue.entry(new ThinId(1))).isEqualTo(entry(1, "before"));
-      assertThat(catalogue.changeCount()).isEqualTo(602);
+    try (var catalog = open()) {
+      assertThat(catalog.rollbacks()).containsExactly(rollback);
+      assertThat(catalog.entry(new ThinId(1))).isEqualTo(entry(1, "before"));
+      assertThat(catalog.changeCount()).isEqualTo(602);
 
-      catalogue.put(List.of(entry(1, "after")));
-      assertThat(catalogue.rollbacks()).isEmpty();
+      catalog.put(List.of(entry(1, "after")));
+      assertThat(catalog.rollbacks()).isEmpty();
     }
-    try (var catalogue = open()) {
-      assertThat(catalogue.rollbacks()).isEmpty();
-      assertThat(catalogue.entry(new ThinId(1))).isEqualTo(entry(1, "after"));
+    try (var catalog = open()) {
+      assertThat(catalog.rollbacks()).isEmpty();
+      assertThat(catalog.entry(new ThinId(1))).isEqualTo(entry(1, "after"));
     }
   }
 
   @Test
   void aDeletionIsKnownUntilItsDeviceIsDropped() throws IOException {
     var id = new ThinId(1);
-    try (var catalogue = open()) {
-      catalogue.put(List.of(entry(1, "v"), entry(2, "other")));
-      catalogue.beginDeletion(entry(1, "v"));
+    try (var catalog = open()) {
+      catalog.put(List.of(entry(1, "v"), entry(2, "other")));
+      catalog.beginDeletion(entry(1, "v"));
       for (int i = 0; i < 600; i++) {
-        catalogue.put(List.of(entry(1, "renamed" + i)));
+        catalog.put(List.of(entry(1, "renamed" + i)));
       }
     }
-    try (var catalogue = open()) {
-      assertThat(catalogue.isBeingDeleted(id)).isTrue();
-      assertThat(catalogue.isBeingDeleted(new ThinId(2))).isFalse();
-      assertThat(catalogue.changeCount()).isEqualTo(603);
-      catalogue.drop(List.of(id));
+    try (var catalog = open()) {
+      assertThat(catalog.isBeingDeleted(id)).isTrue();
+      assertThat(catalog.isBeingDeleted(new ThinId(2))).isFalse();
+      assertThat(catalog.changeCount()).isEqualTo(603);
+      catalog.drop(List.of(id));
     }
-    try (var catalogue = open()) {
-      assertThat(catalogue.isBeingDeleted(id)).isFalse();
-      assertThat(catalogue.entry(id)).isNull();
+    try (var catalog = open()) {
+      assertThat(catalog.isBeingDeleted(id)).isFalse();
+      assertThat(catalog.entry(id)).isNull();
     }
   }
 
   @Test
-  void aCatalogueThatCountedNothingYetIsCountedFromItsLines() throws IOException {
+  void aCatalogThatCountedNothingYetIsCountedFromItsLines() throws IOException {
     var entry = "put id=1 name=v size=512 kind=VOLUME transaction=0 time=0";
-    Files.writeString(file, line("lumeo-catalogue 2") + line(entry) + line("drop 1"));
-    try (var catalogue = open()) {
-      assertThat(catalogue.changeCount()).isEqualTo(2);
+    Files.writeString(file, line("lumeo-catalog 2") + line(entry) + line("drop 1"));
+    try (var catalog = open()) {
+      assertThat(catalog.changeCount()).isEqualTo(2);
     }
   }
 
   @Test
   void historyIsForgottenInTime() throws IOException {
-    try (var catalogue = open()) {
+    try (var catalog = open()) {
       for (int i = 0; i < 2000; i++) {
-        catalogue.put(List.of(entry(i % 3, "v" + i)));
+        catalog.put(List.of(entry(i % 3, "v" + i)));
       }
       assertThat(Files.readAllLines(file)).hasSizeLessThan(300);
-      assertThat(catalogue.entries()).hasSize(3);
+      assertThat(catalog.entries()).hasSize(3);
     }
-    try (var catalogue = open()) {
-      assertThat(catalogue.entries())
+    try (var catalog = open()) {
+      assertThat(catalog.entries())
           .extracting(entry -> entry.volume().name())
           .containsExactlyInAnyOrder("v1998", "v1999", "v1997");
     }
-    assertThat(folder.toFile().list()).containsExactly("catalogue");
+    assertThat(directory.toFile().list()).containsExactly("catalog");
   }
 
   /// The power was cut while the file was written anew beside itself.
   @Test
   void aLeftoverOfARewriteIsNoHarm() throws IOException {
-    try (var catalogue = open()) {
-      catalogue.put(List.of(entry(1, "v")));
+    try (var catalog = open()) {
+      catalog.put(List.of(entry(1, "v")));
     }
-    Files.writeString(folder.resolve("catalogue.new"), "half a l");
+    Files.writeString(directory.resolve("catalog.new"), "half a l");
 
-    try (var catalogue = open()) {
-      assertThat(catalogue.entries()).hasSize(1);
-      catalogue.put(List.of(entry(2, "w")));
+    try (var catalog = open()) {
+      assertThat(catalog.entries()).hasSize(1);
+      catalog.put(List.of(entry(2, "w")));
     }
-    assertThat(folder.toFile().list()).containsExactly("catalogue");
+    assertThat(directory.toFile().list()).containsExactly("catalog");
   }
 
   /// An interrupt closes the file that a thread is writing, be it written anew or appended to.
   @Test
   void whoIsInterruptedFindsThatOutAfterTheChange() throws IOException {
-    try (var catalogue = open()) {
+    try (var catalog = open()) {
       for (int id = 1; id <= 3; id++) {
         Thread.currentThread().interrupt();
-        catalogue.put(List.of(entry(id, "v" + id)));
+        catalog.put(List.of(entry(id, "v" + id)));
         assertThat(Thread.interrupted()).isTrue();
       }
     }
-    try (var catalogue = open()) {
-      assertThat(catalogue.entries()).hasSize(3);
-      assertThat(catalogue.changeCount()).isEqualTo(3);
+    try (var catalog = open()) {
+      assertThat(catalog.entries()).hasSize(3);
+      assertThat(catalog.changeCount()).isEqualTo(3);
     }
   }
 
   @Test
   void aFailedChangeChangesNothingAndTheNextPutsThingsInOrder() throws IOException {
-    try (var catalogue = Catalogue.open(folder.resolve("missing").resolve("catalogue"))) {
-      assertThatThrownBy(() -> catalogue.put(List.of(entry(1, "v"))))
+    try (var catalog = Catalog.open(directory.resolve("missing").resolve("catalog"))) {
+      assertThatThrownBy(() -> catalog.put(List.of(entry(1, "v"))))
           .isInstanceOf(IOException.class)
           .hasMessageContaining("could not be written");
-      assertThat(catalogue.entries()).isEmpty();
+      assertThat(catalog.entries()).isEmpty();
 
-      Files.createDirectory(folder.resolve("missing"));
-      catalogue.put(List.of(entry(1, "v")));
-      assertThat(Catalogue.open(folder.resolve("missing").resolve("catalogue")).entries())
+      Files.createDirectory(directory.resolve("missing"));
+      catalog.put(List.of(entry(1, "v")));
+      assertThat(Catalog.open(directory.resolve("missing").resolve("catalog")).entries())
           .hasSize(1);
     }
   }

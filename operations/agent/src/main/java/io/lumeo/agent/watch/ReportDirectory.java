@@ -9,18 +9,19 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 
-/// The folder of generated reports: `reports` in the state folder, readable by owner and group.
-record ReportFolder(Path folder) {
+/// The directory of generated reports: `reports` in the state directory, readable by owner and
+/// group.
+record ReportDirectory(Path directory) {
 
   /// Keeps a report; one of the same name is replaced as a whole.
   ///
   /// @return where it lies
   Path write(RunKey run, ReportSettings.Format format, String text) throws IOException {
-    Files.createDirectories(folder);
-    var file = folder.resolve(name(run, format));
+    Files.createDirectories(directory);
+    var file = directory.resolve(name(run, format));
     var next =
         Files.createTempFile(
-            folder,
+            directory,
             ".",
             ".new",
             PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-r-----")));

@@ -1,7 +1,7 @@
 package io.lumeo.cluster.node;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.block.TrustedFolder;
+import io.lumeo.block.TrustedDirectory;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
@@ -11,35 +11,36 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 
-/// Keeps a second process out of a folder, and leaves the number of this one in its file `pid`.
-public final class FolderLock implements Closeable {
+/// Keeps a second process out of a directory, and leaves the number of this one in its file `pid`.
+public final class DirectoryLock implements Closeable {
   private final FileChannel channel;
   private final Path pidFile;
 
-  private FolderLock(FileChannel channel, Path pidFile) {
+  private DirectoryLock(FileChannel channel, Path pidFile) {
     this.channel = channel;
     this.pidFile = pidFile;
   }
 
-  /// Takes the lock. The folder is made, for its owner alone, if it is not there.
+  /// Takes the lock. The directory is made, for its owner alone, if it is not there.
   ///
   /// @throws StorageException.Busy if another has it
-  public static FolderLock take(Path folder) throws IOException {
-    makePrivate(folder);
-    try (var trusted = TrustedFolder.open(folder)) {
+  public static DirectoryLock take(Path directory) throws IOException {
+    makePrivate(directory);
+    try (var trusted = TrustedDirectory.open(directory)) {
       trusted.requireOwn();
     }
     var channel =
         FileChannel.open(
-            folder.resolve("lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+            directory.resolve("lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
     try {
       if (!tryLock(channel)) {
         throw new StorageException.Busy(
             "%s is in use by the process whose number is in %s; stop that one first"
-                .formatted(folder, folder.resolve("pid")));
+                .formatted(directory, directory.resolve("pid")));
       }
-      return new FolderLock(
-          channel, Files.writeString(folder.resolve("pid"), ProcessHandle.current().pid() + "\n"));
+      return new DirectoryLock(
+          channel,
+          Files.writeString(directory.resolve("pid"), ProcessHandle.current().pid() + "\n"));
     } catch (IOException e) {
       channel.close();
       throw e;
@@ -53,13 +54,14 @@ public final class FolderLock implements Closeable {
     }
   }
 
-  static void makePrivate(Path folder) throws IOException {
-    var parent = folder.toAbsolutePath().getParent();
+  static void makePrivate(Path directory) throws IOException {
+    var parent = directory.toAbsolutePath().getParent();
     if (parent != null) {
       Files.createDirectories(parent);
     }
     Files.createDirectories(
-        folder, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
+        directory,
+        PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
   }
 
   private static boolean tryLock(FileChannel channel) throws IOException {

@@ -6,18 +6,18 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-class FolderRuleTest {
-  private final FolderRule outer =
-      new FolderRule("a/", Duration.ofDays(7), Duration.ZERO, Redundancy.DEFAULT);
-  private final FolderRule inner =
-      new FolderRule("a/b/", Duration.ZERO, Duration.ZERO, Redundancy.DEFAULT);
+class DirectoryRuleTest {
+  private final DirectoryRule outer =
+      new DirectoryRule("a/", Duration.ofDays(7), Duration.ZERO, Redundancy.DEFAULT);
+  private final DirectoryRule inner =
+      new DirectoryRule("a/b/", Duration.ZERO, Duration.ZERO, Redundancy.DEFAULT);
 
   @Test
   void theLongestPrefixDecides() {
     var rules = List.of(outer, inner);
-    assertThat(FolderRule.of("a/b/c", rules)).isEqualTo(inner);
-    assertThat(FolderRule.of("a/bc", rules)).isEqualTo(outer);
-    assertThat(FolderRule.of("b", rules)).isEqualTo(FolderRule.DEFAULT);
+    assertThat(DirectoryRule.of("a/b/c", rules)).isEqualTo(inner);
+    assertThat(DirectoryRule.of("a/bc", rules)).isEqualTo(outer);
+    assertThat(DirectoryRule.of("b", rules)).isEqualTo(DirectoryRule.DEFAULT);
   }
 
   @Test

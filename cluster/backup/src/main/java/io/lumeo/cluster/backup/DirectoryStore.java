@@ -1,6 +1,6 @@
 package io.lumeo.cluster.backup;
 
-import io.lumeo.block.TrustedFolder;
+import io.lumeo.block.TrustedDirectory;
 import io.lumeo.common.DurableFiles;
 import io.lumeo.common.Progress;
 import io.lumeo.common.Sha256;
@@ -18,74 +18,75 @@ import java.security.DigestInputStream;
 import java.util.HexFormat;
 import java.util.List;
 
-/// Backups in a folder, readable by its owner alone. They share files by hard links.
-record FolderStore(Path folder) implements BackupStore {
+/// Backups in a directory, readable by its owner alone. They share files by hard links.
+record DirectoryStore(Path directory) implements BackupStore {
   /// Where a backup grows. What an interrupted one has left there is deleted.
   private static final String UNFINISHED = "unfinished";
 
-  private static final List<String> SUBFOLDERS = List.of(SavedExtent.FOLDER, SavedMetadata.FOLDER);
+  private static final List<String> SUBDIRECTORIES =
+      List.of(SavedExtent.DIRECTORY, SavedMetadata.DIRECTORY);
 
   @Override
   public String place() {
-    return folder.toString();
+    return directory.toString();
   }
 
   @Override
   public String placeOf(String name) {
-    return folder.resolve(name).toString();
+    return directory.resolve(name).toString();
   }
 
   @Override
   public List<String> names(BackupKind kind) throws IOException {
-    if (!Files.isDirectory(folder)) {
+    if (!Files.isDirectory(directory)) {
       return List.of();
     }
-    try (var all = Files.list(folder)) {
+    try (var all = Files.list(directory)) {
       return all.map(path -> String.valueOf(path.getFileName())).toList();
     }
   }
 
   @Override
   public void putArchive(String name, byte[] content) throws IOException {
-    Folders.makePrivate(folder);
-    try (var trusted = TrustedFolder.open(folder)) {
-      trusted.write(name, content, TrustedFolder.PRIVATE);
+    Directories.makePrivate(directory);
+    try (var trusted = TrustedDirectory.open(directory)) {
+      trusted.write(name, content, TrustedDirectory.PRIVATE);
     }
-    DurableFiles.forceName(folder.resolve(name));
+    DurableFiles.forceName(directory.resolve(name));
   }
 
   @Override
   public byte[] archive(String name) throws IOException {
-    return Files.readAllBytes(folder.resolve(name));
+    return Files.readAllBytes(directory.resolve(name));
   }
 
   @Override
   public Contents contents(String name) {
-    return new Finished(folder.resolve(name));
+    return new Finished(directory.resolve(name));
   }
 
   @Override
   public Draft begin(Progress progress) throws IOException {
-    Folders.makePrivate(folder);
+    Directories.makePrivate(directory);
     requireOwn();
-    var draft = folder.resolve(UNFINISHED);
-    Folders.delete(draft);
-    Folders.makePrivate(draft);
-    for (var name : SUBFOLDERS) {
+    var draft = directory.resolve(UNFINISHED);
+    Directories.delete(draft);
+    Directories.makePrivate(draft);
+    for (var name : SUBDIRECTORIES) {
       Files.createDirectory(draft.resolve(name));
     }
-    return new Unfinished(folder, draft);
+    return new Unfinished(directory, draft);
   }
 
   /// Each loses its name first, so that half of one never looks whole.
   @Override
   public void delete(BackupKind kind, List<String> names, Progress progress) throws IOException {
-    var expired = folder.resolve("expired_" + kind.prefix());
-    Folders.delete(expired);
+    var expired = directory.resolve("expired_" + kind.prefix());
+    Directories.delete(expired);
     for (var name : names) {
       requireOwn();
-      DurableFiles.rename(folder.resolve(name), expired);
-      Folders.delete(expired);
+      DurableFiles.rename(directory.resolve(name), expired);
+      Directories.delete(expired);
     }
   }
 
@@ -93,20 +94,20 @@ record FolderStore(Path folder) implements BackupStore {
   public void close() {}
 
   private void requireOwn() throws IOException {
-    try (var trusted = TrustedFolder.open(folder)) {
+    try (var trusted = TrustedDirectory.open(directory)) {
       trusted.requireOwn();
     }
   }
 
-  private record Finished(Path folder) implements Contents {
+  private record Finished(Path directory) implements Contents {
     @Override
     public InputStream open(String file) throws IOException {
-      return Files.newInputStream(folder.resolve(file));
+      return Files.newInputStream(directory.resolve(file));
     }
 
     @Override
     public long sizeBytes(String file) throws IOException {
-      return Files.size(folder.resolve(file));
+      return Files.size(directory.resolve(file));
     }
 
     @Override
@@ -121,7 +122,7 @@ record FolderStore(Path folder) implements BackupStore {
     }
   }
 
-  private record Unfinished(Path folder, Path draft) implements Draft {
+  private record Unfinished(Path directory, Path draft) implements Draft {
     @Override
     public void write(String file, Writer writer) throws IOException {
       var path = draft.resolve(file);
@@ -139,22 +140,22 @@ record FolderStore(Path folder) implements BackupStore {
 
     @Override
     public boolean share(String backup, String file) throws IOException {
-      Files.createLink(draft.resolve(file), folder.resolve(backup).resolve(file));
+      Files.createLink(draft.resolve(file), directory.resolve(backup).resolve(file));
       return true;
     }
 
     @Override
     public void publish(String name) throws IOException {
-      for (var each : SUBFOLDERS) {
+      for (var each : SUBDIRECTORIES) {
         force(draft.resolve(each));
       }
       force(draft);
-      DurableFiles.rename(draft, folder.resolve(name));
+      DurableFiles.rename(draft, directory.resolve(name));
     }
 
     @Override
     public void close() throws IOException {
-      Folders.delete(draft);
+      Directories.delete(draft);
     }
 
     private static void force(Path names) throws IOException {

@@ -2,7 +2,7 @@ package io.lumeo.cluster.network;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
-import io.lumeo.block.TrustedFolder;
+import io.lumeo.block.TrustedDirectory;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.common.DurableFiles;
 import io.lumeo.problem.RemedyAction;
@@ -13,7 +13,7 @@ import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 
 /// The files in which a node keeps its certificate and keys. Each is replaced atomically.
-record CredentialsFolder(Path path) {
+record CredentialsDirectory(Path path) {
   /// The authority's certificate.
   static final String AUTHORITY = "authority.pem";
 
@@ -41,8 +41,8 @@ record CredentialsFolder(Path path) {
   }
 
   <T> T read(String name, Parser<T> parser) throws IOException {
-    try (var folder = TrustedFolder.open(path)) {
-      return parser.parse(new String(folder.read(name, MAX_BYTES), US_ASCII));
+    try (var directory = TrustedDirectory.open(path)) {
+      return parser.parse(new String(directory.read(name, MAX_BYTES), US_ASCII));
     } catch (NoSuchFileException _) {
       throw new ClusterException(
           ClusterException.Code.NOT_FOUND,
@@ -57,17 +57,17 @@ record CredentialsFolder(Path path) {
           RemedyAction.CREATE_JOIN_TOKEN
               .of()
               .withInstruction(
-                  "move the folder away and join the cluster again with a token from '{command}'"));
+                  "move the directory away and join the cluster again with a token from '{command}'"));
     }
   }
 
   void write(String name, String text) throws IOException {
-    try (var folder = TrustedFolder.make(path)) {
-      folder.requireOwn();
-      folder.write(
+    try (var directory = TrustedDirectory.make(path)) {
+      directory.requireOwn();
+      directory.write(
           name,
           text.getBytes(US_ASCII),
-          name.equals(AUTHORITY) ? TrustedFolder.READABLE : TrustedFolder.PRIVATE);
+          name.equals(AUTHORITY) ? TrustedDirectory.READABLE : TrustedDirectory.PRIVATE);
     }
     DurableFiles.forceName(path.resolve(name));
   }

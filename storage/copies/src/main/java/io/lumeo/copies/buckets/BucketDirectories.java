@@ -2,7 +2,7 @@ package io.lumeo.copies.buckets;
 
 import io.lumeo.common.Progress;
 import io.lumeo.common.Sha256;
-import io.lumeo.copies.buckets.FolderIndex.Piece;
+import io.lumeo.copies.buckets.DirectoryIndex.Piece;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.CommandFailed;
 import io.lumeo.storage.StorageFailure.NotFound;
@@ -17,11 +17,12 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.random.RandomGenerator;
 
-/// Folders of files in an object store, which share the pieces that they have in common. A folder
-/// is there once its [FolderIndex] is, and never changes. `docs/design/copies-in-a-bucket.md`
-/// specifies them. Safe for use by several threads and processes.
-public final class BucketFolders {
-  private static final String FOLDERS = "folders/";
+/// Directories of files in an object store, which share the pieces that they have in common. A
+/// directory is there once its [DirectoryIndex] is, and never changes.
+/// `docs/design/copies-in-a-bucket.md` specifies them. Safe for use by several threads and
+/// processes.
+public final class BucketDirectories {
+  private static final String DIRECTORIES = "directories/";
   private static final String PIECES = "pieces/";
 
   private final ObjectStore store;
@@ -33,28 +34,30 @@ public final class BucketFolders {
   ///
   /// @param clock tells when a lock is to be renewed
   /// @param random names locks
-  public BucketFolders(ObjectStore store, InstantSource clock, RandomGenerator random) {
+  public BucketDirectories(ObjectStore store, InstantSource clock, RandomGenerator random) {
     this.store = store;
     this.damage = new DamageMarkers(store, PIECES);
     this.clock = clock;
     this.random = random;
   }
 
-  /// Those of all folders.
+  /// Those of all directories.
   public List<String> names() throws StorageFailure {
-    return store.list(FOLDERS).stream().map(it -> it.key().substring(FOLDERS.length())).toList();
+    return store.list(DIRECTORIES).stream()
+        .map(it -> it.key().substring(DIRECTORIES.length()))
+        .toList();
   }
 
-  /// Reads the index of a folder.
+  /// Reads the index of a directory.
   ///
-  /// @throws NotFound if there is no such folder
+  /// @throws NotFound if there is no such directory
   /// @throws CommandFailed if it is damaged
-  public FolderIndex index(String name) throws StorageFailure {
+  public DirectoryIndex index(String name) throws StorageFailure {
     var bytes =
         store
-            .get(FOLDERS + name, FolderIndex.MAX_BYTES)
+            .get(DIRECTORIES + name, DirectoryIndex.MAX_BYTES)
             .orElseThrow(() -> new NotFound("%s has no %s".formatted(store.name(), name)));
-    return FolderIndex.decode(bytes).orElseThrow(() -> damaged(FOLDERS + name));
+    return DirectoryIndex.decode(bytes).orElseThrow(() -> damaged(DIRECTORIES + name));
   }
 
   /// The proved content of a piece.
@@ -76,7 +79,7 @@ public final class BucketFolders {
     return sizes;
   }
 
-  /// Begins a new folder.
+  /// Begins a new directory.
   ///
   /// @param progress says whether to stop
   /// @throws StorageFailure.Busy while a deletion runs
@@ -91,11 +94,11 @@ public final class BucketFolders {
     }
   }
 
-  /// Deletes folders, and every piece that no other has, those of broken uploads too. If it fails
-  /// halfway, all other folders are whole and the next call frees the rest.
+  /// Deletes directories, and every piece that no other has, those of broken uploads too. If it
+  /// fails halfway, all other directories are whole and the next call frees the rest.
   ///
   /// @throws StorageFailure.Busy while an upload or another deletion runs
-  /// @throws CommandFailed before anything is deleted, if the index of another folder is damaged
+  /// @throws CommandFailed before anything is deleted, if the index of another directory is damaged
   public void delete(Collection<String> names, Progress progress) throws StorageFailure {
     try (var lock = BucketLock.take(store, BucketLock.Kind.DELETE, clock, random);
         var requests = new Requests(progress)) {
@@ -110,7 +113,7 @@ public final class BucketFolders {
       }
       lock.renew();
       for (var name : names) {
-        store.delete(FOLDERS + name);
+        store.delete(DIRECTORIES + name);
       }
       int done = 0;
       for (var sum : garbage) {
@@ -137,8 +140,8 @@ public final class BucketFolders {
     return new StorageFailure.Damaged(text, new StreamCorruptedException(key));
   }
 
-  /// A folder that is being written. Its pieces stay if it is given up, and are not sent again. For
-  /// one thread.
+  /// A directory that is being written. Its pieces stay if it is given up, and are not sent again.
+  /// For one thread.
   public final class Upload implements AutoCloseable {
     private final BucketLock lock;
     private final Map<String, Long> stored;
@@ -157,7 +160,7 @@ public final class BucketFolders {
 
     /// Begins to send a piece, unless the store has it.
     ///
-    /// @param content 1 to [FolderIndex#PIECE_BYTES]; it must not change any more
+    /// @param content 1 to [DirectoryIndex#PIECE_BYTES]; it must not change any more
     public Piece send(byte[] content) throws StorageFailure {
       lock.keep();
       var piece = new Piece(Sha256.hex(content), content.length);
@@ -184,16 +187,16 @@ public final class BucketFolders {
       return whole;
     }
 
-    /// Waits for all pieces, and then makes the folder appear.
+    /// Waits for all pieces, and then makes the directory appear.
     public void publish(String name) throws StorageFailure {
       requests.finish();
-      var index = new FolderIndex(files).encode();
-      if (index.length > FolderIndex.MAX_BYTES) {
+      var index = new DirectoryIndex(files).encode();
+      if (index.length > DirectoryIndex.MAX_BYTES) {
         throw new StorageFailure.Unsupported(
-            "%s has too many pieces for a bucket; take it into a folder".formatted(name));
+            "%s has too many pieces for a bucket; take it into a directory".formatted(name));
       }
       lock.renew();
-      store.put(FOLDERS + name, index);
+      store.put(DIRECTORIES + name, index);
       lock.renew();
     }
 

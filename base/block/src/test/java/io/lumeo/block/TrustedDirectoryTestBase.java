@@ -11,8 +11,8 @@ import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Set-up shared by [TrustedFolderTest] and [TrustedFolderIT].
-abstract class TrustedFolderTestBase {
+/// Set-up shared by [TrustedDirectoryTest] and [TrustedDirectoryIT].
+abstract class TrustedDirectoryTestBase {
 
   @TempDir Path scratch;
 
@@ -21,9 +21,9 @@ abstract class TrustedFolderTestBase {
   Path secret;
 
   @BeforeEach
-  void makeAFolder() throws IOException {
+  void makeADirectory() throws IOException {
     pool = scratch.resolve("pool");
-    TrustedFolder.make(pool).close();
+    TrustedDirectory.make(pool).close();
     Files.setAttribute(pool, "unix:mode", 0755);
     file = pool.resolve("file");
     secret =
@@ -33,10 +33,10 @@ abstract class TrustedFolderTestBase {
 
   void assertFileIsRefused(String reason) throws IOException {
     var message = file + " " + reason;
-    try (var folder = TrustedFolder.open(pool)) {
-      assertDenied(() -> folder.read("file", 9), message);
-      assertDenied(() -> folder.openFile("file", StandardOpenOption.WRITE), message);
-      assertDenied(() -> folder.openDevice("file", READ_WRITE), message);
+    try (var directory = TrustedDirectory.open(pool)) {
+      assertDenied(() -> directory.read("file", 9), message);
+      assertDenied(() -> directory.openFile("file", StandardOpenOption.WRITE), message);
+      assertDenied(() -> directory.openDevice("file", READ_WRITE), message);
     }
   }
 

@@ -31,16 +31,16 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 
-/// The way to the files in a pool's folder, which may be another user's.
+/// The way to the files in a pool's directory, which may be another user's.
 ///
-/// A file is used only if it is a regular file, no link, and belongs to the folder's owner, the
-/// caller or root. A symbolic link on the way to the folder must belong to one of these too. A lock
-/// may also be of a group that can write the folder. Anything else is refused with
+/// A file is used only if it is a regular file, no link, and belongs to the directory's owner, the
+/// caller or root. A symbolic link on the way to the directory must belong to one of these too. A
+/// lock may also be of a group that can write the directory. Anything else is refused with
 /// [StorageException.Denied]; what is missing, with [NoSuchFileException].
 ///
-/// The folder is held open and its files are reached through it, with `O_NOFOLLOW`: putting a link
-/// in the place of either after the check gains nothing. Safe for use by several threads.
-public final class TrustedFolder implements Closeable {
+/// The directory is held open and its files are reached through it, with `O_NOFOLLOW`: putting a
+/// link in the place of either after the check gains nothing. Safe for use by several threads.
+public final class TrustedDirectory implements Closeable {
   /// The permissions of a secret.
   public static final String PRIVATE = "rw-------";
 
@@ -55,71 +55,71 @@ public final class TrustedFolder implements Closeable {
   private static final List<UserPrincipal> CALLER_AND_ROOT = callerAndRoot();
 
   private final Path path;
-  private final SecureDirectoryStream<Path> folder;
+  private final SecureDirectoryStream<Path> directory;
   private final PosixFileAttributes attributes;
 
   /// Whether nobody but the caller and root may be able to write its files.
   private final boolean exclusive;
 
-  private TrustedFolder(Path path, SecureDirectoryStream<Path> folder, boolean exclusive)
+  private TrustedDirectory(Path path, SecureDirectoryStream<Path> directory, boolean exclusive)
       throws IOException {
     this.path = path;
-    this.folder = folder;
-    this.attributes = folder.getFileAttributeView(PosixFileAttributeView.class).readAttributes();
+    this.directory = directory;
+    this.attributes = directory.getFileAttributeView(PosixFileAttributeView.class).readAttributes();
     this.exclusive = exclusive;
   }
 
-  /// Opens a folder, whoever owns it.
-  public static TrustedFolder open(Path path) throws IOException {
+  /// Opens a directory, whoever owns it.
+  public static TrustedDirectory open(Path path) throws IOException {
     var named = Files.readAttributes(path, PosixFileAttributes.class);
     if (!named.isDirectory()) {
-      throw new StorageException.InvalidArgument(path + " is not a folder; name that of a pool");
+      throw new StorageException.InvalidArgument(path + " is not a directory; name that of a pool");
     }
     var real = resolve(path.toAbsolutePath(), named.owner(), new ArrayList<>());
     return of(path, descend(real), named, false);
   }
 
-  /// Opens the folder that `file` is in.
-  public static TrustedFolder around(Path file) throws IOException {
+  /// Opens the directory that `file` is in.
+  public static TrustedDirectory around(Path file) throws IOException {
     return open(file.resolveSibling(""));
   }
 
-  /// Opens a folder, which is made with its parents if it is missing.
-  public static TrustedFolder make(Path path) throws IOException {
+  /// Opens a directory, which is made with its parents if it is missing.
+  public static TrustedDirectory make(Path path) throws IOException {
     Files.createDirectories(path, mode("rwxrwxr-x"));
     return open(path);
   }
 
-  /// The same for a folder that root shares with a service: each missing one is given to the owner
-  /// of the folder it is in, who could not use it otherwise.
-  public static TrustedFolder makeForOwner(Path path) throws IOException {
+  /// The same for a directory that root shares with a service: each missing one is given to the
+  /// owner of the directory it is in, who could not use it otherwise.
+  public static TrustedDirectory makeForOwner(Path path) throws IOException {
     var absolute = path.toAbsolutePath();
     var parent = absolute.getParent();
     if (parent != null && Files.notExists(absolute, NOFOLLOW_LINKS)) {
       try (var above = makeForOwner(parent)) {
         var name = String.valueOf(absolute.getFileName());
-        above.makeFolder(name, "rwxrwxr-x");
+        above.makeDirectory(name, "rwxrwxr-x");
         above.giveToOwner(name);
       }
     }
     return open(path);
   }
 
-  /// Opens a folder in this one that only the caller and root can write, as each of its files.
-  public TrustedFolder openExclusive(String name) throws IOException {
+  /// Opens a directory in this one that only the caller and root can write, as each of its files.
+  public TrustedDirectory openExclusive(String name) throws IOException {
     var found = requireOwn(name);
     if (!found.isDirectory()) {
-      throw refusal(name, "is not a folder");
+      throw refusal(name, "is not a directory");
     }
     requireUnshared(name, found);
-    var opened = at(name, file -> folder.newDirectoryStream(file, NOFOLLOW_LINKS));
+    var opened = at(name, file -> directory.newDirectoryStream(file, NOFOLLOW_LINKS));
     return of(path.resolve(name), opened, found, true);
   }
 
-  /// Makes a folder in this one, unless the name is taken.
+  /// Makes a directory in this one, unless the name is taken.
   ///
   /// @param permissions as `ls` writes them, before the umask
-  public void makeFolder(String name, String permissions) throws IOException {
+  public void makeDirectory(String name, String permissions) throws IOException {
     try {
       Files.createDirectory(path.resolve(name), mode(permissions));
     } catch (FileAlreadyExistsException _) {
@@ -149,13 +149,13 @@ public final class TrustedFolder implements Closeable {
     return foreignOwner().isPresent() || othersCanWrite(attributes);
   }
 
-  /// Refuses a folder in which another user can replace the caller's files. Its group is left to
-  /// the owner's judgement.
+  /// Refuses a directory in which another user can replace the caller's files. Its group is left to
+  /// the owner's judgment.
   public void requireOwn() throws IOException {
     var owner = foreignOwner();
     if (owner.isPresent()) {
       throw new StorageException.Denied(
-          "%s belongs to user %s, who can replace every file in it; run this as that user, or take the folder over with 'chown -R'"
+          "%s belongs to user %s, who can replace every file in it; run this as that user, or take the directory over with 'chown -R'"
               .formatted(path, owner.get()));
     }
     if (attributes.permissions().contains(OTHERS_WRITE)
@@ -166,8 +166,9 @@ public final class TrustedFolder implements Closeable {
     }
   }
 
-  /// Checks a file or folder that others will open by its path, such as SQLite: it is the caller's
-  /// or root's, and no link. That stays true only in a folder that passes [#requireOwn()].
+  /// Checks a file or directory that others will open by its path, such as SQLite: it is the
+  /// caller's or root's, and no link. That stays true only in a directory that passes
+  /// [#requireOwn()].
   public PosixFileAttributes requireOwn(String name) throws IOException {
     var found = checkEntry(name);
     if (!CALLER_AND_ROOT.contains(found.owner())) {
@@ -210,7 +211,7 @@ public final class TrustedFolder implements Closeable {
     return readChecked(name, maxBytes);
   }
 
-  /// The same for a file that may also be of a group that can write the folder.
+  /// The same for a file that may also be of a group that can write the directory.
   public byte[] readShared(String name, int maxBytes) throws IOException {
     checkShared(name);
     return readChecked(name, maxBytes);
@@ -247,7 +248,7 @@ public final class TrustedFolder implements Closeable {
 
   /// The names of all that is in it, sorted. Nothing of it is checked.
   public List<String> names() throws IOException {
-    try (var entries = at(".", folder::newDirectoryStream)) {
+    try (var entries = at(".", directory::newDirectoryStream)) {
       var names = new ArrayList<String>();
       entries.forEach(entry -> names.add(String.valueOf(entry.getFileName())));
       return names.stream().sorted().toList();
@@ -285,22 +286,22 @@ public final class TrustedFolder implements Closeable {
 
   private FileChannel openChecked(String name, StandardOpenOption access) throws IOException {
     return at(
-        name, file -> (FileChannel) folder.newByteChannel(file, Set.of(access, NOFOLLOW_LINKS)));
+        name, file -> (FileChannel) directory.newByteChannel(file, Set.of(access, NOFOLLOW_LINKS)));
   }
 
   /// Opens a file that is to be locked, for reading and writing. One that is missing is made, and
-  /// given to the folder's owner. It may be of a group that can write the folder.
+  /// given to the directory's owner. It may be of a group that can write the directory.
   public FileChannel openLock(String name) throws IOException {
     try {
       checkShared(name);
     } catch (NoSuchFileException _) {
       var creation = Set.of(StandardOpenOption.WRITE, StandardOpenOption.CREATE, NOFOLLOW_LINKS);
-      run(name, file -> folder.newByteChannel(file, creation, mode("rw-rw-r--")).close());
+      run(name, file -> directory.newByteChannel(file, creation, mode("rw-rw-r--")).close());
       giveToOwner(name);
       checkShared(name);
     }
     var options = Set.of(StandardOpenOption.READ, StandardOpenOption.WRITE, NOFOLLOW_LINKS);
-    return at(name, file -> (FileChannel) folder.newByteChannel(file, options));
+    return at(name, file -> (FileChannel) directory.newByteChannel(file, options));
   }
 
   /// Only root can.
@@ -310,7 +311,7 @@ public final class TrustedFolder implements Closeable {
       run(
           name,
           file ->
-              folder
+              directory
                   .getFileAttributeView(file, PosixFileAttributeView.class, NOFOLLOW_LINKS)
                   .setOwner(owner()));
     }
@@ -327,23 +328,24 @@ public final class TrustedFolder implements Closeable {
   public FileChannel create(String name, String permissions) throws IOException {
     delete(name);
     var options = Set.of(StandardOpenOption.WRITE, StandardOpenOption.CREATE_NEW);
-    return at(name, file -> (FileChannel) folder.newByteChannel(file, options, mode(permissions)));
+    return at(
+        name, file -> (FileChannel) directory.newByteChannel(file, options, mode(permissions)));
   }
 
   /// Renames a file in one step, over whatever has the new name.
   public void rename(String name, String newName) throws IOException {
-    run(newName, file -> folder.move(Path.of(name), folder, file));
+    run(newName, file -> directory.move(Path.of(name), directory, file));
   }
 
-  /// Moves a file in one step to another folder, over whatever has its name there.
-  public void move(String name, TrustedFolder to) throws IOException {
-    run(name, file -> folder.move(file, to.folder, file));
+  /// Moves a file in one step to another directory, over whatever has its name there.
+  public void move(String name, TrustedDirectory to) throws IOException {
+    run(name, file -> directory.move(file, to.directory, file));
   }
 
   /// Deletes a file or link, if there is one.
   public void delete(String name) throws IOException {
     try {
-      run(name, folder::deleteFile);
+      run(name, directory::deleteFile);
     } catch (NoSuchFileException _) {
       return; // as wanted
     }
@@ -351,12 +353,12 @@ public final class TrustedFolder implements Closeable {
 
   @Override
   public void close() throws IOException {
-    folder.close();
+    directory.close();
   }
 
-  // The way to the folder
+  // The way to the directory
 
-  /// The path without symbolic links. One of another user's may lead only to that user's folder.
+  /// The path without symbolic links. One of another user's may lead only to that user's directory.
   private static Path resolve(Path absolute, UserPrincipal owner, List<Path> followed)
       throws IOException {
     var real = Objects.requireNonNull(absolute.getRoot());
@@ -366,7 +368,7 @@ public final class TrustedFolder implements Closeable {
       if (found.isSymbolicLink()) {
         if (!isTrusted(found, owner)) {
           throw new StorageException.Denied(
-              "%s is a link of user %s to a folder of user %s, so it is not followed; name the folder itself"
+              "%s is a link of user %s to a directory of user %s, so it is not followed; name the directory itself"
                   .formatted(real, found.owner().getName(), owner.getName()));
         }
         followed.add(real);
@@ -387,7 +389,7 @@ public final class TrustedFolder implements Closeable {
       try (var above = descend(parent)) {
         return above.newDirectoryStream(real.getFileName(), NOFOLLOW_LINKS);
       } catch (AccessDeniedException _) {
-        // A folder that may be passed and not read, as many homes. Root never gets here.
+        // A directory that may be passed and not read, as many homes. Root never gets here.
       }
     }
     // On Linux every directory stream is a secure one.
@@ -395,11 +397,11 @@ public final class TrustedFolder implements Closeable {
   }
 
   /// Takes over what was opened, if it is what was checked.
-  private static TrustedFolder of(
+  private static TrustedDirectory of(
       Path path, SecureDirectoryStream<Path> opened, PosixFileAttributes checked, boolean exclusive)
       throws IOException {
     try {
-      var trusted = new TrustedFolder(path, opened, exclusive);
+      var trusted = new TrustedDirectory(path, opened, exclusive);
       requireSame(path, checked, trusted.attributes);
       return trusted;
     } catch (IOException | RuntimeException e) {
@@ -432,13 +434,13 @@ public final class TrustedFolder implements Closeable {
     return checkEntry(name, false);
   }
 
-  /// @param trustsGroup whether any owner will do for a file of the folder's group
+  /// @param trustsGroup whether any owner will do for a file of the directory's group
   private PosixFileAttributes checkEntry(String name, boolean trustsGroup) throws IOException {
     var found =
         at(
             name,
             file ->
-                folder
+                directory
                     .getFileAttributeView(file, PosixFileAttributeView.class, NOFOLLOW_LINKS)
                     .readAttributes());
     if (found.isSymbolicLink()) {
@@ -456,8 +458,8 @@ public final class TrustedFolder implements Closeable {
     return found;
   }
 
-  private static boolean isTrusted(PosixFileAttributes found, UserPrincipal ownerOfFolder) {
-    return found.owner().equals(ownerOfFolder) || CALLER_AND_ROOT.contains(found.owner());
+  private static boolean isTrusted(PosixFileAttributes found, UserPrincipal ownerOfDirectory) {
+    return found.owner().equals(ownerOfDirectory) || CALLER_AND_ROOT.contains(found.owner());
   }
 
   private void requireUnshared(String name, PosixFileAttributes found) throws StorageException {

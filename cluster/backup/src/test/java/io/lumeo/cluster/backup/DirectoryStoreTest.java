@@ -9,12 +9,12 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-class FolderStoreTest {
+class DirectoryStoreTest {
   @TempDir Path directory;
 
   @Test
   void anUnpublishedBackupIsInvisibleAndLeavesNothing() throws Exception {
-    try (var store = new FolderStore(directory);
+    try (var store = new DirectoryStore(directory);
         var draft = store.begin(Progress.none())) {
       draft.write("file", out -> out.write(1));
       assertThat(BackupKind.DATA.latestFirst(store)).isEmpty();
@@ -24,7 +24,7 @@ class FolderStoreTest {
 
   @Test
   void aSharedFileOutlivesTheBackupThatWroteIt() throws Exception {
-    try (var store = new FolderStore(directory)) {
+    try (var store = new DirectoryStore(directory)) {
       try (var draft = store.begin(Progress.none())) {
         draft.write("file", out -> out.write(1));
         draft.publish("old");

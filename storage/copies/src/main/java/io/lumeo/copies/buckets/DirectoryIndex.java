@@ -9,17 +9,17 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
 
-/// The stored form of one of the [BucketFolders]: the pieces of each file, as lines of text.
+/// The stored form of one of the [BucketDirectories]: the pieces of each file, as lines of text.
 ///
-/// @param files by their paths in the folder
-public record FolderIndex(SortedMap<String, List<Piece>> files) {
+/// @param files by their paths in the directory
+public record DirectoryIndex(SortedMap<String, List<Piece>> files) {
   /// Of a piece, unless it is the last of its file.
   public static final int PIECE_BYTES = 8 << 20;
 
   /// Bounds the memory that an index takes. Its pieces are about 20 TiB if all are full.
   static final int MAX_BYTES = 256 << 20;
 
-  private static final String HEAD = "lumeo folder 1\n";
+  private static final String HEAD = "lumeo directory 1\n";
   private static final int SUM_LINE_LENGTH = 65;
   private static final Pattern FILE = Pattern.compile("file (\\p{Graph}{1,200})");
   private static final Pattern PIECE = Pattern.compile("([0-9a-f]{64}) ([1-9]\\d{0,6})");
@@ -39,7 +39,7 @@ public record FolderIndex(SortedMap<String, List<Piece>> files) {
   }
 
   /// Empty unless it is well-formed and has its sum.
-  static Optional<FolderIndex> decode(byte[] bytes) {
+  static Optional<DirectoryIndex> decode(byte[] bytes) {
     var text = new String(bytes, StandardCharsets.US_ASCII);
     var body = text.substring(0, Math.max(0, text.length() - SUM_LINE_LENGTH));
     if (!body.startsWith(HEAD) || !text.endsWith(Sha256.hex(body) + "\n")) {
@@ -60,6 +60,6 @@ public record FolderIndex(SortedMap<String, List<Piece>> files) {
         return Optional.empty();
       }
     }
-    return Optional.of(new FolderIndex(files));
+    return Optional.of(new DirectoryIndex(files));
   }
 }

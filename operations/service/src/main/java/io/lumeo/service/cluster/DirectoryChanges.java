@@ -1,10 +1,10 @@
 package io.lumeo.service.cluster;
 
 import io.lumeo.cluster.files.FileStore;
+import io.lumeo.cluster.protocol.files.DirectoryRule;
 import io.lumeo.cluster.protocol.files.FileQuery;
 import io.lumeo.cluster.protocol.files.FileQuery.Scope;
 import io.lumeo.cluster.protocol.files.FileVersion;
-import io.lumeo.cluster.protocol.files.FolderRule;
 import io.lumeo.cluster.protocol.files.Precondition;
 import io.lumeo.common.Progress;
 import io.lumeo.common.text.Words;
@@ -16,15 +16,15 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
 
-/// Deletes or restores all files of a folder, one after another. They are counted first, and what
-/// is uploaded after that is left alone. A change that breaks off can be repeated.
-final class FolderChanges {
+/// Deletes or restores all files of a directory, one after another. They are counted first, and
+/// what is uploaded after that is left alone. A change that breaks off can be repeated.
+final class DirectoryChanges {
   /// What was done, for programs.
   ///
   /// @param files with `--now`, their versions
-  public record Changed(String folder, long files) {}
+  public record Changed(String directory, long files) {}
 
-  /// What a folder holds.
+  /// What a directory holds.
   private static final class Count {
     long files;
     long bytes;
@@ -38,14 +38,14 @@ final class FolderChanges {
   }
 
   private final FileStore files;
-  private final String folder;
+  private final String directory;
   private final Progress progress;
   private long done;
 
-  /// @param folder ends with a slash, or is empty for all files
-  FolderChanges(FileStore files, String folder, Progress progress) {
+  /// @param directory ends with a slash, or is empty for all files
+  DirectoryChanges(FileStore files, String directory, Progress progress) {
     this.files = files;
-    this.folder = folder;
+    this.directory = directory;
     this.progress = progress;
   }
 
@@ -55,7 +55,7 @@ final class FolderChanges {
     var fate =
         count.withoutTrash == 0
             ? "will be moved to the trash"
-            : "will be deleted, %d for good: their folder has no trash"
+            : "will be deleted, %d for good: their directory has no trash"
                 .formatted(count.withoutTrash);
     context.confirm(describe(count, "file") + " " + fate);
     return change(
@@ -93,11 +93,11 @@ final class FolderChanges {
 
   private String describe(Count count, String thing) {
     return "%s of /%s (%s)"
-        .formatted(FileDescriptions.count(count.files, thing), folder, Words.bytes(count.bytes));
+        .formatted(FileDescriptions.count(count.files, thing), directory, Words.bytes(count.bytes));
   }
 
   private String changed(String thing) {
-    return FileDescriptions.count(done, thing) + " of /" + folder;
+    return FileDescriptions.count(done, thing) + " of /" + directory;
   }
 
   private Count count(Scope scope) throws IOException {
@@ -110,7 +110,7 @@ final class FolderChanges {
           for (var version : versions) {
             count.bytes += version.sizeBytes();
             count.lastId = Math.max(count.lastId, version.id());
-            if (FolderRule.of(version.path(), rules).keepDeleted().isZero()) {
+            if (DirectoryRule.of(version.path(), rules).keepDeleted().isZero()) {
               count.withoutTrash++;
             }
           }
@@ -127,16 +127,16 @@ final class FolderChanges {
             if (!counted.isEmpty()) {
               step.take(counted);
               done += withBytes(counted);
-              progress.report("/" + folder, done, count.files);
+              progress.report("/" + directory, done, count.files);
             }
           });
-      return new Outcome(sentence.get(), new Changed(folder, done));
+      return new Outcome(sentence.get(), new Changed(directory, done));
     };
   }
 
   private void forEachPath(Scope scope, Step step) throws IOException {
     var versions = new ArrayList<FileVersion>();
-    for (var query = FileQuery.of(scope, folder, ""); query != null; ) {
+    for (var query = FileQuery.of(scope, directory, ""); query != null; ) {
       var page = files.list(query);
       for (var version : page.files()) {
         if (!versions.isEmpty() && !versions.getFirst().path().equals(version.path())) {

@@ -13,7 +13,7 @@ import java.nio.file.Path;
 import java.util.List;
 
 /// Runs `pool repair` and `pool restore`, and prints their reports.
-final class RecoveryDialogue {
+final class RecoveryDialog {
   private static final List<Column<Candidate>> CANDIDATES =
       List.of(
           Column.number("ROOT", Candidate::block),
@@ -37,7 +37,7 @@ final class RecoveryDialogue {
   private final RecoveryOptions options;
   private final Printer printer;
 
-  RecoveryDialogue(CliSession session, RecoveryOptions options) {
+  RecoveryDialog(CliSession session, RecoveryOptions options) {
     this.session = session;
     this.options = options;
     this.printer = options.output.to(session.console());
@@ -91,7 +91,7 @@ final class RecoveryDialogue {
     if (!report.candidates().isEmpty()) {
       printer.line(
           report.candidates().getFirst().noted()
-              ? "the root is known: the catalogue noted it when the pool was last closed; the first is taken, --root takes another:"
+              ? "the root is known: the catalog noted it when the pool was last closed; the first is taken, --root takes another:"
               : "the root was searched for, and may be of an earlier commit; the first is taken, --root takes another:");
       printer.table(report.candidates(), CANDIDATES);
     }

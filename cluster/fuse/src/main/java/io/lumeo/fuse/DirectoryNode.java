@@ -12,17 +12,17 @@ import java.util.Map;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/// A folder: the paths that begin alike. An empty file with the folder's own path, its marker,
-/// keeps its attributes and lets it be empty, as is the custom in S3.
-final class FolderNode extends Node {
+/// A directory: the paths that begin alike. An empty file with the directory's own path, its
+/// marker, keeps its attributes and lets it be empty, as is the custom in S3.
+final class DirectoryNode extends Node {
   private final FileStore files;
   private Attributes attributes;
   private @Nullable FileVersion marker;
 
-  FolderNode(long id, String path, FileStore files, Instant now) {
+  DirectoryNode(long id, String path, FileStore files, Instant now) {
     super(id, path);
     this.files = files;
-    this.attributes = new Attributes(Attributes.OF_FOLDERS, now);
+    this.attributes = new Attributes(Attributes.OF_DIRECTORIES, now);
   }
 
   @Override
@@ -47,7 +47,7 @@ final class FolderNode extends Node {
     }
   }
 
-  /// Sees to it that the folder outlasts what is in it.
+  /// Sees to it that the directory outlasts what is in it.
   synchronized void keep() throws IOException {
     if (id == Nodes.ROOT || marker != null) {
       return;

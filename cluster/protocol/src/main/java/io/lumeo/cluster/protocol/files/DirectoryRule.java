@@ -8,19 +8,19 @@ import java.util.List;
 /// @param keepVersions how long a version is kept after another has replaced it
 /// @param keepTrash how long a deleted file can be restored, if that is longer
 /// @param redundancy of what is written from now on
-public record FolderRule(
+public record DirectoryRule(
     String prefix, Duration keepVersions, Duration keepTrash, Redundancy redundancy) {
   /// The longest time that a rule may name.
   public static final Duration FOREVER = Duration.ofDays(365_000);
 
   /// Holds where no other rule does.
-  public static final FolderRule DEFAULT =
-      new FolderRule("", Duration.ZERO, Duration.ofDays(1), Redundancy.DEFAULT);
+  public static final DirectoryRule DEFAULT =
+      new DirectoryRule("", Duration.ZERO, Duration.ofDays(1), Redundancy.DEFAULT);
 
   /// The rule for a path.
   ///
   /// @param rules ascending by prefix
-  public static FolderRule of(String path, List<FolderRule> rules) {
+  public static DirectoryRule of(String path, List<DirectoryRule> rules) {
     return rules.reversed().stream()
         .filter(rule -> path.startsWith(rule.prefix))
         .findFirst()
@@ -28,12 +28,12 @@ public record FolderRule(
   }
 
   /// The rule that would hold for a prefix if it had none of its own.
-  public static FolderRule inherited(String prefix, List<FolderRule> rules) {
+  public static DirectoryRule inherited(String prefix, List<DirectoryRule> rules) {
     return of(prefix, rules.stream().filter(rule -> !rule.prefix.equals(prefix)).toList());
   }
 
   /// Whether versions or deleted files are lost sooner than by the other.
-  public boolean keepsLessThan(FolderRule other) {
+  public boolean keepsLessThan(DirectoryRule other) {
     return keepVersions.compareTo(other.keepVersions) < 0
         || keepDeleted().compareTo(other.keepDeleted()) < 0;
   }

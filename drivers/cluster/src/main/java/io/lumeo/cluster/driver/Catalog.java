@@ -8,7 +8,7 @@ import java.util.Optional;
 /// The volumes that a plan can look up: by asking the masters, or in the last inventory. A plan
 /// reads only those that it names, so it costs the same among 10,000.
 @FunctionalInterface
-interface Catalogue {
+interface Catalog {
   /// The masters also accept a stored name.
   Optional<VolumeInfo> find(String uuid) throws StorageFailure;
 

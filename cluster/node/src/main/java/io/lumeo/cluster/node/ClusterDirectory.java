@@ -1,7 +1,7 @@
 package io.lumeo.cluster.node;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.block.TrustedFolder;
+import io.lumeo.block.TrustedDirectory;
 import io.lumeo.cluster.network.AdminClient;
 import io.lumeo.cluster.network.CertificateAuthority;
 import io.lumeo.cluster.network.Enrollment;
@@ -19,15 +19,16 @@ import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 
-/// The folder from which a cluster is managed: an administrator's credentials, and a configuration
-/// that names the cluster as a storage system. Commands take it as they take the folder of a pool.
-public record ClusterFolder(Path path) {
+/// The directory from which a cluster is managed: an administrator's credentials, and a
+/// configuration that names the cluster as a storage system. Commands take it as they take the
+/// directory of a pool.
+public record ClusterDirectory(Path path) {
   /// Makes the path absolute.
-  public ClusterFolder {
+  public ClusterDirectory {
     path = path.toAbsolutePath().normalize();
   }
 
-  /// The folder for [AdminClient#open].
+  /// The directory for [AdminClient#open].
   public Path credentials() {
     return path.resolve("admin");
   }
@@ -47,10 +48,10 @@ public record ClusterFolder(Path path) {
   }
 
   /// Founds a cluster: makes its certificate authority, a certificate for each of `nodes` in its
-  /// data folder, and this folder. The masters among `nodes` are the first members.
+  /// data directory, and this directory. The masters among `nodes` are the first members.
   ///
   /// @return the uuid of the cluster
-  /// @throws StorageException.AlreadyExists if one of the folders belongs to a cluster
+  /// @throws StorageException.AlreadyExists if one of the directories belongs to a cluster
   public String found(List<NodeConfiguration> nodes) throws IOException {
     var consensus = MasterWiring.consensus();
     var members = new ArrayList<ReplicatedLog.Member>();
@@ -65,16 +66,16 @@ public record ClusterFolder(Path path) {
     requireUnused();
     requireDistinct(nodes);
 
-    FolderLock.makePrivate(path);
+    DirectoryLock.makePrivate(path);
     for (var node : nodes) {
-      FolderLock.makePrivate(node.dataFolder());
+      DirectoryLock.makePrivate(node.dataDirectory());
     }
     var authority = CertificateAuthority.create(masters.getFirst().certificates());
     for (var node : nodes) {
       authority.enroll(node.peer(), node.certificates());
     }
     for (var master : masters) {
-      consensus.bootstrap(master.raftFolder(), members);
+      consensus.bootstrap(master.raftDirectory(), members);
     }
     authority.enroll(Peer.FIRST_ADMIN, credentials());
     write(configuration(), configurationText());
@@ -85,15 +86,15 @@ public record ClusterFolder(Path path) {
     return authority.clusterUuid();
   }
 
-  /// Makes this folder for a cluster that runs. If it fails, it can be repeated with the same
+  /// Makes this directory for a cluster that runs. If it fails, it can be repeated with the same
   /// token.
   ///
   /// @param name of the administrator
   /// @return the uuid of the cluster
-  /// @throws StorageException.AlreadyExists if the folder has a configuration
+  /// @throws StorageException.AlreadyExists if the directory has a configuration
   public String join(JoinToken token, String name, List<String> masters) throws IOException {
     requireAbsent(configuration());
-    FolderLock.makePrivate(path);
+    DirectoryLock.makePrivate(path);
     var joined = Enrollment.join(token, new Peer(Peer.Role.ADMIN, name), masters, credentials());
     write(configuration(), configurationText());
     AdminClient.setMasters(credentials(), masters);
@@ -107,28 +108,28 @@ public record ClusterFolder(Path path) {
 
   /// Replaces a file atomically and durably.
   static void write(Path file, String text) throws IOException {
-    try (var folder = TrustedFolder.around(file)) {
-      folder.write(
+    try (var directory = TrustedDirectory.around(file)) {
+      directory.write(
           String.valueOf(file.getFileName()),
           text.getBytes(StandardCharsets.UTF_8),
-          TrustedFolder.READABLE);
+          TrustedDirectory.READABLE);
     }
   }
 
   private static void requireAbsent(Path place) throws StorageException {
     if (Files.exists(place)) {
       throw new StorageException.AlreadyExists(
-          "%s exists already; a new cluster needs new folders".formatted(place));
+          "%s exists already; a new cluster needs new directories".formatted(place));
     }
   }
 
   private static void requireDistinct(List<NodeConfiguration> nodes) throws StorageException {
     var seen = new HashSet<Object>();
     for (var node : nodes) {
-      for (var own : List.of(node.id(), node.endpoint(), node.dataFolder())) {
+      for (var own : List.of(node.id(), node.endpoint(), node.dataDirectory())) {
         if (!seen.add(own)) {
           throw new StorageException.InvalidArgument(
-              "two nodes have %s; give each its own name, port and folder".formatted(own));
+              "two nodes have %s; give each its own name, port and directory".formatted(own));
         }
       }
     }

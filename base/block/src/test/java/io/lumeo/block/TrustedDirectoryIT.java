@@ -1,0 +1,109 @@
+package io.lumeo.block;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+
+/// Files of other users. Needs root.
+class TrustedDirectoryIT extends TrustedDirectoryTestBase {
+  private static final int OWNER = 54321;
+  private static final int STRANGER = 54322;
+
+  @Test
+  void ordersAreReadOnlyFromAFileThatNobodyElseCanHaveWritten() throws IOException {
+    try (var directory = TrustedDirectory.open(pool)) {
+      directory.write("file", "text".getBytes(UTF_8), TrustedDirectory.PRIVATE);
+      assertThat(directory.readOwn("file", 4)).asString(UTF_8).isEqualTo("text");
+      assertThatThrownBy(() -> directory.readOwn("file", 3))
+          .hasMessageContaining("more than 3 bytes");
+      Files.setAttribute(file, "unix:uid", STRANGER);
+      assertThatThrownBy(() -> directory.readOwn("file", 4)).isInstanceOf(StorageException.class);
+    }
+  }
+
+  @Test
+  void aHardLinkIsRefusedWhereAnotherUserCanHaveMadeIt() throws IOException {
+    Files.createLink(file, secret);
+    try (var directory = TrustedDirectory.open(pool)) {
+      assertThat(directory.has("file")).isTrue();
+    }
+    give(pool, OWNER);
+    assertFileIsRefused("is a hard link");
+  }
+
+  @Test
+  void aFileMustBelongToTheOwnerOfItsDirectoryTheCallerOrRoot() throws IOException {
+    give(pool, OWNER);
+    give(Files.createFile(file), STRANGER);
+    assertFileIsRefused("belongs to user " + STRANGER);
+
+    give(file, OWNER);
+    try (var directory = TrustedDirectory.open(pool)) {
+      assertThat(directory.read("file", 0)).isEmpty();
+      assertThat(directory.foreignOwner()).hasValue(String.valueOf(OWNER));
+      assertDenied(directory::requireOwn, pool + " belongs to user " + OWNER);
+      assertDenied(() -> directory.requireOwn("file"), file + " belongs to user " + OWNER);
+    }
+  }
+
+  @Test
+  void anotherUsersLinkLeadsOnlyToThatUsersDirectory() throws IOException {
+    var link = Files.createSymbolicLink(scratch.resolve("link"), Path.of("other/.."));
+    var named = link.resolve("pool");
+    TrustedDirectory.open(named).close();
+
+    give(link, OWNER);
+    assertDenied(() -> TrustedDirectory.open(named), "link is a link of user " + OWNER);
+
+    give(pool, OWNER);
+    TrustedDirectory.open(named).close();
+  }
+
+  @Test
+  void whatRootMakesInTheDirectoryOfAServiceBecomesItsAndFollowsNoLinkOfIt() throws IOException {
+    give(pool, OWNER);
+    try (var locks = TrustedDirectory.makeForOwner(pool.resolve("locks/host"))) {
+      locks.openLock("lock").close();
+    }
+    give(Files.createSymbolicLink(pool.resolve("plans"), scratch.resolve("other")), OWNER);
+
+    try (var made = Files.walk(pool.resolve("locks"))) {
+      assertThat(made)
+          .hasSize(3)
+          .allSatisfy(one -> assertThat(Files.getAttribute(one, "unix:uid")).isEqualTo(OWNER));
+    }
+    assertThatThrownBy(() -> TrustedDirectory.makeForOwner(pool.resolve("plans/host")))
+        .hasMessageContaining("is a link of user " + OWNER);
+    assertThat(scratch.resolve("other/host")).doesNotExist();
+  }
+
+  @Test
+  void aGroupThatCanWriteTheDirectorySharesItsLocksAndNothingElse() throws IOException {
+    give(Files.createFile(file), STRANGER);
+    try (var directory = TrustedDirectory.open(pool)) {
+      assertDenied(() -> directory.openLock("file"), "belongs to user " + STRANGER);
+    }
+    Files.setAttribute(pool, "unix:mode", 02775);
+    try (var directory = TrustedDirectory.open(pool)) {
+      directory.openLock("file").close();
+      assertThat(directory.readShared("file", 0)).isEmpty();
+      assertDenied(() -> directory.readOwn("file", 0), "belongs to user " + STRANGER);
+      assertFileIsRefused("belongs to user " + STRANGER);
+
+      Files.createLink(scratch.resolve("second"), file);
+      assertDenied(() -> directory.openLock("file"), "is a hard link");
+      Files.setAttribute(file, "unix:gid", STRANGER);
+      assertDenied(() -> directory.openLock("file"), "belongs to user " + STRANGER);
+    }
+  }
+
+  private static void give(Path path, int user) throws IOException {
+    Files.setAttribute(path, "unix:uid", user, LinkOption.NOFOLLOW_LINKS);
+  }
+}
