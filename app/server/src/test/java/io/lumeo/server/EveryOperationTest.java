@@ -201,7 +201,7 @@ class EveryOperationTest {
   @Test
   void theManualHasEveryOperation() throws IOException {
     var told = new TreeSet<String>();
-    for (var line : Files.readAllLines(Repository.path(Path.of("docs/manual/rest.md")))) {
+    for (var line : Files.readAllLines(Repository.path(Path.of("docs/reference/rest.md")))) {
       if (line.startsWith("| `")) {
         told.addAll(operationsOf(line.split("\\|", 3)[1]));
       }

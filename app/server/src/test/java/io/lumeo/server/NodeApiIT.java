@@ -132,8 +132,8 @@ class NodeApiIT {
   @Test
   @Order(2)
   void everyOperationIsInTheManualAndNoneThatChangesSomethingIsOpen() throws IOException {
-    var manual = new StringBuilder();
-    try (var pages = Files.newDirectoryStream(ROOT.resolve("docs/manual"), "cluster*.md")) {
+    var manual = new StringBuilder(Files.readString(ROOT.resolve("docs/reference/cluster-api.md")));
+    try (var pages = Files.newDirectoryStream(ROOT.resolve("docs/how-to"), "cluster*.md")) {
       for (var page : pages) {
         manual.append(Files.readString(page));
       }

@@ -32,7 +32,7 @@ class ProblemCodesPageTest {
           .map(ProblemCodesPageTest::row)
           .forEach(page::append);
     }
-    var file = Path.of(System.getProperty("lumeo.root"), "docs/manual/problem-codes.md");
+    var file = Path.of(System.getProperty("lumeo.root"), "docs/reference/problem-codes.md");
     if (Boolean.getBoolean("rewrite")) {
       Files.writeString(file, page);
     }

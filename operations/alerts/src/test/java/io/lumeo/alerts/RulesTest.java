@@ -258,7 +258,7 @@ class RulesTest {
 
   @Test
   void theManualListsTheRulesOfTheTable() throws IOException {
-    var file = Repository.path(Path.of("docs/alerts.md"));
+    var file = Repository.path(Path.of("docs/reference/alerts.md"));
     var text = Files.readString(file);
     var begin = text.indexOf("<!-- rules -->") + "<!-- rules -->".length();
     var end = text.indexOf("<!-- end of rules -->");

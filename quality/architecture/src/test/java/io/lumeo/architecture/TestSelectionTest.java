@@ -41,7 +41,7 @@ class TestSelectionTest {
 
   @Test
   void whatIsLeftToTheNightlyCheckIsListed() throws IOException {
-    var page = Files.readString(Production.ROOT.resolve("docs/design/proof.md"));
+    var page = Files.readString(Production.ROOT.resolve("docs/design/testing.md"));
     var nightly = new ArrayList<String>();
     for (var module : modules()) {
       for (var test : testsOf(module)) {
@@ -82,9 +82,9 @@ class TestSelectionTest {
 
   @Test
   void aDocumentAffectsTheTestsThatReadIt() {
-    assertThat(affectedBy("docs/manual/lvm.md")).contains("test EveryCommandAboutHostsIT");
-    assertThat(affectedBy("docs/manual/pools.md")).contains("test EveryCommandInTheDocsIT");
-    assertThat(affectedBy("docs/handbook.md")).contains("test HandbookIT");
+    assertThat(affectedBy("docs/how-to/lvm.md")).contains("test EveryCommandAboutHostsIT");
+    assertThat(affectedBy("docs/how-to/pools.md")).contains("test EveryCommandInTheDocsIT");
+    assertThat(affectedBy("docs/how-to/troubleshooting.md")).contains("test HandbookIT");
     assertThat(affectedBy("docs/grafana/lumeo-pool.json")).contains("module operations/alerts");
     assertThat(affectedBy("docs/design/locking.md")).isEqualTo(affectedBy(""));
   }

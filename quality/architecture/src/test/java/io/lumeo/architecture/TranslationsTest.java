@@ -34,13 +34,14 @@ class TranslationsTest {
 
   /// Translations, each with the page it is of. The first page of the manual is a list of its own.
   private static Map<Path, Path> pages() throws IOException {
-    var manual = Production.ROOT.resolve("docs/manual");
+    var docs = Production.ROOT.resolve("docs");
+var chinese = docs.resolve("zh-CN");
     var pages = new TreeMap<Path, Path>();
     pages.put(Production.ROOT.resolve("README.zh-CN.md"), Production.ROOT.resolve("README.md"));
-    try (var chapters = Files.list(manual.resolve("zh-CN"))) {
+    try (var chapters = Files.walk(chinese)) {
       chapters
-          .filter(chapter -> !chapter.endsWith("README.md"))
-          .forEach(chapter -> pages.put(chapter, manual.resolve(chapter.getFileName())));
+          .filter(chapter -> Files.isRegularFile(chapter) && !chapter.endsWith("README.md"))
+          .forEach(chapter -> pages.put(chapter, docs.resolve(chinese.relativize(chapter))));
     }
     return pages;
   }

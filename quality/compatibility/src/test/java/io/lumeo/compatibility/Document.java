@@ -78,21 +78,7 @@ public record Document(Path file, List<Step> steps) {
     return new Document(file, List.copyOf(steps));
   }
 
-  /// Only the steps under this heading of the second level, or only the others.
-  public Document section(String heading, boolean inside) throws IOException {
-    var lines = Files.readAllLines(file);
-    int begin = lines.indexOf("## " + heading);
-    int end =
-        IntStream.range(begin + 1, lines.size())
-            .filter(index -> lines.get(index).startsWith("## "))
-            .findFirst()
-            .orElse(lines.size());
-    return new Document(
-        file,
-        steps.stream()
-            .filter(step -> inside == (begin < step.line() && step.line() < end))
-            .toList());
-  }
+  
 
   /// The page as one script for bash, each step announced by a line `@@ ` and its number.
   public String script() {

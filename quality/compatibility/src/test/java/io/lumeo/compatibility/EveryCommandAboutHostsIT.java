@@ -21,7 +21,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("service")
 class EveryCommandAboutHostsIT {
   private static final Path MANUAL =
-      Path.of(System.getProperty("lumeo.root"), "docs", "manual").toAbsolutePath();
+      Path.of(System.getProperty("lumeo.root"), "docs", "how-to").toAbsolutePath();
 
   private static final long MIB = 1 << 20;
 

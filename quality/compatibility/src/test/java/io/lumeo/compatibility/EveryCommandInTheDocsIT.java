@@ -1,5 +1,7 @@
 package io.lumeo.compatibility;
 
+import io.lumeo.compatibility.cluster.ClusterTutorialIT;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.compatibility.ceph.CephInTheManualIT;
@@ -66,7 +68,7 @@ public class EveryCommandInTheDocsIT {
       return files
           .sorted()
           .filter(file -> file.toString().endsWith(".md"))
-          .filter(file -> !file.getParent().endsWith("zh-CN")) // the same commands once more
+          .filter(file -> !file.startsWith(ROOT.resolve("docs/zh-CN"))) // the same commands once more
           .map(EveryCommandInTheDocsIT::read)
           .filter(document -> !document.file().endsWith(S3InTheManualIT.PAGE))
           .filter(document -> !document.file().endsWith(S3InTheManualIT.PAGE_OF_COPIES))
@@ -78,9 +80,10 @@ public class EveryCommandInTheDocsIT {
               document -> ClusterSetUpPagesIT.PAGES.stream().noneMatch(document.file()::endsWith))
           .filter(document -> !ABOUT_HOSTS.contains(String.valueOf(document.file().getFileName())))
           .filter(document -> !document.file().endsWith(UPGRADE))
-          .filter(document -> !document.file().endsWith("manual/" + FILES))
-          .filter(document -> !document.file().endsWith("manual/" + ERASURE))
+          .filter(document -> !document.file().endsWith("how-to/" + FILES))
+          .filter(document -> !document.file().endsWith("how-to/" + ERASURE))
           .filter(document -> !document.file().endsWith(BACKUP))
+.filter(document -> !document.file().endsWith(ClusterTutorialIT.PAGE))
           .toList();
     }
   }

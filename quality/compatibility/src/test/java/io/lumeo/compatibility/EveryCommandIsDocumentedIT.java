@@ -101,7 +101,7 @@ class EveryCommandIsDocumentedIT {
   @Test
   void theTableOfExitCodesIsThatOfTheCommand() throws IOException {
     var rows =
-        Files.readString(ROOT.resolve("docs/manual/exit-codes.md"))
+        Files.readString(ROOT.resolve("docs/reference/exit-codes.md"))
             .lines()
             .filter(line -> line.matches("\\| \\d.*"))
             .toList();

@@ -74,8 +74,8 @@ class S3ConformanceIT {
                 .map(it ->
                     "| %d | %s | %s |\n".formatted(it.tests().size(), it.outcome(), it.name()))
                 .collect(Collectors.joining()));
-    for (var page : List.of("cluster-s3.md", "zh-CN/cluster-s3.md")) {
-      assertThat(Files.readString(ROOT.resolve("docs/manual").resolve(page)).replace(",", ""))
+    for (var page : List.of("how-to/cluster-s3.md", "zh-CN/how-to/cluster-s3.md")) {
+      assertThat(Files.readString(ROOT.resolve("docs").resolve(page)).replace(",", ""))
           .contains(
               " %d ".formatted(all.size()), " %d ".formatted(groups.getFirst().tests().size()));
     }

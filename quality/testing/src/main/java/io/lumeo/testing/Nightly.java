@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Tag;
 /// A test that runs in `./dev check --nightly`, or when it is asked for by name.
 ///
 /// It is for slow tests that deepen what every check proves: on a second LVM or database, or
-/// exhaustively. `docs/design/proof.md` must list each.
+/// exhaustively. `docs/design/testing.md` must list each.
 @Target({ElementType.TYPE, ElementType.METHOD})
 @Retention(RetentionPolicy.RUNTIME)
 @Tag("nightly")

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 import tools.jackson.databind.JsonNode;
 
 class MetricsPageTest {
-  private static final Path DOCUMENT = Path.of("docs/metrics.md");
+  private static final Path DOCUMENT = Path.of("docs/reference/metrics.md");
   private static final Instant NOW = Inventories.TAKEN.plusSeconds(30);
 
   /// The document is the promise: a name that is changed or taken away changes it visibly.

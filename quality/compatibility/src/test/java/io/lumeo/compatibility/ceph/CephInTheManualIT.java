@@ -26,7 +26,7 @@ public class CephInTheManualIT {
               .formatted(rig.daemons().configuration());
       new PageRunner(scratch)
           .runBesideServers(
-              Document.read(Repository.root().resolve("docs/manual").resolve(PAGE)), setUp);
+              Document.read(Repository.root().resolve("docs/how-to").resolve(PAGE)), setUp);
     }
   }
 }

@@ -23,7 +23,7 @@ class ClusterBackupIT {
 
   @Test
   void thePageDoesWhatItSays() throws IOException, InterruptedException {
-    var page = Repository.root().resolve("docs/manual").resolve(EveryCommandInTheDocsIT.BACKUP);
+    var page = Repository.root().resolve("docs/how-to").resolve(EveryCommandInTheDocsIT.BACKUP);
     new PageRunner(scratch).run(Document.read(page));
   }
 }

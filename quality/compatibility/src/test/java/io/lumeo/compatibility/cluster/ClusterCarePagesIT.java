@@ -18,12 +18,12 @@ import org.junit.jupiter.params.provider.FieldSource;
 @Tag("api")
 @Tag("docs")
 public class ClusterCarePagesIT {
-  public static final List<String> PAGES = List.of("cluster-api.md", "cluster-care.md");
+  public static final List<String> PAGES = List.of("reference/cluster-api.md", "how-to/cluster-maintenance.md");
 
   @ParameterizedTest
   @FieldSource("PAGES")
   void aPageDoesWhatItSays(String page, @TempDir Path scratch)
       throws IOException, InterruptedException {
-    new PageRunner(scratch).run(Document.read(Repository.path(Path.of("docs/manual", page))));
+    new PageRunner(scratch).run(Document.read(Repository.path(Path.of("docs", page))));
   }
 }

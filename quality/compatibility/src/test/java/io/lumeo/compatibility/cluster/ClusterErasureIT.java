@@ -21,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 class ClusterErasureIT {
   @Test
   void theManualDoesWhatItSays(@TempDir Path directory) throws IOException, InterruptedException {
-    var page = Repository.path(Path.of("docs/manual", EveryCommandInTheDocsIT.ERASURE));
+    var page = Repository.path(Path.of("docs/how-to", EveryCommandInTheDocsIT.ERASURE));
     new PageRunner(directory).run(Document.read(page));
   }
 }

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 class ClusterFilesIT {
   @Test
   void theManualDoesWhatItSays(@TempDir Path directory) throws IOException, InterruptedException {
-    var page = Repository.path(Path.of("docs/manual", EveryCommandInTheDocsIT.FILES));
+    var page = Repository.path(Path.of("docs/how-to", EveryCommandInTheDocsIT.FILES));
     new PageRunner(directory).run(Document.read(page));
   }
 }

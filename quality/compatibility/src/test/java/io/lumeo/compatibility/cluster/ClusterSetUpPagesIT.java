@@ -13,13 +13,13 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.FieldSource;
 
 /// Runs the pages on installing a cluster node by node, and on using one. Each starts a cluster of
-/// real processes, as [ClusterInTheReadmeIT] does in every check.
+/// real processes, as [ClusterTutorialIT] does in every check.
 @Nightly
 @Tag("node")
 @Tag("docs")
 public class ClusterSetUpPagesIT {
   public static final List<String> PAGES =
-      List.of("manual/cluster-install.md", "manual/cluster.md");
+      List.of("how-to/cluster-install.md", "how-to/cluster.md");
 
   @ParameterizedTest
   @FieldSource("PAGES")

@@ -77,7 +77,7 @@ class ClusterUpgradeIT {
 
   @Test
   void theManualDoesWhatItSays() throws IOException, InterruptedException {
-    var page = Repository.path(Path.of("docs/manual", EveryCommandInTheDocsIT.UPGRADE));
+    var page = Repository.path(Path.of("docs/how-to", EveryCommandInTheDocsIT.UPGRADE));
     new PageRunner(directory).run(Document.read(page));
   }
 

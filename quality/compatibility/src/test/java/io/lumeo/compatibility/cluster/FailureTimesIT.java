@@ -44,7 +44,7 @@ import org.junit.jupiter.api.io.TempDir;
 class FailureTimesIT {
   private static final int RUNS = Integer.getInteger("runs", 1);
   private static final List<String> PAGES =
-      List.of("docs/manual/cluster.md", "docs/manual/zh-CN/cluster.md");
+      List.of("docs/how-to/cluster.md", "docs/zh-CN/how-to/cluster.md");
 
   /// Each time that is read from a status is late by up to this.
   private static final Duration LOOK_AGAIN = Duration.ofMillis(25);

@@ -46,7 +46,7 @@ import tools.jackson.databind.json.JsonMapper;
 class PrometheusWatchesAClusterIT {
   private static final Path GIVEN = Repository.path(Path.of("docs/prometheus"));
   private static final Path BOARDS = Repository.path(Path.of("docs/grafana"));
-  private static final Path MANUAL = Repository.path(Path.of("docs/manual/cluster-monitoring.md"));
+  private static final Path MANUAL = Repository.path(Path.of("docs/how-to/cluster-monitoring.md"));
   private static final String RULES = "lumeofs.rules.yaml";
   private static final String PROMETHEUS = "lumeofs.prometheus.yaml";
   private static final String ALERTMANAGER = "lumeofs.alertmanager.yaml";

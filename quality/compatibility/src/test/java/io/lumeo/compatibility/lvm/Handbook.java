@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
 
-/// `docs/handbook.md`: its sections by heading, each with what the doctor says of the failure and
+/// `docs/how-to/troubleshooting.md`: its sections by heading, each with what the doctor says of the failure and
 /// the commands of its `bash` blocks, with what they print where an `output` block follows.
 record Handbook(Map<String, Section> sections) {
   private static final Pattern DOCTOR = Pattern.compile("Doctor: `([a-z-]+)`.*");

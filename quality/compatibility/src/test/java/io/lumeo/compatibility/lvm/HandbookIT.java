@@ -29,7 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Order(7)
 @Tag("reports")
 class HandbookIT {
-  private static final Path PAGE = Repository.path(Path.of("docs/handbook.md"));
+  private static final Path PAGE = Repository.path(Path.of("docs/how-to/troubleshooting.md"));
 
   @TempDir Path directory;
 
@@ -215,7 +215,7 @@ class HandbookIT {
   private static void run(LvmGuest guest, Document.Step step) {
     var result = guest.rig.shell(inGuest(guest, step.commands()));
     assertThat(result.exit())
-        .as("docs/handbook.md:%d%n%s%n%s", step.line(), result.stdout(), result.stderr())
+        .as("docs/how-to/troubleshooting.md:%d%n%s%n%s", step.line(), result.stdout(), result.stderr())
         .isZero();
     var printed = result.stdout().lines().map(Handbook::oneSpace).collect(joining("\n"));
     var expected =
@@ -225,7 +225,7 @@ class HandbookIT {
             step.expected().stream().map(line -> inGuest(guest, line)).toList());
     assertThat(expected.prints(printed + "\n"))
         .as(
-            "docs/handbook.md:%d prints%n%s%nand not%n%s",
+            "docs/how-to/troubleshooting.md:%d prints%n%s%nand not%n%s",
             step.line(), printed, String.join("\n", expected.expected()))
         .isTrue();
   }

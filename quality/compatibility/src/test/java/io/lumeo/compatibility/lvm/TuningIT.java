@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Studies on real LVM with a real fio, both in the rig. With `-Drewrite` they measure longer and
-/// write the figures of `docs/tuning.md`.
+/// write the figures of `docs/how-to/tuning.md`.
 @Order(8)
 @Tag("tuning")
 class TuningIT {

@@ -11,10 +11,10 @@ import java.util.Locale;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
-/// The figures of `docs/tuning.md`: each as a multiple of the first of its column, since the rig's
+/// The figures of `docs/how-to/tuning.md`: each as a multiple of the first of its column, since the rig's
 /// own speed says nothing.
 final class TuningTables {
-  private static final Path PAGE = Path.of("docs", "tuning.md");
+  private static final Path PAGE = Path.of("docs/how-to/tuning.md");
 
   private TuningTables() {}
 
@@ -29,7 +29,7 @@ final class TuningTables {
     int from = page.indexOf(begin) + begin.length();
     int to = page.indexOf("<!-- end -->", from);
     if (from < begin.length() || to < 0) {
-      throw new AssertionError("docs/tuning.md has no place for " + mark);
+      throw new AssertionError("docs/how-to/tuning.md has no place for " + mark);
     }
     return page.substring(0, from) + "\n" + table + "\n" + page.substring(to);
   }

@@ -212,7 +212,7 @@ class KernelAcceptsOurPoolIT {
 
   /// What the page tells the kernel, word for word but for the names of the disks.
   private static String activatedByItsTable(KernelRig guest) throws IOException {
-    var page = Repository.path(Path.of("docs/walkthrough-dmsetup.md"));
+    var page = Repository.path(Path.of("docs/tutorials/dm-thin.md"));
     var table =
         Files.readString(page)
             .lines()

@@ -85,7 +85,7 @@ class MountByNbdClientIT {
   }
 
   private void itIsEncryptedAsTheManualSays() throws IOException {
-    var page = Path.of(System.getProperty("lumeo.root"), "docs/manual/volumes.md");
+    var page = Path.of(System.getProperty("lumeo.root"), "docs/how-to/volumes.md");
     var blocks = Pattern.compile("(?s)```text\n(.*?)```").matcher(Files.readString(page));
     guest.loadEncryption();
     guest.shell("head -c 64 /dev/urandom >/run/secret.key").expectSuccess();
