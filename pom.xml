@@ -133,6 +133,7 @@
     <maven-install-plugin.version>3.2.0</maven-install-plugin.version>
     <maven-dependency-plugin.version>3.11.0</maven-dependency-plugin.version>
     <exec-maven-plugin.version>3.6.4</exec-maven-plugin.version>
+    <cyclonedx-maven-plugin.version>2.9.3</cyclonedx-maven-plugin.version>
 
     <!-- For a second run that adds the profile `integration` to a build whose unit tests have passed. -->
     <skipUnitTests>${skipTests}</skipUnitTests>

@@ -1,5 +1,7 @@
 package io.lumeo.compatibility;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.testing.Nightly;
@@ -89,6 +91,27 @@ class PackagesIT {
     assertThat(bare.run("--version").expectSuccess().stdout()).startsWith("lumeo ");
     serves(bare, scratch.resolve("served by the archive"));
   }
+
+@Test
+void theSbomAndTheNoticesCoverEveryLibrary() throws IOException {
+  var home = Files.createDirectory(scratch.resolve("licenses"));
+  Tool.named("tar").run("-xf", made("lumeo-*.tar.gz"), "--strip-components=1", "-C", home).expectSuccess();
+  var query = ".metadata.component, .components[] | .name + \"-\" + .version";
+  var components = Tool.named("jq").run("-r", query, home.resolve("share/doc/sbom.cdx.json")).expectSuccess().stdout().lines().toList();
+  try (var jars = Files.list(home.resolve("lib"))) {
+    assertThat(jars.map(jar -> jar.getFileName().toString().replace(".jar", ""))).isNotEmpty().isSubsetOf(components);
+  }
+  assertThat(components).anyMatch(name -> name.startsWith("react-dom-")).anyMatch(name -> name.startsWith("openjdk-25")).noneMatch(name -> name.matches("(junit|vite).*"));
+  assertThat(home.resolve("share/doc/THIRD-PARTY-NOTICES.txt")).content(ISO_8859_1).contains("info.picocli:picocli", "Apache Ratis", "Meta Platforms");
+}
+
+@Nightly
+@Test
+void theCiWorkflowPassesActionlint() {
+  var fetch = Tool.of(List.of(ROOT.resolve("quality/rig/fetch-tools").toString()));
+var actionlint = Tool.of(List.of(fetch.run("actionlint").expectSuccess().stdout().strip()));
+  actionlint.run(ROOT.resolve(".github/workflows/ci.yaml")).expectSuccess();
+}
 
   /// A cache of classes is refused where it does not fit, and then this fails.
   @Nightly
