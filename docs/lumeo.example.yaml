@@ -1,51 +1,51 @@
 # yaml-language-server: $schema=lumeo.schema.json
 #
-# What lumeo's agent is told. This file shows every section; what is not said has the default that
-# lumeo.schema.json names. `lumeo config check` says what is wrong with a file, all of it at once.
+# Example Lumeo configuration that shows every section. Omitted keys use the defaults listed in
+# lumeo.schema.json. `lumeo config check` reports all errors in a file.
 #
-# Files in conf.d/ beside this one are read after it, by name: their lists are added to these, and
-# the same key in two files is a mistake.
+# Files in the adjacent conf.d/ are read afterwards, in name order. Their lists are appended;
+# defining any other value twice is an error.
 #
-# Sizes carry their unit (512MiB, 10GiB, 1.5TiB), durations too (30s, 5m, 1h30m, 7d), shares their
-# percent sign. Passwords are never written here: xFile names a file that only its owner can read,
-# env:NAME a variable of the agent's environment.
+# Sizes (512MiB, 10GiB, 1.5TiB), durations (30s, 5m, 1h30m, 7d) and percentages (80%) need a unit.
+# Never write passwords here: a key ending in File names a file that only its owner can read, and
+# env:NAME names an environment variable of the agent.
 
-# Where operations remember: samples, forecasts, the history of this file.
+# The state directory: samples, forecasts and the configuration history.
 state: /var/lib/lumeo
 
-# In PostgreSQL instead of a file in that directory, if you have one. The first start takes the file along.
+# Optional: store the state in PostgreSQL. The first start imports the existing SQLite file.
 #database: postgresql://lumeo@db.example.com/lumeo
 #databasePasswordFile: /etc/lumeo/database.password
 
-# What was done, as a chain of hashes. An anchor on other storage is told where the record ends.
+# The hash-chained audit log. An anchor file on other storage receives the latest hash.
 audit:
   file: /var/log/lumeo/audit.jsonl
   anchor: /mnt/other/lumeo.anchor
   rotateAt: 64MiB
-  indexed: 400d                      # older records are found too, in the files
+  indexed: 400d                      # older records are searched in the files
 
-# The storage to be looked after.
+# The storage systems to manage.
 hosts:
   - name: this-host                  # the volume groups of this machine
     kind: lvm
-  - name: db1                        # those of a machine that your ssh reaches, with your ssh_config
+  - name: db1                        # a remote machine, reached with your ssh_config
     kind: lvm
     ssh: lumeo@db1.example.com
-    sudo: true                       # that user is not root; its sudo has to allow env
+    sudo: true                       # for a non-root user; sudo must allow env
     deadline: 2m
-  - name: backup                     # root there; ssh between the two is not needed
+  - name: backup                     # as root; the hosts need no SSH access to each other
     kind: lvm
     ssh: root@backup.example.com
-  - name: images                     # a pool of Lumeo's own
+  - name: images                     # a Lumeo pool
     kind: pool
     directory: /srv/lumeo/images
   - name: fs                         # a cluster
     kind: lumeofs
     credentials: /etc/lumeofs/admin  # an administrator's certificate, and the masters' addresses
 
-# Snapshots.
+# Snapshot policies.
 policies:
-  - id: databases                    # its snapshots belong to this id: never change it
+  - id: databases                    # marks the policy's snapshots; never change it
     title: The databases, each hour
     volumes:
       - host: db*
@@ -54,7 +54,7 @@ policies:
         tags: [production]
     except:
       - name: pg-scratch
-    together: true                   # all of them or none, between the same hooks
+    together: true                   # snapshot all volumes or none, between the same hooks
     schedule: 15 * * * *             # minute hour day month weekday
     zone: Europe/Berlin
     jitter: 2m
@@ -65,7 +65,7 @@ policies:
       weekly: 4
       monthly: 12
       minKeep: 3
-      ceiling: 200
+      limit: 200
     snapshot:
       kind: thin
     minimumFree:
@@ -74,37 +74,37 @@ policies:
     before:
       - command: [/usr/local/bin/pg-checkpoint, main]
         deadline: 20s
-    after:                           # always, whatever happened
+    after:                           # runs even after a failure
       - command: [/usr/local/bin/pg-resume, main]
     verification:
       schedule: 30 4 * * 0
       sentinels: [/PG_VERSION]
       maximumAge: 8d
-    copies:                          # on another host too; only what differs is carried
+    copies:                          # replicate incrementally to another host
       - to: backup
         pool: vg1/copies
         retention: {daily: 30, monthly: 24}
         comparison: {schedule: H 3 * * 0}  # read both sides in full every Sunday
-        maximumAge: 2d               # when the newest is older, it is said
+        maximumAge: 2d               # alert if the newest copy is older
     pingFile: /etc/lumeo/databases.ping
 
   - id: homes
     volumes:
       - pool: vg0
         name: home
-    schedule: "@daily"               # 7 daily, 4 weekly, 12 monthly, unless told otherwise
+    schedule: "@daily"               # default retention: 7 daily, 4 weekly, 12 monthly
 
-  - id: root                         # no thin volume: each snapshot has a store that can overflow
+  - id: root                         # not a thin volume, so each snapshot has a store that can overflow
     volumes:
       - host: this-host
         pool: vg0
         name: root
-    schedule: H 1 * * *              # some minute after one, always the same
+    schedule: H 1 * * *              # at a fixed, hashed minute after 01:00
     retention:
       daily: 0
       weekly: 0
       monthly: 0
-      last: 1                        # each costs every write, so there are few
+      last: 1                        # keep few, since each one slows writes
       minKeep: 1
     snapshot:
       kind: classic
@@ -112,15 +112,15 @@ policies:
       storeMaximum: 50%
       perOrigin: 2
 
-# What grows before it is full. The first rule that matches an object holds for it.
+# Auto-extend rules. The first rule that matches an object applies.
 growth:
   - name: thin-pools
-    pool: vg0/thin                   # or thin: one of that name in whatever group
+    pool: vg0/thin                   # or just thin, to match in any volume group
     threshold: 80%
     step: 20%
     maximum: 2TiB
     reserve: 20GiB                   # stays free in the volume group
-    leadTime: 3d                     # or earlier, when the forecast says so
+    leadTime: 3d                     # extend early if forecast to be full within this time
     coolDown: 10m
     spareDevices: [/dev/disk/by-id/scsi-spare-1]
     metadata:
@@ -135,17 +135,17 @@ growth:
     threshold: 85%
     step: 10GiB
     maximum: 500GiB
-  - name: snapshot-stores            # LVM extends these by itself; Lumeo looks whether it does
+  - name: snapshot-stores            # LVM auto-extends these; Lumeo monitors them
     store: "*/*-snap*"
     mode: delegate
     threshold: 70%
 
-# How long what a policy no longer keeps can be taken back, with 'lumeo trash restore'.
+# How long expired snapshots can be restored with 'lumeo trash restore'.
 trash:
   thin: 1d
-  classic: 10m                       # costs every write to its origin until it is gone
+  classic: 10m                       # slows writes to its origin until purged
 
-# When the blocks that file systems have freed return to their pools.
+# Scheduled trims, which return blocks freed by file systems to their pools.
 trim:
   - name: weekly
     volumes:
@@ -154,10 +154,10 @@ trim:
     zone: Europe/Berlin
     jitter: 30m
 
-# How closely things are watched.
+# Poll intervals and performance thresholds.
 monitors:
   pollInterval: 15s
-  slowestPoll: 1m
+  maxPollInterval: 1m
   iopsDrop: 50%
   latency: 100ms
   limits:
@@ -166,7 +166,7 @@ monitors:
           name: pg-*
       latency: 20ms
 
-# What is worth telling.
+# Alert rules, routing and silences.
 alerts:
   channels: [team, on-call]
   repeat: 4h
@@ -189,7 +189,7 @@ alerts:
       author: anna
       reason: Nobody works then
 
-# Whom to tell.
+# Notification channels.
 channels:
   - name: team
     kind: smtp
@@ -213,29 +213,29 @@ channels:
     command: [/usr/local/bin/page, storage]
     deadline: 20s
 
-# Reports are kept with the state, and sent.
+# Scheduled reports. They are sent to their channels and saved in the state directory.
 reports:
   - name: weekly
     schedule: 0 7 * * 1
     zone: Europe/Berlin
     format: html
-    content: [attention, sizes, growth, forecasts, actions]
+    content: [problems, sizes, growth, forecasts, actions]
     hosts: ["*"]
     channels: [team]
 
-# Where Prometheus fetches what is measured: http://127.0.0.1:9846/metrics, on this machine only.
+# The Prometheus endpoint: http://127.0.0.1:9846/metrics, on loopback only.
 metrics:
   port: 9846
 
-# Where `lumeo serve` has the console and the API. It serves the pool `images` over NBD itself.
+# The console and API of `lumeo serve`, which also exports the pool `images` over NBD.
 server:
   listen: 0.0.0.0:9000
   names: [storage.example.com]
-  proxies: [192.0.2.80]              # a reverse proxy, if others come by one
+  proxies: [192.0.2.80]              # trusted reverse proxies
   tls:
     certificate: /etc/lumeo/server.crt
     key: /etc/lumeo/server.key
-  # People can log in by an OpenID provider as well; who is in none of these groups cannot.
+  # OpenID Connect login. Users must be in one of these groups.
   oidc:
     name: Example
     issuer: https://login.example.com/realms/staff

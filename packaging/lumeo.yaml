@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=/usr/share/lumeo/lumeo.schema.json
 #
-# What lumeo looks after. Nothing is started before this file says so: take away the marks below,
-# see what `lumeo doctor` and `lumeo config check` say, then
+# Lumeo configuration. Nothing is managed by default. Uncomment the sections below,
+# run `lumeo doctor` and `lumeo config check`, then start the agent:
 #
 #     systemctl enable --now lumeo-agent
 #
@@ -11,12 +11,12 @@ state: /var/lib/lumeo
 audit:
   file: /var/log/lumeo/audit.jsonl
 
-# The volume groups of this machine: watched, measured, foreseen. Nothing is changed without a policy.
+# Monitor the volume groups of this machine and forecast their usage. Nothing is changed without a policy.
 #hosts:
 #  - name: this-host
 #    kind: lvm
 
-# A snapshot of each volume tagged "protected" each night.
+# Take a nightly snapshot of each volume tagged "protected".
 #policies:
 #  - id: nightly
 #    volumes:

@@ -80,7 +80,7 @@ tests:
       - {series: 'lumeo_volume_iops_drop_ratio{host="db1",vg="vg0",lv="l"}', values: '0.5x30'}
       - {series: 'lumeo_volume_latency_seconds{host="db1",vg="vg0",lv="l"}', values: '0.1x30'}
       - {series: 'lumeo_unfinished_plans{host="db1"}', values: '1x30'}
-      - {series: 'lumeo_record_broken', values: '1x30'}
+      - {series: 'lumeo_audit_log_broken', values: '1x30'}
       - {series: 'lumeo_alert_channel_failing{channel="mail"}', values: '1x30'}
       - {series: 'lumeo_thin_pool_time_to_full_seconds{host="db1",vg="vg0",pool="p",resource="data",quantile="0.1"}', values: '600000x30'}
       - {series: 'lumeo_thin_pool_time_to_full_seconds{host="db1",vg="vg0",pool="p",resource="data",quantile="0.5"}', values: '600000x30'}
@@ -102,8 +102,8 @@ tests:
           - {labels: '{alertname="PoolFailed",severity="critical"}', value: 1}
           - {labels: '{alertname="ExtensionFailed",severity="critical"}', value: 1}
           - {labels: '{alertname="GroupCannotExtend",severity="warning"}', value: 1}
-          - {labels: '{alertname="PoolNotWatched",severity="warning"}', value: 1}
-          - {labels: '{alertname="SelfExtensionBeyondLimit",severity="warning"}', value: 1}
+          - {labels: '{alertname="PoolNotMonitored",severity="warning"}', value: 1}
+          - {labels: '{alertname="AutoExtendBeyondLimit",severity="warning"}', value: 1}
           - {labels: '{alertname="PolicyMatchesNothing",severity="warning"}', value: 1}
           - {labels: '{alertname="PoolMetadataFillsFirst",severity="warning"}', value: 1}
           - {labels: '{alertname="GrowthRuleMatchesNothing",severity="warning"}', value: 1}
@@ -118,7 +118,7 @@ tests:
           - {labels: '{alertname="IopsDropped",severity="warning"}', value: 1}
           - {labels: '{alertname="LatencyHigh",severity="warning"}', value: 1}
           - {labels: '{alertname="PlanUnfinished",severity="warning"}', value: 1}
-          - {labels: '{alertname="RecordBroken",severity="critical"}', value: 1}
+          - {labels: '{alertname="AuditLogBroken",severity="critical"}', value: 1}
           - {labels: '{alertname="ChannelFailing",severity="warning"}', value: 1}
           - {labels: '{alertname="PoolFullSoon",severity="warning"}', value: 1}
           - {labels: '{alertname="PoolFillingFast",severity="critical"}', value: 1}
@@ -141,9 +141,9 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, threshold: "1"}
             exp_annotations:
-              summary: No host is being watched
-              description: Nothing is measured, so that no other alert can come.
-              next_steps: "systemctl status lumeo-agent # only looks\njournalctl -u lumeo-agent -n 50 # only looks"
+              summary: No host is being monitored
+              description: No metrics are collected, so no other alert can fire.
+              next_steps: "systemctl status lumeo-agent # read-only\njournalctl -u lumeo-agent -n 50 # read-only"
       - {eval_time: 9m, alertname: VerificationOld}
       - eval_time: 10m
         alertname: VerificationOld
@@ -151,14 +151,14 @@ tests:
           - exp_labels: {severity: warning, threshold: "691200", host: db1, policy: n}
             exp_annotations:
               summary: No snapshot of policy n on db1 has been verified for 8d 0h 0m 0s
-              description: Nobody knows whether its snapshots could be restored.
-              next_steps: Verify one by hand, and look into the audit record for why the last verification failed or did not run.
+              description: It is unknown whether the policy's snapshots can be restored.
+              next_steps: Verify a snapshot manually, and check the audit log for why the last verification failed or did not run.
       - {eval_time: 9m, alertname: CopyOld}
       - eval_time: 10m
         alertname: CopyOld
         exp_alerts:
           - exp_labels: {severity: warning, threshold: "172800", host: db1, policy: n, target: b}
             exp_annotations:
-              summary: The newest copies on b of policy n's snapshots on db1 are 2d 0h 0m 0s old
-              description: If that host is lost, so is all that was written since.
-              next_steps: "lumeo policy show 'n' # only looks\nIf no snapshots were made, mend that first; else see why copying fails or takes so long.\nlumeo audit list --verb snapshot.copy # only looks"
+              summary: The newest snapshots that policy n copied from db1 to b are 2d 0h 0m 0s old
+              description: If the host fails, all data written since then is lost.
+              next_steps: "lumeo policy show 'n' # read-only\nIf no snapshots were created, fix that first; otherwise check why replication fails or is slow.\nlumeo audit list --verb snapshot.copy # read-only"

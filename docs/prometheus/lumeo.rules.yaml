@@ -39,7 +39,7 @@ groups:
           description: "The kernel found an error in the pool's metadata and takes no changes of it until it has been checked; volumes may be read-only now or after the next activation."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: TransactionIdMismatch
-        expr: "lumeo_trouble{code=\"transaction-id-mismatch\"} >= 1"
+        expr: "lumeo_problem{code=\"transaction-id-mismatch\"} >= 1"
         for: "120s"
         labels:
           severity: critical
@@ -58,7 +58,7 @@ groups:
           description: "Volumes on them are lost or without redundancy, and the group can hardly be changed."
           next_steps: "pvs -o+pv_missing,pv_uuid # only looks; run it on host {{ $labels.host }}\nBring the device back (cable, multipath, power). If a label was overwritten, see \"A group's metadata is lost\" in the handbook.\nlumeo doctor --host '{{ $labels.host }}' # only looks\nDo not take it out of the group before you know what lies there."
       - alert: DeviceDuplicate
-        expr: "lumeo_trouble{code=\"device-duplicate\"} >= 1"
+        expr: "lumeo_problem{code=\"device-duplicate\"} >= 1"
         for: "120s"
         labels:
           severity: critical
@@ -68,7 +68,7 @@ groups:
           description: "LVM changes nothing in their group, and may choose the other one at the next start."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: DeviceShrunk
-        expr: "lumeo_trouble{code=\"device-shrunk\"} >= 1"
+        expr: "lumeo_problem{code=\"device-shrunk\"} >= 1"
         for: "120s"
         labels:
           severity: critical
@@ -78,7 +78,7 @@ groups:
           description: "What lies beyond its end cannot be read, and volumes that reach there do not start."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: DeviceMismatch
-        expr: "lumeo_trouble{code=\"device-mismatch\"} >= 1"
+        expr: "lumeo_problem{code=\"device-mismatch\"} >= 1"
         for: "120s"
         labels:
           severity: critical
@@ -88,7 +88,7 @@ groups:
           description: "After its next activation it shows what is on the other device, which may be old."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: DeviceOrphaned
-        expr: "lumeo_trouble{code=\"device-orphaned\"} >= 1"
+        expr: "lumeo_problem{code=\"device-orphaned\"} >= 1"
         for: "120s"
         labels:
           severity: critical
@@ -98,7 +98,7 @@ groups:
           description: "It looks free and is not: its volumes cannot be reached."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: DeviceOffline
-        expr: "lumeo_trouble{code=\"device-offline\"} >= 1"
+        expr: "lumeo_problem{code=\"device-offline\"} >= 1"
         for: "120s"
         labels:
           severity: critical
@@ -108,7 +108,7 @@ groups:
           description: "What has no other copy or path waits or fails."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: DeviceReadOnly
-        expr: "lumeo_trouble{code=\"device-read-only\"} >= 1"
+        expr: "lumeo_problem{code=\"device-read-only\"} >= 1"
         for: "120s"
         labels:
           severity: critical
@@ -118,7 +118,7 @@ groups:
           description: "Its volumes cannot be started for writing, and its group cannot be changed."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: DeviceFileDeleted
-        expr: "lumeo_trouble{code=\"device-file-deleted\"} >= 1"
+        expr: "lumeo_problem{code=\"device-file-deleted\"} >= 1"
         for: "120s"
         labels:
           severity: critical
@@ -128,7 +128,7 @@ groups:
           description: "All that is on it is lost when the loop device is detached or the host stops."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: GroupMetadataDamaged
-        expr: "lumeo_trouble{code=\"group-metadata-damaged\"} >= 1"
+        expr: "lumeo_problem{code=\"group-metadata-damaged\"} >= 1"
         for: "120s"
         labels:
           severity: critical
@@ -138,7 +138,7 @@ groups:
           description: "The disk fails, or something else writes to it. With the last good copy its group is lost."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: VolumeFailed
-        expr: "lumeo_trouble{code=\"volume-failed\"} >= 1"
+        expr: "lumeo_problem{code=\"volume-failed\"} >= 1"
         for: "120s"
         labels:
           severity: critical
@@ -148,7 +148,7 @@ groups:
           description: "What it holds cannot be read in full, or writes to it fail."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: MergeFailed
-        expr: "lumeo_trouble{code=\"merge-failed\"} >= 1"
+        expr: "lumeo_problem{code=\"merge-failed\"} >= 1"
         for: "120s"
         labels:
           severity: critical
@@ -266,7 +266,7 @@ groups:
           description: "Programs that write there will fail, even if the pool below has room."
           next_steps: "df -h {{ $labels.mountpoint }} # only looks; run it on host {{ $labels.host }}\nlumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: VolumeSuspended
-        expr: "lumeo_trouble{code=\"volume-suspended\"} >= 1"
+        expr: "lumeo_problem{code=\"volume-suspended\"} >= 1"
         for: "120s"
         labels:
           severity: critical
@@ -276,7 +276,7 @@ groups:
           description: "Every write to it waits, and LVM's commands behind it."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: VolumeDegraded
-        expr: "lumeo_trouble{code=\"volume-degraded\"} >= 1"
+        expr: "lumeo_problem{code=\"volume-degraded\"} >= 1"
         for: "120s"
         labels:
           severity: warning
@@ -286,7 +286,7 @@ groups:
           description: "The next failure takes all that is on it."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: ArrayDegraded
-        expr: "lumeo_trouble{code=\"array-degraded\"} >= 1"
+        expr: "lumeo_problem{code=\"array-degraded\"} >= 1"
         for: "120s"
         labels:
           severity: warning
@@ -296,7 +296,7 @@ groups:
           description: "The next failure may take all that is on it, and LVM sees nothing until then."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: PathFailed
-        expr: "lumeo_trouble{code=\"path-failed\"} >= 1"
+        expr: "lumeo_problem{code=\"path-failed\"} >= 1"
         for: "120s"
         labels:
           severity: warning
@@ -306,7 +306,7 @@ groups:
           description: "When the last one fails, all I/O to it waits or fails."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: DeviceReturned
-        expr: "lumeo_trouble{code=\"device-returned\"} >= 1"
+        expr: "lumeo_problem{code=\"device-returned\"} >= 1"
         for: "120s"
         labels:
           severity: warning
@@ -316,7 +316,7 @@ groups:
           description: "LVM goes on treating it as missing, or it holds old metadata and perhaps the only copy of volumes that were removed with it."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: GroupMetadataStale
-        expr: "lumeo_trouble{code=\"group-metadata-stale\"} >= 1"
+        expr: "lumeo_problem{code=\"group-metadata-stale\"} >= 1"
         for: "120s"
         labels:
           severity: warning
@@ -326,7 +326,7 @@ groups:
           description: "If the device was put back to an earlier state, its data are as old."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: GroupNameDuplicate
-        expr: "lumeo_trouble{code=\"group-name-duplicate\"} >= 1"
+        expr: "lumeo_problem{code=\"group-name-duplicate\"} >= 1"
         for: "120s"
         labels:
           severity: warning
@@ -336,7 +336,7 @@ groups:
           description: "Neither is changed by that name, and the wrong one may be activated at the next start."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: DevicesFileStale
-        expr: "lumeo_trouble{code=\"devices-file-stale\"} >= 1"
+        expr: "lumeo_problem{code=\"devices-file-stale\"} >= 1"
         for: "120s"
         labels:
           severity: warning
@@ -346,7 +346,7 @@ groups:
           description: "If the disk has only got another id, as in a cloned machine, LVM no longer sees its group."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: MonitorNotRunning
-        expr: "lumeo_trouble{code=\"monitor-not-running\"} >= 1"
+        expr: "lumeo_problem{code=\"monitor-not-running\"} >= 1"
         for: "120s"
         labels:
           severity: warning
@@ -365,7 +365,7 @@ groups:
           description: "LVM extends a pool only if its profile tells it to and dmeventd monitors it: this one will fill to the end."
           next_steps: "lvs -o+lv_profile,seg_monitor {{ $labels.vg }}/{{ $labels.pool }} # only looks; run it on host {{ $labels.host }}\nsystemctl status lvm2-monitor # only looks; run it on host {{ $labels.host }}\nlumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: PoolNotExtended
-        expr: "lumeo_trouble{code=\"pool-not-extended\"} >= 1"
+        expr: "lumeo_problem{code=\"pool-not-extended\"} >= 1"
         for: "120s"
         labels:
           severity: warning
@@ -384,7 +384,7 @@ groups:
           description: "The next automatic extension in this group, which leaves the reserve alone, will be smaller than its step or fail, and its pool or snapshot will then fill."
           next_steps: "vgs {{ $labels.vg }} # only looks; run it on host {{ $labels.host }}\nlumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: PoolOverProvisioned
-        expr: "lumeo_trouble{code=\"pool-over-provisioned\"} >= 1"
+        expr: "lumeo_problem{code=\"pool-over-provisioned\"} >= 1"
         for: "120s"
         labels:
           severity: info
@@ -394,7 +394,7 @@ groups:
           description: "Unless somebody extends it in time, it is full before its volumes are."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: PoolOverProvisioned
-        expr: "lumeo_trouble{code=\"pool-over-provisioned\"} >= 2"
+        expr: "lumeo_problem{code=\"pool-over-provisioned\"} >= 2"
         for: "120s"
         labels:
           severity: warning
@@ -414,7 +414,7 @@ groups:
           description: "They are full before the data are, and then the whole pool turns read-only, however much data space is free."
           next_steps: "Extend the metadata.\nlumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: NoMetadataSpare
-        expr: "lumeo_trouble{code=\"no-metadata-spare\"} >= 1"
+        expr: "lumeo_problem{code=\"no-metadata-spare\"} >= 1"
         for: "120s"
         labels:
           severity: warning
@@ -424,7 +424,7 @@ groups:
           description: "When the metadata must be repaired, a group that is full has nowhere to put them."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: SnapshotsRefused
-        expr: "lumeo_trouble{code=\"snapshots-refused\"} >= 1"
+        expr: "lumeo_problem{code=\"snapshots-refused\"} >= 1"
         for: "120s"
         labels:
           severity: warning
@@ -434,7 +434,7 @@ groups:
           description: "The next snapshot, by hand or by a policy, fails."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: SnapshotNotExtended
-        expr: "lumeo_trouble{code=\"snapshot-not-extended\"} >= 1"
+        expr: "lumeo_problem{code=\"snapshot-not-extended\"} >= 1"
         for: "120s"
         labels:
           severity: info
@@ -444,7 +444,7 @@ groups:
           description: "It is lost once more of its origin has changed than its store holds."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: FileSystemBehind
-        expr: "lumeo_trouble{code=\"file-system-behind\"} >= 1"
+        expr: "lumeo_problem{code=\"file-system-behind\"} >= 1"
         for: "120s"
         labels:
           severity: warning
@@ -454,7 +454,7 @@ groups:
           description: "The volume was extended and what lies on it was not: the difference is of no use."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: ExtensionBlocked
-        expr: "lumeo_trouble{code=\"extension-blocked\"} >= 1"
+        expr: "lumeo_problem{code=\"extension-blocked\"} >= 1"
         for: "120s"
         labels:
           severity: warning
@@ -464,7 +464,7 @@ groups:
           description: "When it must grow, the snapshots have to go first, or what uses it has to stop."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: MergeWaiting
-        expr: "lumeo_trouble{code=\"merge-waiting\"} >= 1"
+        expr: "lumeo_problem{code=\"merge-waiting\"} >= 1"
         for: "120s"
         labels:
           severity: warning
@@ -474,7 +474,7 @@ groups:
           description: "Until it is, the origin goes on with what it has, and what is written to it now is thrown away when the merge takes effect: at the next activation that finds it closed."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: MoveUnfinished
-        expr: "lumeo_trouble{code=\"move-unfinished\"} >= 1"
+        expr: "lumeo_problem{code=\"move-unfinished\"} >= 1"
         for: "120s"
         labels:
           severity: warning
@@ -484,7 +484,7 @@ groups:
           description: "If no pvmove runs now, one was cut short, and the volumes that it moves are locked."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: ClassicSnapshotOfThin
-        expr: "lumeo_trouble{code=\"classic-snapshot-of-thin\"} >= 1"
+        expr: "lumeo_problem{code=\"classic-snapshot-of-thin\"} >= 1"
         for: "120s"
         labels:
           severity: warning
@@ -494,7 +494,7 @@ groups:
           description: "It copies what is overwritten and can overflow, where a thin one would do neither; a size given to lvcreate made it so."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: TooManyClassicSnapshots
-        expr: "lumeo_trouble{code=\"too-many-classic-snapshots\"} >= 1"
+        expr: "lumeo_problem{code=\"too-many-classic-snapshots\"} >= 1"
         for: "120s"
         labels:
           severity: warning
@@ -504,7 +504,7 @@ groups:
           description: "Each write to a new place is copied for each of them."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: SnapshotOld
-        expr: "lumeo_trouble{code=\"snapshot-old\"} >= 1"
+        expr: "lumeo_problem{code=\"snapshot-old\"} >= 1"
         for: "120s"
         labels:
           severity: info
@@ -514,7 +514,7 @@ groups:
           description: "It keeps every block that its origin has changed since; a classic one also slows each write to its origin."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: SnapshotOld
-        expr: "lumeo_trouble{code=\"snapshot-old\"} >= 2"
+        expr: "lumeo_problem{code=\"snapshot-old\"} >= 2"
         for: "120s"
         labels:
           severity: warning
@@ -524,7 +524,7 @@ groups:
           description: "It keeps every block that its origin has changed since; a classic one also slows each write to its origin."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: SnapshotFromTheFuture
-        expr: "lumeo_trouble{code=\"snapshot-from-the-future\"} >= 1"
+        expr: "lumeo_problem{code=\"snapshot-from-the-future\"} >= 1"
         for: "120s"
         labels:
           severity: warning
@@ -534,7 +534,7 @@ groups:
           description: "The clock was wrong then or is now; retention leaves such a snapshot alone."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: AmbiguousAtBoot
-        expr: "lumeo_trouble{code=\"ambiguous-at-boot\"} >= 1"
+        expr: "lumeo_problem{code=\"ambiguous-at-boot\"} >= 1"
         for: "120s"
         labels:
           severity: warning
@@ -544,7 +544,7 @@ groups:
           description: "The host may mount that one in its place, with the data of an earlier time."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: ActivationSkipped
-        expr: "lumeo_trouble{code=\"activation-skipped\"} >= 1"
+        expr: "lumeo_problem{code=\"activation-skipped\"} >= 1"
         for: "120s"
         labels:
           severity: warning
@@ -554,7 +554,7 @@ groups:
           description: "It is not there after the next start, and activating it by LVM says success and does nothing."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: SignaturesAmbiguous
-        expr: "lumeo_trouble{code=\"signatures-ambiguous\"} >= 1"
+        expr: "lumeo_problem{code=\"signatures-ambiguous\"} >= 1"
         for: "120s"
         labels:
           severity: warning
@@ -564,7 +564,7 @@ groups:
           description: "What is mounted or grown there is a guess; neither mount nor Lumeo takes it."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: MountedReadOnly
-        expr: "lumeo_trouble{code=\"mounted-read-only\"} >= 1"
+        expr: "lumeo_problem{code=\"mounted-read-only\"} >= 1"
         for: "120s"
         labels:
           severity: info
@@ -574,7 +574,7 @@ groups:
           description: "If nobody wanted that, the file system met an error and turned itself off: see the kernel's log, unmount and check it."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: GroupFull
-        expr: "lumeo_trouble{code=\"group-full\"} >= 1"
+        expr: "lumeo_problem{code=\"group-full\"} >= 1"
         for: "120s"
         labels:
           severity: info
@@ -584,7 +584,7 @@ groups:
           description: "Nothing in it can be extended, and no classic snapshot made; thin pools and snapshots in it then fill."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: GroupFull
-        expr: "lumeo_trouble{code=\"group-full\"} >= 2"
+        expr: "lumeo_problem{code=\"group-full\"} >= 2"
         for: "120s"
         labels:
           severity: warning
@@ -594,7 +594,7 @@ groups:
           description: "Nothing in it can be extended, and no classic snapshot made; thin pools and snapshots in it then fill."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: GroupMetadataFull
-        expr: "lumeo_trouble{code=\"group-metadata-full\"} >= 1"
+        expr: "lumeo_problem{code=\"group-metadata-full\"} >= 1"
         for: "120s"
         labels:
           severity: warning
@@ -604,7 +604,7 @@ groups:
           description: "Each volume and snapshot takes some of it; when it is full, every change is refused."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: GroupNameTooLong
-        expr: "lumeo_trouble{code=\"group-name-too-long\"} >= 1"
+        expr: "lumeo_problem{code=\"group-name-too-long\"} >= 1"
         for: "120s"
         labels:
           severity: warning
@@ -614,7 +614,7 @@ groups:
           description: "No policy can take a snapshot in it."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: BackupsOff
-        expr: "lumeo_trouble{code=\"backups-off\"} >= 1"
+        expr: "lumeo_problem{code=\"backups-off\"} >= 1"
         for: "120s"
         labels:
           severity: warning
@@ -624,7 +624,7 @@ groups:
           description: "When the labels of a group's devices are overwritten, nothing says where its volumes were."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: BackupOutdated
-        expr: "lumeo_trouble{code=\"backup-outdated\"} >= 1"
+        expr: "lumeo_problem{code=\"backup-outdated\"} >= 1"
         for: "120s"
         labels:
           severity: warning
@@ -634,7 +634,7 @@ groups:
           description: "What was made since cannot be found again if the labels of its devices are overwritten. LVM renews it by itself, unless that directory is full or cannot be written."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: ArchiveCrowded
-        expr: "lumeo_trouble{code=\"archive-crowded\"} >= 1"
+        expr: "lumeo_problem{code=\"archive-crowded\"} >= 1"
         for: "120s"
         labels:
           severity: info
@@ -644,7 +644,7 @@ groups:
           description: "LVM adds two with each change and reads all their names; its retain_min and retain_days keep at least so many, never at most."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: GroupNotUsable
-        expr: "lumeo_trouble{code=\"group-not-usable\"} >= 1"
+        expr: "lumeo_problem{code=\"group-not-usable\"} >= 1"
         for: "120s"
         labels:
           severity: info
@@ -654,7 +654,7 @@ groups:
           description: "Nothing in it is used or looked after here."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: DeviceGrown
-        expr: "lumeo_trouble{code=\"device-grown\"} >= 1"
+        expr: "lumeo_problem{code=\"device-grown\"} >= 1"
         for: "120s"
         labels:
           severity: info
@@ -664,7 +664,7 @@ groups:
           description: "The device was made larger, and its group does not know."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: DeviceNotAllocatable
-        expr: "lumeo_trouble{code=\"device-not-allocatable\"} >= 1"
+        expr: "lumeo_problem{code=\"device-not-allocatable\"} >= 1"
         for: "120s"
         labels:
           severity: info
@@ -674,7 +674,7 @@ groups:
           description: "The group has less to give than it says."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: DiscardsIgnored
-        expr: "lumeo_trouble{code=\"discards-ignored\"} >= 1"
+        expr: "lumeo_problem{code=\"discards-ignored\"} >= 1"
         for: "120s"
         labels:
           severity: info
@@ -684,7 +684,7 @@ groups:
           description: "What file systems on it free never comes back, so that it only ever fills; to change that it must be inactive."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: MetadataSnapshotHeld
-        expr: "lumeo_trouble{code=\"metadata-snapshot-held\"} >= 1"
+        expr: "lumeo_problem{code=\"metadata-snapshot-held\"} >= 1"
         for: "120s"
         labels:
           severity: info
@@ -694,7 +694,7 @@ groups:
           description: "Metadata blocks that are replaced stay in use until it is released. If no thin_delta or thin_ls runs now, one was cut short."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: PoolInactive
-        expr: "lumeo_trouble{code=\"pool-inactive\"} >= 1"
+        expr: "lumeo_problem{code=\"pool-inactive\"} >= 1"
         for: "120s"
         labels:
           severity: info
@@ -704,7 +704,7 @@ groups:
           description: "How full it is cannot be seen, and whether it would start neither."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: TrashExpired
-        expr: "lumeo_trouble{code=\"trash-expired\"} >= 1"
+        expr: "lumeo_problem{code=\"trash-expired\"} >= 1"
         for: "120s"
         labels:
           severity: info
@@ -714,7 +714,7 @@ groups:
           description: "It holds its space until it is purged."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: InspectionLeft
-        expr: "lumeo_trouble{code=\"inspection-left\"} >= 1"
+        expr: "lumeo_problem{code=\"inspection-left\"} >= 1"
         for: "120s"
         labels:
           severity: info
@@ -724,7 +724,7 @@ groups:
           description: "If none runs now, one was cut short: it holds blocks of its snapshot."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: RepairCopyKept
-        expr: "lumeo_trouble{code=\"repair-copy-kept\"} >= 1"
+        expr: "lumeo_problem{code=\"repair-copy-kept\"} >= 1"
         for: "120s"
         labels:
           severity: info
@@ -734,7 +734,7 @@ groups:
           description: "It is the only way back. Keep it until everything on the pool has been checked."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: ToolWarning
-        expr: "lumeo_trouble{code=\"tool-warning\"} >= 1"
+        expr: "lumeo_problem{code=\"tool-warning\"} >= 1"
         for: "120s"
         labels:
           severity: info
@@ -744,7 +744,7 @@ groups:
           description: "One of the host's own tools says so."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: ToolWarning
-        expr: "lumeo_trouble{code=\"tool-warning\"} >= 2"
+        expr: "lumeo_problem{code=\"tool-warning\"} >= 2"
         for: "120s"
         labels:
           severity: warning
@@ -754,7 +754,7 @@ groups:
           description: "One of the host's own tools says so."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: NoMajority
-        expr: "lumeo_trouble{code=\"no-majority\"} >= 1"
+        expr: "lumeo_problem{code=\"no-majority\"} >= 1"
         for: "120s"
         labels:
           severity: critical
@@ -764,7 +764,7 @@ groups:
           description: "Nothing can be changed or repaired, and a volume stops as soon as it needs a decision."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: MastersRolledBack
-        expr: "lumeo_trouble{code=\"masters-rolled-back\"} >= 1"
+        expr: "lumeo_problem{code=\"masters-rolled-back\"} >= 1"
         for: "120s"
         labels:
           severity: critical
@@ -774,7 +774,7 @@ groups:
           description: "The cluster serves nothing and deletes nothing until the masters are restored."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: DataUnavailable
-        expr: "lumeo_trouble{code=\"data-unavailable\"} >= 1"
+        expr: "lumeo_problem{code=\"data-unavailable\"} >= 1"
         for: "120s"
         labels:
           severity: critical
@@ -784,7 +784,7 @@ groups:
           description: "It can be neither read nor written until one of its datanodes is back."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: NodeDown
-        expr: "lumeo_trouble{code=\"node-down\"} >= 1"
+        expr: "lumeo_problem{code=\"node-down\"} >= 1"
         for: "120s"
         labels:
           severity: warning
@@ -794,7 +794,7 @@ groups:
           description: "The others do its work, and the cluster survives one failure less."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: DiskFailed
-        expr: "lumeo_trouble{code=\"disk-failed\"} >= 1"
+        expr: "lumeo_problem{code=\"disk-failed\"} >= 1"
         for: "120s"
         labels:
           severity: warning
@@ -804,7 +804,7 @@ groups:
           description: "Its space is gone, and its replicas are made again on other disks."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: ReplicasMissing
-        expr: "lumeo_trouble{code=\"replicas-missing\"} >= 1"
+        expr: "lumeo_problem{code=\"replicas-missing\"} >= 1"
         for: "120s"
         labels:
           severity: warning
@@ -814,7 +814,7 @@ groups:
           description: "The next failure may take the last replica."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: ReplicaDamaged
-        expr: "lumeo_trouble{code=\"replica-damaged\"} >= 1"
+        expr: "lumeo_problem{code=\"replica-damaged\"} >= 1"
         for: "120s"
         labels:
           severity: warning
@@ -824,7 +824,7 @@ groups:
           description: "Damaged blocks are never returned, and are lost if no other replica has them."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: ReplicasCrowded
-        expr: "lumeo_trouble{code=\"replicas-crowded\"} >= 1"
+        expr: "lumeo_problem{code=\"replicas-crowded\"} >= 1"
         for: "120s"
         labels:
           severity: warning
@@ -834,7 +834,7 @@ groups:
           description: "The failure of that zone or host takes two of them at once."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: ZonesTooFew
-        expr: "lumeo_trouble{code=\"zones-too-few\"} >= 1"
+        expr: "lumeo_problem{code=\"zones-too-few\"} >= 1"
         for: "120s"
         labels:
           severity: warning
@@ -844,7 +844,7 @@ groups:
           description: "If one zone fails, coded files cannot be read until it is back."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: CodingStalled
-        expr: "lumeo_trouble{code=\"coding-stalled\"} >= 1"
+        expr: "lumeo_problem{code=\"coding-stalled\"} >= 1"
         for: "120s"
         labels:
           severity: warning
@@ -854,7 +854,7 @@ groups:
           description: "They stay replicated, and take more space than their rule is meant to."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: RestoreUnfinished
-        expr: "lumeo_trouble{code=\"restore-unfinished\"} >= 1"
+        expr: "lumeo_problem{code=\"restore-unfinished\"} >= 1"
         for: "120s"
         labels:
           severity: warning
@@ -864,7 +864,7 @@ groups:
           description: "Data that may be newer than the backup is kept, and nobody can use it or its space."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: WalAsync
-        expr: "lumeo_trouble{code=\"wal-async\"} >= 1"
+        expr: "lumeo_problem{code=\"wal-async\"} >= 1"
         for: "120s"
         labels:
           severity: info
@@ -874,7 +874,7 @@ groups:
           description: "A power cut of the whole cluster may lose the last seconds of flushed writes, and damage file systems."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: ClusterSlow
-        expr: "lumeo_trouble{code=\"cluster-slow\"} >= 1"
+        expr: "lumeo_problem{code=\"cluster-slow\"} >= 1"
         for: "120s"
         labels:
           severity: info
@@ -884,7 +884,7 @@ groups:
           description: "A write takes as long as its slowest replica."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: DiskNearlyFull
-        expr: "lumeo_trouble{code=\"disk-nearly-full\"} >= 1"
+        expr: "lumeo_problem{code=\"disk-nearly-full\"} >= 1"
         for: "120s"
         labels:
           severity: warning
@@ -894,7 +894,7 @@ groups:
           description: "When one disk is full, writes that need it wait or fail, however much room the others have."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: TooFewReplicas
-        expr: "lumeo_trouble{code=\"too-few-replicas\"} >= 1"
+        expr: "lumeo_problem{code=\"too-few-replicas\"} >= 1"
         for: "120s"
         labels:
           severity: warning
@@ -904,7 +904,7 @@ groups:
           description: "With two, or with writes to one, a single failure during a repair loses data."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: FlagLeftSet
-        expr: "lumeo_trouble{code=\"flag-left-set\"} >= 1"
+        expr: "lumeo_problem{code=\"flag-left-set\"} >= 1"
         for: "120s"
         labels:
           severity: warning
@@ -914,7 +914,7 @@ groups:
           description: "While it is set, the cluster does not mend, check or serve as it otherwise would."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: ClocksDiffer
-        expr: "lumeo_trouble{code=\"clocks-differ\"} >= 1"
+        expr: "lumeo_problem{code=\"clocks-differ\"} >= 1"
         for: "120s"
         labels:
           severity: warning
@@ -924,7 +924,7 @@ groups:
           description: "Its nodes may lose their majority, and refuse the tickets of clients."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: VersionsMixed
-        expr: "lumeo_trouble{code=\"versions-mixed\"} >= 1"
+        expr: "lumeo_problem{code=\"versions-mixed\"} >= 1"
         for: "120s"
         labels:
           severity: info
@@ -934,7 +934,7 @@ groups:
           description: "That is meant only for the hours of an upgrade."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: ClusterAttention
-        expr: "lumeo_trouble{code=\"cluster-attention\"} >= 1"
+        expr: "lumeo_problem{code=\"cluster-attention\"} >= 1"
         for: "120s"
         labels:
           severity: info
@@ -944,7 +944,7 @@ groups:
           description: "They tell of something that no other rule covers."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: ClusterAttention
-        expr: "lumeo_trouble{code=\"cluster-attention\"} >= 2"
+        expr: "lumeo_problem{code=\"cluster-attention\"} >= 2"
         for: "120s"
         labels:
           severity: warning
@@ -954,7 +954,7 @@ groups:
           description: "They tell of something that no other rule covers."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: SnapshotsHoldSpace
-        expr: "lumeo_trouble{code=\"snapshots-hold-space\"} >= 1"
+        expr: "lumeo_problem{code=\"snapshots-hold-space\"} >= 1"
         for: "120s"
         labels:
           severity: info
@@ -964,7 +964,7 @@ groups:
           description: "They keep every block that it has changed since they were taken."
           next_steps: "lumeo doctor --host '{{ $labels.host }}' # only looks"
       - alert: VolumeUnused
-        expr: "lumeo_trouble{code=\"volume-unused\"} >= 1"
+        expr: "lumeo_problem{code=\"volume-unused\"} >= 1"
         for: "120s"
         labels:
           severity: info
@@ -1202,7 +1202,7 @@ groups:
           description: "A volume may be larger than its file system, or a step half done."
           next_steps: "Look into the audit record for the plan and its last step.\nThe agent finishes or undoes it when it can; it cannot while the host is busy or unreachable."
       - alert: RecordBroken
-        expr: "lumeo_record_broken >= 1"
+        expr: "lumeo_audit_log_broken >= 1"
         labels:
           severity: critical
           threshold: "1"

@@ -16,7 +16,7 @@ tests:
           - exp_labels: {cluster: "a", severity: "critical"}
             exp_annotations:
               summary: "No master leads a"
-              description: "Nothing can be changed or repaired. Start a majority of the masters, or mend the network between them."
+              description: "Nothing can be changed or repaired. Start a majority of the masters, or fix the network between them."
   - name: "LumeoFSNoLeader: no master is left to say so"
     interval: 30s
     input_series:
@@ -31,7 +31,7 @@ tests:
           - exp_labels: {cluster: "a", severity: "critical"}
             exp_annotations:
               summary: "No master leads a"
-              description: "Nothing can be changed or repaired. Start a majority of the masters, or mend the network between them."
+              description: "Nothing can be changed or repaired. Start a majority of the masters, or fix the network between them."
   - name: "DataNodeDown"
     interval: 30s
     input_series:
@@ -46,7 +46,7 @@ tests:
           - exp_labels: {cluster: "a", job: "lumeofs-datanode", instance: "h1:1", severity: "warning"}
             exp_annotations:
               summary: "Datanode h1:1 is down"
-              description: "Its replicas are made again elsewhere if there is room. Start it, or remove it."
+              description: "Its replicas are rebuilt elsewhere if there is enough space. Start it, or remove it."
   - name: "DiskSpaceLow"
     interval: 30s
     input_series:
@@ -74,7 +74,7 @@ tests:
           - exp_labels: {cluster: "a", node: "n1", severity: "warning"}
             exp_annotations:
               summary: "Master n1 takes more than 50 ms to answer"
-              description: "Look at the disks of the masters, and at the network between them."
+              description: "Check the disks of the masters and the network between them."
   - name: "MasterDown"
     interval: 30s
     input_series:
@@ -104,7 +104,7 @@ tests:
           - exp_labels: {cluster: "a", job: "lumeofs-gateway", instance: "h1:1", severity: "critical"}
             exp_annotations:
               summary: "Gateway h1:1 is down"
-              description: "The volumes that its machine uses stand still. Start it."
+              description: "I/O to the volumes on its machine is blocked. Start it."
   - name: "LumeoFSSeveralLeaders"
     interval: 30s
     input_series:
@@ -118,8 +118,8 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: "a", severity: "critical"}
             exp_annotations:
-              summary: "Several masters of a believe that they lead"
-              description: "Only one can decide. Look for a master that is cut off, or for two clusters with one label."
+              summary: "Several masters of a claim to be the leader"
+              description: "Only one can commit changes. Check for a partitioned master, or for two clusters with one label."
   - name: "FrequentElections"
     interval: 30s
     input_series:
@@ -132,8 +132,8 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: "a", severity: "warning"}
             exp_annotations:
-              summary: "The masters of a hold elections again and again"
-              description: "Look at their load and network, and raise election_timeout."
+              summary: "The masters of a hold frequent elections"
+              description: "Check their load and network, and raise election_timeout."
   - name: "HeartbeatsFailing"
     interval: 30s
     input_series:
@@ -147,7 +147,7 @@ tests:
           - exp_labels: {cluster: "a", node: "n1", severity: "warning"}
             exp_annotations:
               summary: "n1 misses more than 5 % of heartbeats"
-              description: "Look at the network between the masters and the other nodes."
+              description: "Check the network between the masters and the other nodes."
   - name: "FileMetadataHigh"
     interval: 30s
     input_series:
@@ -161,7 +161,7 @@ tests:
           - exp_labels: {cluster: "a", severity: "warning"}
             exp_annotations:
               summary: "Files take more than 80 % of the memory that the masters of a give them"
-              description: "At 100 % new files are refused. Delete files for good, or let rules keep versions and trash for less time."
+              description: "At 100 % new files are refused. Delete files permanently, or shorten the retention of versions and trash."
   - name: "HighIOLatency"
     interval: 30s
     input_series:
@@ -175,7 +175,7 @@ tests:
           - exp_labels: {cluster: "a", node: "n1", severity: "warning"}
             exp_annotations:
               summary: "Datanode n1 takes more than 20 ms for a request"
-              description: "Look at its disks, and at what else uses them."
+              description: "Check its disks and other processes that use them."
   - name: "LowThroughput: an idle or a busy datanode is not slow"
     interval: 30s
     input_series:
@@ -198,8 +198,8 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: "a", node: "n1", severity: "info"}
             exp_annotations:
-              summary: "Datanode n1 is slow although it carries little"
-              description: "It reads less than 100 MB/s and writes less than 50, at more than 5 ms a request. Look at its disks."
+              summary: "Datanode n1 is slow under light load"
+              description: "It reads less than 100 MB/s and writes less than 50, at more than 5 ms a request. Check its disks."
   - name: "DiskFailed"
     interval: 30s
     input_series:
@@ -213,7 +213,7 @@ tests:
           - exp_labels: {cluster: "a", node: "n1", disk: "d", severity: "warning"}
             exp_annotations:
               summary: "Disk d of n1 has failed"
-              description: "Its replicas are made again elsewhere. Free space if its file system is full; otherwise replace it."
+              description: "Its replicas are rebuilt elsewhere. Free space if its file system is full; otherwise replace it."
   - name: "SnapshotClockLow"
     interval: 30s
     input_series:
@@ -240,7 +240,7 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: "a", node: "n1", severity: "warning"}
             exp_annotations:
-              summary: "Damaged replicas on n1 are not being mended"
+              summary: "Damaged replicas on n1 are not being repaired"
               description: "lumeo cluster status says why."
   - name: "ReplicasMissing"
     interval: 30s

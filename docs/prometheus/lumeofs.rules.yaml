@@ -10,7 +10,7 @@ groups:
           severity: critical
         annotations:
           summary: "No master leads {{ $labels.cluster }}"
-          description: "Nothing can be changed or repaired. Start a majority of the masters, or mend the network between them."
+          description: "Nothing can be changed or repaired. Start a majority of the masters, or fix the network between them."
       - alert: DataNodeDown
         expr: up{job="lumeofs-datanode"} == 0
         for: 2m
@@ -18,7 +18,7 @@ groups:
           severity: warning
         annotations:
           summary: "Datanode {{ $labels.instance }} is down"
-          description: "Its replicas are made again elsewhere if there is room. Start it, or remove it."
+          description: "Its replicas are rebuilt elsewhere if there is enough space. Start it, or remove it."
       - alert: DiskSpaceLow
         expr: lumeofs_disk_usage_percent > 90
         for: 5m
@@ -34,7 +34,7 @@ groups:
           severity: warning
         annotations:
           summary: "Master {{ $labels.node }} takes more than 50 ms to answer"
-          description: "Look at the disks of the masters, and at the network between them."
+          description: "Check the disks of the masters and the network between them."
       - alert: MasterDown
         expr: up{job="lumeofs-master"} == 0
         for: 2m
@@ -50,23 +50,23 @@ groups:
           severity: critical
         annotations:
           summary: "Gateway {{ $labels.instance }} is down"
-          description: "The volumes that its machine uses stand still. Start it."
+          description: "I/O to the volumes on its machine is blocked. Start it."
       - alert: LumeoFSSeveralLeaders
         expr: sum by (cluster) (lumeofs_raft_is_leader) > 1
         for: 1m
         labels:
           severity: critical
         annotations:
-          summary: "Several masters of {{ $labels.cluster }} believe that they lead"
-          description: "Only one can decide. Look for a master that is cut off, or for two clusters with one label."
+          summary: "Several masters of {{ $labels.cluster }} claim to be the leader"
+          description: "Only one can commit changes. Check for a partitioned master, or for two clusters with one label."
       - alert: FrequentElections
         expr: max by (cluster) (changes(lumeofs_raft_term[15m])) > 3
         for: 5m
         labels:
           severity: warning
         annotations:
-          summary: "The masters of {{ $labels.cluster }} hold elections again and again"
-          description: "Look at their load and network, and raise election_timeout."
+          summary: "The masters of {{ $labels.cluster }} hold frequent elections"
+          description: "Check their load and network, and raise election_timeout."
       - alert: HeartbeatsFailing
         expr: lumeofs_heartbeat_failure_ratio > 0.05
         for: 5m
@@ -74,7 +74,7 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $labels.node }} misses more than 5 % of heartbeats"
-          description: "Look at the network between the masters and the other nodes."
+          description: "Check the network between the masters and the other nodes."
       - alert: FileMetadataHigh
         expr: max by (cluster) (lumeofs_file_metadata_ratio) > 0.8
         for: 5m
@@ -82,7 +82,7 @@ groups:
           severity: warning
         annotations:
           summary: "Files take more than 80 % of the memory that the masters of {{ $labels.cluster }} give them"
-          description: "At 100 % new files are refused. Delete files for good, or let rules keep versions and trash for less time."
+          description: "At 100 % new files are refused. Delete files permanently, or shorten the retention of versions and trash."
       - alert: HighIOLatency
         expr: lumeofs_io_latency_ms > 20
         for: 5m
@@ -90,15 +90,15 @@ groups:
           severity: warning
         annotations:
           summary: "Datanode {{ $labels.node }} takes more than 20 ms for a request"
-          description: "Look at its disks, and at what else uses them."
+          description: "Check its disks and other processes that use them."
       - alert: LowThroughput
         expr: lumeofs_io_latency_ms > 5 and lumeofs_read_throughput_mbps < 100 and lumeofs_write_throughput_mbps < 50
         for: 30m
         labels:
           severity: info
         annotations:
-          summary: "Datanode {{ $labels.node }} is slow although it carries little"
-          description: "It reads less than 100 MB/s and writes less than 50, at more than 5 ms a request. Look at its disks."
+          summary: "Datanode {{ $labels.node }} is slow under light load"
+          description: "It reads less than 100 MB/s and writes less than 50, at more than 5 ms a request. Check its disks."
       - alert: DiskFailed
         expr: lumeofs_disk_failed == 1
         for: 1m
@@ -106,7 +106,7 @@ groups:
           severity: warning
         annotations:
           summary: "Disk {{ $labels.disk }} of {{ $labels.node }} has failed"
-          description: "Its replicas are made again elsewhere. Free space if its file system is full; otherwise replace it."
+          description: "Its replicas are rebuilt elsewhere. Free space if its file system is full; otherwise replace it."
       - alert: SnapshotClockLow
         expr: lumeofs_disk_snapshot_ticks_left < 1000000
         for: 5m
@@ -121,7 +121,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "Damaged replicas on {{ $labels.node }} are not being mended"
+          summary: "Damaged replicas on {{ $labels.node }} are not being repaired"
           description: "lumeo cluster status says why."
       - alert: ReplicasMissing
         expr: max by (cluster) (lumeofs_degraded_extents) > 0

@@ -24,7 +24,7 @@
       ansible.builtin.apt:
         deb: /var/cache/lumeo.deb
 
-    - name: Make the directories of the nodes
+    - name: Create the directories of the nodes
       ansible.builtin.file:
         path: "{{ item }}"
         state: directory
@@ -47,7 +47,7 @@
       register: lumeofs_admin
 
     # Otherwise a first master whose machine was replaced would found a second cluster.
-    - name: Refuse to found a cluster beside one that exists
+    - name: Refuse to initialize a second cluster
       ansible.builtin.assert:
         that:
           - lumeofs_first_master in ansible_play_hosts
@@ -61,7 +61,7 @@
         quiet: true
       run_once: true
 
-    - name: Found the cluster
+    - name: Initialize the cluster
       ansible.builtin.include_tasks: tasks/node.yaml
       vars: {lumeofs_role: master}
       when: inventory_hostname == lumeofs_first_master

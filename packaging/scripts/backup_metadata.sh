@@ -14,7 +14,7 @@ directory=${BACKUP_DIR:-/backup/lumeofs}/metadata
 days=${RETENTION_DAYS:-30}
 
 if [[ $# -gt 0 || ! $days =~ ^[1-9][0-9]*$ ]]; then
-  echo "backup_metadata.sh takes no arguments, and a RETENTION_DAYS from 1 on; its head has the variables" >&2
+  echo "backup_metadata.sh takes no arguments, and RETENTION_DAYS must be at least 1; see the variables at the top of the script" >&2
   exit 2
 fi
 if [ -O "$LUMEO_DIR/s3.env" ]; then

@@ -10,7 +10,7 @@
 #   --disk     a directory whose file system is looked at; default: those in /data/lumeofs,
 #              /var/lib/lumeofs and the logs
 #
-# The exit code is 0 if all is well, 1 if something needs you, and 2 for a wrong command line.
+# The exit code is 0 if all is well, 1 if something action required, and 2 for a wrong command line.
 set -euo pipefail
 shopt -s nullglob
 
@@ -21,14 +21,14 @@ main() {
   local report subject verdict=ok
   address='' masters='' logs=/var/log/lumeofs disks=()
   read_options "$@"
-  report=$(all_sections) || verdict='needs you'
+  report=$(all_sections) || verdict='action required'
   subject="LumeoFS daily check on $(uname -n): $verdict"
   report="$subject"$'\n'"Date: $(date '+%Y-%m-%d %H:%M:%S %Z')"$'\n'"$report"
   if [ -z "$address" ]; then
     echo "$report"
   elif ! mail -s "$subject" -- "$address" <<<"$report"; then
     echo "$report"
-    echo "daily_check: the report could not be sent to $address; see to mail(1)" >&2
+    echo "daily_check: the report could not be sent to $address; check mail(1)" >&2
     exit 1
   fi
   [ "$verdict" = ok ]

@@ -1,5 +1,5 @@
 # One node of the role lumeofs_role. A token is only ever in the node's configuration, and only until the node has joined.
-- name: Note whether the node founds the cluster, or has yet to join it
+- name: Determine whether the node initializes or joins the cluster
   ansible.builtin.set_fact:
     lumeofs_founds: "{{ founds }}"
     lumeofs_joins: "{{ not founds | bool and certificate not in lumeofs_certificates.files | map(attribute='path') | list }}"
@@ -29,7 +29,7 @@
   no_log: true
   diff: false
 
-- name: Make the cluster's authority, and the certificates of the first master and the administrator
+- name: Create the cluster's CA, and the certificates of the first master and the administrator
   ansible.builtin.command:
     argv: [lumeo, cluster, init, "{{ lumeofs_admin_directory }}", --config, /etc/lumeofs/master.yaml]
   when: lumeofs_founds
@@ -47,7 +47,7 @@
     state: started
     enabled: true
 
-- name: Wait until the node does its work
+- name: Wait until the node is healthy
   ansible.builtin.uri:
     url: http://{{ lumeofs_own_address }}:{{ lumeofs_ports[lumeofs_role] }}/api/v1/health
     use_proxy: false
