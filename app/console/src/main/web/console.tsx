@@ -17,16 +17,16 @@ import { TasksPage } from './pages/tasks.tsx';
 import { TrashPage } from './pages/trash.tsx';
 import { VolumePage } from './pages/volume.tsx';
 import { SnapshotsPage, VolumesPage } from './pages/volumes.tsx';
-import { Action } from './parts/action.tsx';
-import { Opener } from './parts/dialog.tsx';
-import { Boundary, Empty, Page } from './parts/page.tsx';
-import { Begun } from './parts/work.tsx';
+import { Action } from './components/action.tsx';
+import { Opener } from './components/dialog.tsx';
+import { Boundary, Empty, Page } from './components/page.tsx';
+import { StartedTask } from './components/task.tsx';
 import { Link, to, useAddress } from './router.tsx';
 import { SessionGate, useSession } from './session.tsx';
-import { chooseLanguage, chooseLight, useLanguage, useLight } from './settings.ts';
+import { chooseLanguage, chooseTheme, useLanguage, useTheme } from './settings.ts';
 import { Mark, SignIn } from './sign-in.tsx';
-import type { Words } from './words/index.ts';
-import { useWords } from './words/index.ts';
+import type { Messages } from './messages/index.ts';
+import { useMessages } from './messages/index.ts';
 
 export function Console() {
   return (
@@ -39,14 +39,14 @@ export function Console() {
 }
 
 /** The pages in the order of the day: what is wrong, what there is, what keeps it, what was done. */
-const GROUPS: (keyof Words['pages'])[][] = [
+const GROUPS: (keyof Messages['pages'])[][] = [
   ['overview', 'alerts'],
   ['volumes', 'snapshots', 'pools', 'hosts', 'trash'],
   ['policies', 'tasks', 'reports', 'audit'],
   ['settings'],
 ];
 
-const PAGES: Record<keyof Words['pages'] | 'clusters', (rest: string[]) => ReactNode> = {
+const PAGES: Record<keyof Messages['pages'] | 'clusters', (rest: string[]) => ReactNode> = {
   overview: () => <OverviewPage />,
   alerts: () => <AlertsPage />,
   volumes: ([system, id]) => (system && id ? <VolumePage what="volumes" system={system} id={id} /> : <VolumesPage />),
@@ -63,7 +63,7 @@ const PAGES: Record<keyof Words['pages'] | 'clusters', (rest: string[]) => React
 };
 
 function Shell() {
-  const { t } = useWords();
+  const { t } = useMessages();
   const [first = 'overview', ...rest] = useAddress();
   const [isOpen, setOpen] = useState(false);
   const page = first in PAGES ? PAGES[first as keyof typeof PAGES] : undefined;
@@ -120,14 +120,14 @@ function Shell() {
         </Boundary>
       </main>
       <Boundary instead={null}>
-        <Begun />
+        <StartedTask />
       </Boundary>
     </div>
   );
 }
 
 function Clusters({ current, onGo }: { current: string | undefined; onGo: () => void }) {
-  const { t } = useWords();
+  const { t } = useMessages();
   return useClusters().map((name) => (
     <li key={name}>
       <Link href={to('clusters', name)} aria-current={name === current ? 'page' : undefined} onClick={onGo}>
@@ -138,7 +138,7 @@ function Clusters({ current, onGo }: { current: string | undefined; onGo: () => 
 }
 
 function Firing() {
-  const { t } = useWords();
+  const { t } = useMessages();
   const firing = useActiveAlerts().filter((alert) => alert.severity !== 'info' && !alert.silencedBy);
   return firing.length > 0 ? (
     <span className={firing.some((alert) => alert.severity === 'critical') ? 'tally critical' : 'tally'}>
@@ -148,7 +148,7 @@ function Firing() {
 }
 
 function Running() {
-  const { t } = useWords();
+  const { t } = useMessages();
   const { data } = useResource<Task[]>('/tasks');
   const running = data?.filter((task) => task.state === 'running').length ?? 0;
   return running > 0 ? (
@@ -163,14 +163,14 @@ const OWNER = 'owner';
 
 /** Who is here, and how they like it. */
 function Person() {
-  const { t } = useWords();
+  const { t } = useMessages();
   const { session, leave } = useSession();
   const language = useLanguage();
-  const light = useLight();
+  const light = useTheme();
   return (
     <div className="person">
       <div className="choices">
-        <select aria-label={t.settings.light} value={light} onChange={(event) => chooseLight(event.target.value as typeof light)}>
+        <select aria-label={t.settings.light} value={light} onChange={(event) => chooseTheme(event.target.value as typeof light)}>
           <option value="system">{t.settings.lights.system}</option>
           <option value="light">{t.settings.lights.light}</option>
           <option value="dark">{t.settings.lights.dark}</option>
@@ -194,7 +194,7 @@ function Person() {
 
 /** What is shown is old, and will be new by itself. */
 function Lost() {
-  const { t } = useWords();
+  const { t } = useMessages();
   return useConnection() === 'lost' ? (
     <p className="lost" role="status">
       {t.lost}
@@ -203,7 +203,7 @@ function Lost() {
 }
 
 function NoSuchPage() {
-  const { t } = useWords();
+  const { t } = useMessages();
   return (
     <Page title={t.noPage.title}>
       <Empty title={t.noPage.about(location.pathname)} about={<Link href="/">{t.noPage.next}</Link>} />

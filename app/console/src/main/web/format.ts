@@ -19,7 +19,7 @@ export function bytes(size: number | null | undefined): string {
 
 const SIZE = /^\s*(\d+(?:[.,]\d+)?)\s*([kmgtpe]?)(?:i?b)?\s*$/i;
 
-/** What somebody typed as a size: `10G`, `1.5 TiB`, `512 MB`. Units are powers of 1024, as everywhere in Lumeo. */
+/** What the user typed as a size: `10G`, `1.5 TiB`, `512 MB`. Units are powers of 1024, as everywhere in Lumeo. */
 export function parseBytes(text: string): number | null {
   const found = SIZE.exec(text);
   if (!found) {

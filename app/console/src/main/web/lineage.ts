@@ -4,13 +4,13 @@ import { grouped } from './grouped.ts';
 type Member = Pick<Volume, 'uuid' | 'originUuid' | 'createdAt' | 'isSnapshot'>;
 
 /** A volume or snapshot with what was made from it, oldest first. */
-export interface Descent<T> {
+export interface LineageNode<T> {
   volume: T;
-  children: Descent<T>[];
+  children: LineageNode<T>[];
 }
 
 /** The family of one volume: from the oldest ancestor that is still there, down. */
-export function lineage<T extends Member>(all: T[], uuid: string): Descent<T> | null {
+export function lineage<T extends Member>(all: T[], uuid: string): LineageNode<T> | null {
   const byUuid = new Map<string | null, T>(all.map((volume) => [volume.uuid, volume]));
   const ancestors = new Set<T>();
   for (let up = byUuid.get(uuid); up && !ancestors.has(up); up = byUuid.get(up.originUuid)) {
@@ -18,7 +18,7 @@ export function lineage<T extends Member>(all: T[], uuid: string): Descent<T> | 
   }
   const root = [...ancestors].at(-1);
   const made = grouped(all, (volume) => volume.originUuid);
-  const descend = (volume: T): Descent<T> => {
+  const descend = (volume: T): LineageNode<T> => {
     const children = (made.get(volume.uuid) ?? [])
       .filter((child) => child !== root) // where origins form a circle
       .toSorted((a, b) => (a.createdAt ?? '').localeCompare(b.createdAt ?? ''));
@@ -29,7 +29,7 @@ export function lineage<T extends Member>(all: T[], uuid: string): Descent<T> | 
 
 /** The snapshots that a volume can become: its own first, then those of its family; the newest first. */
 export function relatives<T extends Member>(all: T[], volume: T): T[] {
-  const members = (each: Descent<T>): T[] => [each.volume, ...each.children.flatMap(members)];
+  const members = (each: LineageNode<T>): T[] => [each.volume, ...each.children.flatMap(members)];
   const family = lineage(all, volume.uuid);
   const isOthers = (snapshot: T): number => (snapshot.originUuid === volume.uuid ? 0 : 1);
   return (family ? members(family) : [])

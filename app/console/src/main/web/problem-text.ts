@@ -1,6 +1,6 @@
 import type { ProblemView } from './api/model.ts';
 import type { Language } from './settings.ts';
-import { problemsZh, termsZh } from './words/problems-zh.ts';
+import { problemsZh, termsZh } from './messages/problems-zh.ts';
 
 const TERMS = new Set(['term', 'group', 'resource']);
 

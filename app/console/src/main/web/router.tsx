@@ -20,7 +20,7 @@ export function segments(path: string): string[] {
       try {
         return decodeURIComponent(segment);
       } catch {
-        return segment; // a % that somebody typed
+        return segment; // a % that the user typed
       }
     });
 }

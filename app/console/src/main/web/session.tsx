@@ -39,7 +39,7 @@ export type SignIn =
   | { link: string }
   | { provider: { state: string; code: string | null; error: string | null } };
 
-/** Where somebody was before leaving for the provider. */
+/** Where the user was before leaving for the provider. */
 const PLACE = 'lumeo-place';
 
 /** Leaves for the provider, which sends the browser back to /log-in with what proves who it is. */

@@ -1,9 +1,9 @@
 import { store } from './store.ts';
 
-/** What somebody likes to have on this browser: the language and the light. */
+/** What the user likes to have on this browser: the language and the light. */
 
 export type Language = 'en' | 'zh-CN';
-export type Light = 'system' | 'light' | 'dark';
+export type Theme = 'system' | 'light' | 'dark';
 
 function read(key: string): string | null {
   try {
@@ -22,10 +22,10 @@ function write(key: string, value: string): void {
 }
 
 const language = store<Language>((read('language') as Language | null) ?? (navigator.language.startsWith('zh') ? 'zh-CN' : 'en'));
-const light = store<Light>((read('light') as Light | null) ?? 'system');
+const light = store<Theme>((read('light') as Theme | null) ?? 'system');
 
 export const useLanguage = language.useValue;
-export const useLight = light.useValue;
+export const useTheme = light.useValue;
 
 export function chooseLanguage(next: Language): void {
   language.set(next);
@@ -33,7 +33,7 @@ export function chooseLanguage(next: Language): void {
   show();
 }
 
-export function chooseLight(next: Light): void {
+export function chooseTheme(next: Theme): void {
   light.set(next);
   write('light', next);
   show();

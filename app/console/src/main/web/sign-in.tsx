@@ -1,12 +1,12 @@
 import type { FormEvent } from 'react';
 import { useEffect, useState } from 'react';
 import { get } from './api/request.ts';
-import { useAction } from './parts/action.tsx';
-import { TextField } from './parts/dialog.tsx';
-import { Command } from './parts/small.tsx';
+import { useAction } from './components/action.tsx';
+import { TextField } from './components/dialog.tsx';
+import { Command } from './components/widgets.tsx';
 import type { SignIn as Body } from './session.tsx';
 import { leaveForProvider } from './session.tsx';
-import { useWords } from './words/index.ts';
+import { useMessages } from './messages/index.ts';
 
 interface SignInProps {
   enter: (body: Body) => Promise<void>;
@@ -14,7 +14,7 @@ interface SignInProps {
 }
 
 export function SignIn({ enter, problem }: SignInProps) {
-  const { t } = useWords();
+  const { t } = useMessages();
   const [user, setUser] = useState('');
   const [password, setPassword] = useState('');
   const { run, isBusy, failure } = useAction(problem);

@@ -33,7 +33,7 @@ export function pageOf(volume: Located<Volume>): string {
 export function useStorage<K extends keyof Collections>(what: K, only?: string): Resource<Located<Collections[K]>[]> {
   const systems = useResource<System[]>('/systems');
   const names = useMemo(
-    () => systems.data?.filter(({ name, lookedAt }) => lookedAt !== null && (only ?? name) === name).map(({ name }) => name),
+    () => systems.data?.filter(({ name, lastSeenAt }) => lastSeenAt !== null && (only ?? name) === name).map(({ name }) => name),
     [systems.data, only],
   );
   const lists = useResources<Collections[K][]>(names?.map((name) => at(name, what)) ?? []);
@@ -52,20 +52,20 @@ export function useSystem(name: string): System | undefined {
   return useResource<System[]>('/systems').data?.find((system) => system.name === name);
 }
 
-/** By uuid, or by name for an address that somebody typed. */
+/** By uuid, or by name for an address that the user typed. */
 export function find<T extends { uuid: string; name: string }>(all: T[] | undefined, id: string): T | undefined {
   return all?.find(({ uuid }) => uuid === id) ?? all?.find(({ name }) => name === id);
 }
 
 /** The address for a command, as one word for a shell. A directory is found from anywhere, a name only by its configuration. */
-export function addressOf(system: Pick<System, 'name' | 'where'>, volume: Pick<Volume, 'path' | 'name' | 'origin' | 'isSnapshot'>): string {
+export function addressOf(system: Pick<System, 'name' | 'location'>, volume: Pick<Volume, 'path' | 'name' | 'origin' | 'isSnapshot'>): string {
   const pool = volume.path.slice(0, volume.path.lastIndexOf('/') + 1);
   const name = volume.isSnapshot && volume.origin !== null ? `${volume.origin}@${volume.name}` : volume.name;
-  return quoted(`${isDirectory(system) ? system.where : system.name}:${pool}${name}`);
+  return quoted(`${isDirectory(system) ? system.location : system.name}:${pool}${name}`);
 }
 
 /** A command line with such an address, which runs in any shell on the server. */
-export function commandOn(system: Pick<System, 'where' | 'commandOptions'>, line: string): string {
+export function commandOn(system: Pick<System, 'location' | 'commandOptions'>, line: string): string {
   return isDirectory(system) ? line : [line, ...system.commandOptions.map(quoted)].join(' ');
 }
 
@@ -76,8 +76,8 @@ export function driveOf(endpoint: string, { isReadOnly }: Pick<Volume, 'isReadOn
   return `-drive ${quoted(`${file},format=raw,if=virtio,${isReadOnly ? 'readonly=on' : 'discard=unmap'}`)}`;
 }
 
-export function isDirectory({ where }: Pick<System, 'where'>): boolean {
-  return where.startsWith('/');
+export function isDirectory({ location }: Pick<System, 'location'>): boolean {
+  return location.startsWith('/');
 }
 
 /** As one word for a shell. */

@@ -46,8 +46,8 @@ test('people change their own password, and sign in with the new one', async ({ 
   await page.goto('/');
   await visit.signIn('new');
   await page.getByRole('button', { name: 'Change password' }).click();
-  await page.getByLabel('The one you have').fill(PASSWORD);
-  await page.getByLabel('The new one').fill(`another ${PASSWORD}`);
+  await page.getByLabel('Current password').fill(PASSWORD);
+  await page.getByLabel('New password').fill(`another ${PASSWORD}`);
   await visit.signOut(() => page.getByRole('dialog').getByRole('button', { name: 'Change password' }).click());
   await visit.signIn('new', `another ${PASSWORD}`);
   await visit.end();
@@ -91,7 +91,7 @@ test('a policy is edited, and its next runs are seen before it is saved', async 
 
   await page.getByRole('button', { name: /^What changed: / }).nth(1).click();
   await page.locator('dialog .removed', { hasText: '30 4 * * *' }).waitFor();
-  await visit.change(page.getByRole('button', { name: 'Go back to this one' }));
+  await visit.change(page.getByRole('button', { name: 'Roll back to this version' }));
   await expect.poll(async () => page.locator('.editor').inputValue()).toContain('schedule: 0 3 * * *');
   await visit.end();
 });
@@ -122,7 +122,7 @@ test('a snapshot is held in a name, and what was done is found in a record that 
   const { page } = visit;
   await visit.go('/snapshots/local/db-monday');
   await page.getByRole('button', { name: 'Hold', exact: true }).click();
-  await page.getByLabel('In whose name').fill('before-upgrade');
+  await page.getByLabel('Hold name').fill('before-upgrade');
   await visit.change(page.getByRole('dialog').getByRole('button', { name: 'Hold' }));
   await visit.change(page.getByRole('button', { name: 'Release: before-upgrade' }));
   await page.getByRole('button', { name: 'Release: before-upgrade' }).waitFor({ state: 'detached' });
@@ -131,7 +131,7 @@ test('a snapshot is held in a name, and what was done is found in a record that 
   await page.getByRole('searchbox').fill('before-upgrade');
   await page.locator('.records li', { hasText: 'user:operator' }).first().waitFor();
   await page.getByRole('button', { name: 'Verify the chain' }).click();
-  await page.getByText('Unbroken').waitFor();
+  await page.getByText('Intact').waitFor();
   await visit.end();
 });
 
@@ -156,10 +156,10 @@ test('a snapshot with a file system is proven to be readable, which can be stopp
   await page.getByRole('button', { name: 'Verify', exact: true }).click();
   await page.getByRole('status').getByText(/papers-monday can be read/).waitFor();
 
-  await page.getByRole('button', { name: 'Get a file back' }).click();
+  await page.getByRole('button', { name: 'Restore a file' }).click();
   await page.getByLabel('Path of the file').fill('/out');
   await page.getByRole('button', { name: 'Download' }).click();
-  await page.getByRole('dialog').getByText('it is not there').waitFor(); // a link never leads to a file of the server
+  await page.getByRole('dialog').getByText('file not found').waitFor(); // a link never leads to a file of the server
   visit.forgive(/422 \(/);
   await page.getByLabel('Path of the file').fill('/a letter.html');
   const [download] = await Promise.all([page.waitForEvent('download'), visit.confirm('Download')]);
@@ -167,7 +167,7 @@ test('a snapshot with a file system is proven to be readable, which can be stopp
   expect(readFileSync(await download.path())).toEqual(letter);
 
   await visit.go('/pools/local/pool');
-  const map = page.getByRole('img', { name: /parts hold something/ });
+  const map = page.getByRole('img', { name: /cells contain data/ });
   const [used, all] = ((await map.getAttribute('aria-label')) ?? '').match(/\d+/g) ?? [];
   expect(Number(used)).toBeGreaterThan(0);
   expect(await map.locator('rect:not(.free)').count()).toBe(Number(used));
@@ -250,7 +250,7 @@ test('a link lets in once, and the address does not keep it', async ({ browser }
 
   const second = await Visit.begin(browser, DESK);
   await second.page.goto(path);
-  await second.page.getByText('the link was used before').waitFor();
+  await second.page.getByText('the link was already used').waitFor();
   await second.page.getByText('lumeo login').waitFor();
   second.forgive(/401 \(Unauthorized\)/);
   await second.end();
@@ -271,7 +271,7 @@ test('whom the provider knows needs no password, and comes back to where it was'
   visit.forgive(/asked elsewhere: http:\/\/localhost:\d+\/logout\?.*id_token_hint/);
 
   await page.goto('/log-in?state=of-another&code=stolen');
-  await page.getByText('has begun no log-in').waitFor();
+  await page.getByText('no login is in progress').waitFor();
   await visit.end();
 });
 

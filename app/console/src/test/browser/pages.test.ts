@@ -54,7 +54,7 @@ test('the overview says what will be full first, and when', async ({ browser }) 
   const first = visit.page.getByRole('region', { name: 'First to be full' });
   await first.getByText(/^[A-Z][a-z]{2} \d+, \d{4} to [A-Z][a-z]{2} \d+, \d{4} · data$/).waitFor();
   await first.getByRole('img', { name: /: between .* on / }).waitFor();
-  await first.getByRole('link', { name: 'See what takes the space' }).click();
+  await first.getByRole('link', { name: 'Show space usage' }).click();
   await visit.page.getByRole('region', { name: 'Largest volumes' }).waitFor();
   await visit.end();
 });
@@ -170,7 +170,7 @@ test('a page that does not exist, and one that fails, say so', async ({ browser 
   // What the server sends is not what the page expects: the page says that it failed, the rest goes on.
   await visit.page.route('**/api/v1/tasks', (route) => route.fulfill({ json: { not: 'a list' } }));
   await visit.page.goto('/tasks');
-  await visit.page.locator('main').getByText('This page made a mistake').waitFor();
+  await visit.page.locator('main').getByText('Unexpected error on this page').waitFor();
   await visit.page.getByRole('link', { name: 'Volumes', exact: true }).click();
   await visit.page.getByRole('heading', { level: 1, name: 'Volumes' }).waitFor();
 

@@ -10,7 +10,7 @@ export default async function prepare(): Promise<void> {
   // The policy must not run by itself during the tests, so it is in a zone where 3 o'clock is hours away.
   const zone = new Date().getUTCHours() < 4 ? 'America/New_York' : 'UTC';
   const more = `
-monitors: {pollInterval: 5s, slowestPoll: 5s}
+monitors: {pollInterval: 5s, maxPollInterval: 5s}
 policies:
   - id: daily
     title: Everything, once a day

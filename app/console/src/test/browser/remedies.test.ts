@@ -64,10 +64,10 @@ test('an alert is silenced for a while, with a reason, and told of again', async
   const silence = page.locator(`[data-alert="${alert?.id}"]`).getByRole('button', { name: /^Silence: / });
   await visit.go('/alerts');
   await silence.click();
-  await page.getByLabel('Why').fill('a larger disk comes tomorrow');
+  await page.getByLabel('Reason').fill('a larger disk comes tomorrow');
   await visit.confirm('Silence');
   await page.getByText('· silenced').waitFor();
-  await page.getByRole('button', { name: 'End it now: a larger disk comes tomorrow' }).click();
+  await page.getByRole('button', { name: 'End silence: a larger disk comes tomorrow' }).click();
   await page.getByText('Nothing is silenced.').waitFor();
   await silence.waitFor();
   await visit.end();
@@ -80,7 +80,7 @@ async function apply(visit: Visit, alert: Alert, remedy: Remedy): Promise<void> 
   await item.getByRole('button').first().click();
   await dialog.getByText(remedy.action === 'run' ? 'Take a snapshot' : 'The exact commands').first().waitFor();
   if (remedy.action === 'delete') {
-    await dialog.getByLabel('Type “junk” to go on').fill('junk');
+    await dialog.getByLabel('Type “junk” to confirm').fill('junk');
   }
   await visit.confirm((await dialog.locator('[type=submit]').textContent()) ?? '');
   await expect.poll(async () => (await unresolved()).flatMap(({ remedies }) => remedies.map(({ id }) => id))).not.toContain(remedy.id);

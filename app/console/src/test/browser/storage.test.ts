@@ -32,7 +32,7 @@ async function expectRollbackToStayWhatWasChosen({ page }: Visit): Promise<void>
   await dialog.getByRole('option', { name: /^later/ }).waitFor({ state: 'attached' });
   expect(await dialog.getByRole('combobox').inputValue()).toBe(target);
 
-  await dialog.getByLabel('Type “work” to go on').fill('work');
+  await dialog.getByLabel('Type “work” to confirm').fill('work');
   const planned = page.waitForResponse(/dryRun=true/);
   await submit.click();
   await dialog.getByText('The pool has changed').waitFor();
@@ -50,8 +50,8 @@ async function expectRollbackToStayWhatWasChosen({ page }: Visit): Promise<void>
 async function expectCopyToArrive(visit: Visit): Promise<void> {
   const dialog = visit.page.getByRole('dialog');
   await visit.page.getByRole('button', { name: 'Copy elsewhere' }).click();
-  await dialog.getByLabel('To the pool').selectOption({ label: 'archive:pool' });
-  await dialog.getByText('carry 1 MiB, all that it holds').waitFor();
+  await dialog.getByLabel('Target pool').selectOption({ label: 'archive:pool' });
+  await dialog.getByText('transfer 1 MiB, a full copy').waitFor();
   await visit.confirm('Copy');
   expect(await api<Volume[]>('GET', '/systems/archive/snapshots')).toMatchObject([{ name: 'before', usedBytes: 2 ** 20 }]);
   await api('DELETE', '/systems/archive/snapshots/before?now=true');
@@ -78,7 +78,7 @@ for (const system of ['local', 'archive']) {
 
     if (isServed) {
       await page.getByText(/^nbd\+unix:.*work/).waitFor();
-      await page.getByRole('img', { name: 'Reading and writing now' }).waitFor();
+      await page.getByRole('img', { name: 'Current I/O' }).waitFor();
       await nbd('work', 'write -P 1 0 1M');
     }
     await open('Take snapshot');
@@ -89,26 +89,26 @@ for (const system of ['local', 'archive']) {
     if (isServed) {
       await nbd('work', 'write -P 2 0 8M');
       await expectChartToMove(visit);
-      await page.getByText('Deleting it for good would free 8 MiB').waitFor(); // seen without loading anew
+      await page.getByText('Deleting it permanently would free 8 MiB').waitFor(); // seen without loading anew
       await expectRollbackToStayWhatWasChosen(visit);
       await expectCopyToArrive(visit);
     } else {
-      expect(await page.getByRole('button', { name: /^(Copy elsewhere|Get a file back)$/ }).count()).toBe(0);
+      expect(await page.getByRole('button', { name: /^(Copy elsewhere|Restore a file)$/ }).count()).toBe(0);
       const copy = await page.getByText(/^lumeo snapshot copy /).textContent();
       execSync(`${process.cwd()}/../../bin/${copy}`, { cwd: archive }); // as it is pasted
     }
 
     await open('Roll back');
-    await dialog.getByText(/becomes what .*before is; what it holds now is kept in the snapshot/).waitFor();
+    await dialog.getByText(/will be rolled back to .*before; its current content will be kept in snapshot/).waitFor();
     expect(await dialog.getByRole('button', { name: 'Roll back' }).isDisabled()).toBe(true);
-    await dialog.getByLabel('Type “work” to go on').fill('work');
+    await dialog.getByLabel('Type “work” to confirm').fill('work');
     await visit.confirm('Roll back');
     if (isServed) {
       expect(await nbd('work', 'read -P 1 0 1M')).not.toContain('verification failed');
     }
 
     await open('Delete');
-    await dialog.getByText('work goes into the trash and nobody can use it there').waitFor();
+    await dialog.getByText('work will be moved to the trash and become unavailable').waitFor();
     expect(await visit.barriers()).toEqual([]);
     await visit.confirm('Delete');
     await page.getByRole('heading', { level: 1, name: 'Volumes' }).waitFor();
@@ -124,11 +124,11 @@ for (const system of ['local', 'archive']) {
       await visit.confirm('Delete');
       await page.getByRole('heading', { level: 1, name: 'Volumes' }).waitFor();
       await visit.go('/trash');
-      await open('Delete for good: work');
+      await open('Delete permanently: work');
     }
-    await dialog.getByText('work is lost for good').waitFor();
-    await dialog.getByLabel('Type “work” to go on').fill('work');
-    await visit.confirm(isServed ? 'Delete' : 'Delete for good');
+    await dialog.getByText('work will be permanently deleted').waitFor();
+    await dialog.getByLabel('Type “work” to confirm').fill('work');
+    await visit.confirm(isServed ? 'Delete' : 'Delete permanently');
     expect(JSON.stringify(await api('GET', `/systems/${system}/volumes`))).not.toContain('"work"');
     expect(await api('GET', `/systems/${system}/trash`)).toEqual([]);
     await visit.end();

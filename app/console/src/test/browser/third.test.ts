@@ -37,8 +37,8 @@ test('a migration that is given up says what stays behind', async ({ browser }) 
   });
 
   await visit.go('/volumes/rack/books');
-  await page.getByRole('button', { name: 'Give up moving' }).click();
-  await visit.confirm('Give up moving');
+  await page.getByRole('button', { name: 'Abort the migration' }).click();
+  await visit.confirm('Abort the migration');
   const told = page.getByRole('status').getByText('it has moved to lower/books on rack');
   await told.waitFor();
   await page.getByRole('status').getByRole('button', { name: 'Close' }).click();
@@ -52,7 +52,7 @@ test('a volume moves to another shelf, and its page shows the new address', asyn
 
   await visit.go('/volumes/rack/books');
   await page.getByRole('button', { name: 'Move', exact: true }).click();
-  await page.getByRole('dialog').getByLabel('To the pool').selectOption({ label: 'rack:lower' });
+  await page.getByRole('dialog').getByLabel('Target pool').selectOption({ label: 'rack:lower' });
   await visit.change(page.getByRole('dialog').getByRole('button', { name: 'Start moving' }));
   await page.getByRole('heading', { name: 'Moving to rack:lower/books' }).waitFor();
 

@@ -105,7 +105,7 @@ export class Visit {
         this.complaints.push(`${message.type()}: ${message.text()} at ${message.location().url}`);
       }
     });
-    page.on('pageerror', (mistake) => this.complaints.push(`thrown: ${mistake.message}`));
+    page.on('pageerror', (error) => this.complaints.push(`thrown: ${error.message}`));
     page.on('request', (request) => {
       this.hasDeleted ||= request.method() === 'DELETE' && !request.url().includes('dryRun=true');
       if (!request.url().startsWith(server) && !request.url().startsWith('data:')) {

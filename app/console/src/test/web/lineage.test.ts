@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { Descent } from '../../main/web/lineage.ts';
+import type { LineageNode } from '../../main/web/lineage.ts';
 import { lineage, nameNow, relatives, safeOnHost } from '../../main/web/lineage.ts';
 
 let clock = 0;
@@ -18,7 +18,7 @@ const other = made('other', 'volume', null);
 const orphan = made('orphan', 'clone', 'gone');
 const all = [trialDone, other, tuesday, trial, monday, db, orphan];
 
-const drawn = ({ volume, children }: Descent<typeof db>): unknown[] => [volume.uuid, ...children.map(drawn)];
+const drawn = ({ volume, children }: LineageNode<typeof db>): unknown[] => [volume.uuid, ...children.map(drawn)];
 
 test('everybody in a family sees the same tree, oldest first', () => {
   const expected = ['db', ['monday', ['trial', ['trial-done']]], ['tuesday']];

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { lineOf, titleOf } from '../../main/web/problem-text.ts';
-import { problemsZh } from '../../main/web/words/problems-zh.ts';
+import { problemsZh } from '../../main/web/messages/problems-zh.ts';
 
 const CATALOG = '../../base/problem/src/main/resources/io/lumeo/problem/messages.properties';
 

@@ -5,14 +5,14 @@ vi.mock('../../main/web/router.tsx', () => ({})); // it needs a window
 
 test('an address can be pasted into any shell on the server', () => {
   const monday = { name: 'monday', path: 'vg0/monday', origin: 'home', isSnapshot: true };
-  expect(addressOf({ name: 'db1', where: 'root@db1' }, monday)).toBe('db1:vg0/home@monday');
-  expect(addressOf({ name: 'local', where: '/srv/my pool' }, { ...monday, isSnapshot: false })).toBe("'/srv/my pool:vg0/monday'");
+  expect(addressOf({ name: 'db1', location: 'root@db1' }, monday)).toBe('db1:vg0/home@monday');
+  expect(addressOf({ name: 'local', location: '/srv/my pool' }, { ...monday, isSnapshot: false })).toBe("'/srv/my pool:vg0/monday'");
 });
 
 test('a command names the configuration that gives a system its name', () => {
   const commandOptions = ['--config', '/srv/my lumeo.yaml'];
-  expect(commandOn({ where: 'lumeofs', commandOptions }, 'lumeo ls east:')).toBe("lumeo ls east: --config '/srv/my lumeo.yaml'");
-  expect(commandOn({ where: '/srv/pool', commandOptions }, 'lumeo ls /srv/pool:')).toBe('lumeo ls /srv/pool:');
+  expect(commandOn({ location: 'lumeofs', commandOptions }, 'lumeo ls east:')).toBe("lumeo ls east: --config '/srv/my lumeo.yaml'");
+  expect(commandOn({ location: '/srv/pool', commandOptions }, 'lumeo ls /srv/pool:')).toBe('lumeo ls /srv/pool:');
 });
 
 test("QEMU's option is that of 'lumeo volume export'", () => {

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { adviceOf } from '../../main/web/alert-text.ts';
 import type { Alert } from '../../main/web/api/model.ts';
-import { deed, named } from '../../main/web/deeds.ts';
-import { en } from '../../main/web/words/en.ts';
+import { actionName, named } from '../../main/web/audit-actions.ts';
+import { en } from '../../main/web/messages/en.ts';
 
 const ALERT: Alert = {
   id: '1',
@@ -37,9 +37,9 @@ test('the command of a remedy is not repeated among the advice', () => {
 });
 
 test('what was done is said in words, and of what by its name', () => {
-  expect(deed('volume.rollback', en)).toBe('Roll back a volume');
-  expect(deed('begin.snapshot.create', en)).toBe('Take a snapshot: begun');
-  expect(deed('moon.land', en)).toBe('moon.land');
+  expect(actionName('volume.rollback', en)).toBe('Roll back a volume');
+  expect(actionName('begin.snapshot.create', en)).toBe('Take a snapshot: begun');
+  expect(actionName('moon.land', en)).toBe('moon.land');
   expect(named('volumes/mail/rollback')).toBe('mail');
   expect(named('systems/db1/volumes/home')).toBe('db1 / home');
   expect(named('vg0/home')).toBe('vg0/home');

@@ -94,8 +94,8 @@ export interface Scrub {
 /** By how much an action would change the used space of the pool; negative if it frees some. */
 export interface Effect {
   action: 'snapshot' | 'thin-clone' | 'thick-clone' | 'delete';
-  atOnceBytes: number;
-  settledBytes: number;
+  immediateBytes: number;
+  eventualBytes: number;
   /** Further, when every extent that it makes shared has been written. */
   firstWriteBytes: number;
   refusal: string | null;

@@ -86,7 +86,7 @@ export interface Migration {
   to: string;
   state: 'copying' | 'paused' | 'finishing' | 'unknown';
   copiedUpTo: string | null;
-  toCarryBytes: number | null;
+  pendingBytes: number | null;
 }
 
 /** The result of a finished migration. */
@@ -114,7 +114,7 @@ export interface Thresholds {
 export interface System {
   name: string;
   /** Its directory, its ssh host, or `this machine`. */
-  where: string;
+  location: string;
   /** What a command on the server needs to know it by its name. */
   commandOptions: string[];
   /** This server has its pool open, and so knows its exports and its allocation map. */
@@ -125,7 +125,7 @@ export interface System {
   state: 'ok' | 'failing' | 'unknown';
   status: Status;
   problem: string | null;
-  lookedAt: string | null;
+  lastSeenAt: string | null;
   pools: number;
   volumes: number;
   snapshots: number;
@@ -160,7 +160,7 @@ export interface Pool extends StorageObject {
   unitBytes: number;
   /** The sizes of its volumes together, with snapshots and without. */
   virtualBytes: number;
-  promisedBytes: number;
+  provisionedBytes: number;
   options: { discards: string; zeroNewBlocks: boolean; errorIfNoSpace: boolean } | null;
   volumeOptions: VolumeOption[];
 }
@@ -198,7 +198,7 @@ export interface Volume extends StorageObject {
   tags: string[];
   policy: string | null;
   /** In whose names it is kept. */
-  held: string[];
+  holders: string[];
   fileSystem: string | null;
   mountPoint: string | null;
   fileSystemSizeBytes: number | null;
@@ -210,9 +210,9 @@ export interface Volume extends StorageObject {
 /** Something that was removed and can come back. */
 export interface TrashItem {
   name: string;
-  was: string;
+  originalName: string;
   uuid: string;
-  /** What deleting it for good would free. */
+  /** What deleting it permanently would free. */
   exclusiveBytes: number | null;
   countedAt: string | null;
   until: string | null;
@@ -241,7 +241,7 @@ export type Severity = 'critical' | 'warning' | 'info';
 export interface Overview {
   status: Status;
   /** Without an alert: a condition that the last evaluation of the rules has not seen. */
-  needs: { severity: Severity; title: string; detail: string; system: string; command: string | null; alert: Alert | null }[];
+  problems: { severity: Severity; title: string; detail: string; system: string; command: string | null; alert: Alert | null }[];
   capacity: { sizeBytes: number; usedBytes: number; reservedBytes: number; freeBytes: number };
   earliestFull: Forecast | null;
   version: string;
@@ -404,10 +404,10 @@ export interface AuditRecord {
 export interface Configuration {
   text: string;
   version: number;
-  mistakes: Mistake[];
+  errors: ConfigError[];
 }
 
-export interface Mistake {
+export interface ConfigError {
   file: string;
   line: number;
   column: number;

@@ -4,22 +4,22 @@ import { refresh, useResource } from '../api/live.ts';
 import type { Alert, Remedy, RemedyStep, Silence } from '../api/model.ts';
 import { change } from '../api/request.ts';
 import { bytes } from '../format.ts';
-import { Action } from '../parts/action.tsx';
-import type { Closing } from '../parts/dialog.tsx';
-import { Choice, Dialog, Opener, TextField } from '../parts/dialog.tsx';
-import { Line, Lines, Loaded, Page, Section } from '../parts/page.tsx';
-import { Planned } from '../parts/planned.tsx';
-import { Command, State, TONES, Time } from '../parts/small.tsx';
+import { Action } from '../components/action.tsx';
+import type { Closing } from '../components/dialog.tsx';
+import { Choice, Dialog, Opener, TextField } from '../components/dialog.tsx';
+import { Line, Lines, Loaded, Page, Section } from '../components/page.tsx';
+import { PlanDialog } from '../components/plan-dialog.tsx';
+import { Command, State, TONES, Time } from '../components/widgets.tsx';
 import { Link, to } from '../router.tsx';
 import { useSession } from '../session.tsx';
 import { find, useStorage } from '../storage.ts';
 import { titleOf, translated } from '../problem-text.ts';
-import { useWords } from '../words/index.ts';
+import { useMessages } from '../messages/index.ts';
 
 const RANK = { critical: 0, warning: 1, info: 2 };
 
 export function AlertsPage() {
-  const { t } = useWords();
+  const { t } = useMessages();
   const alerts = useResource<Alert[]>('/alerts');
   const silences = useResource<Silence[]>('/silences');
   return (
@@ -79,7 +79,7 @@ export function Alerts({ alerts }: { alerts: Alert[] }) {
 }
 
 function AlertItem({ alert }: { alert: Alert }) {
-  const { t, language } = useWords();
+  const { t, language } = useMessages();
   const title = titleOf(alert.problem, language);
   const meaning = translated(alert.problem.code, 'meaning', {}, language);
   const isOver = alert.state === 'resolved';
@@ -116,12 +116,12 @@ function AlertItem({ alert }: { alert: Alert }) {
 }
 
 function RemedyItem({ alert, remedy, isBest }: { alert: Alert; remedy: Remedy; isBest: boolean }) {
-  const { t } = useWords();
+  const { t } = useMessages();
   const uuid = remedy.volume ?? '';
   const volume = find(useStorage('volumes', alert.system).data, uuid);
   const snapshot = find(useStorage('snapshots', alert.system).data, uuid);
   const trashed = find(useStorage('trash', alert.system).data, uuid);
-  const name = remedy.policy ?? (remedy.volume === null ? alert.object || alert.system : ((volume ?? snapshot)?.name ?? trashed?.was ?? '…'));
+  const name = remedy.policy ?? (remedy.volume === null ? alert.object || alert.system : ((volume ?? snapshot)?.name ?? trashed?.originalName ?? '…'));
   const action = t.actions[remedy.action];
   const size = bytes(remedy.sizeBytes);
   const label = remedy.sizeBytes === null ? t.changes.of(action, name) : t.alerts.toSize(action, size);
@@ -132,7 +132,7 @@ function RemedyItem({ alert, remedy, isBest }: { alert: Alert; remedy: Remedy; i
         label={label}
         style={isDelete ? 'dangerous' : isBest ? 'primary' : undefined}
         dialog={(onClose) => (
-          <Planned
+          <PlanDialog
             title={t.changes.of(action, name)}
             action={action}
             wish={{ method: 'POST', path: to('alerts', alert.id, 'remedies', remedy.id) }}
@@ -161,7 +161,7 @@ function Step({ text, command }: RemedyStep) {
 const HOURS = [1, 4, 24, 72, 168];
 
 function SilenceAlert({ alert, onClose }: Closing & { alert: Alert }) {
-  const { t, language } = useWords();
+  const { t, language } = useMessages();
   const [hours, setHours] = useState(4);
   const [comment, setComment] = useState('');
   return (
@@ -187,7 +187,7 @@ function SilenceAlert({ alert, onClose }: Closing & { alert: Alert }) {
 }
 
 function SilenceLine({ silence }: { silence: Silence }) {
-  const { t } = useWords();
+  const { t } = useMessages();
   const { may } = useSession();
   const end = (): Promise<void> => change('DELETE', to('silences', silence.id)).then(() => refresh('/alerts', '/silences', '/overview'));
   return (

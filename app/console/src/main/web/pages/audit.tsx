@@ -2,12 +2,12 @@ import { useEffect, useState } from 'react';
 import { useResource } from '../api/live.ts';
 import type { AuditRecord } from '../api/model.ts';
 import { change, get } from '../api/request.ts';
-import { deed, named } from '../deeds.ts';
+import { actionName, named } from '../audit-actions.ts';
 import { count, moment } from '../format.ts';
-import { Action } from '../parts/action.tsx';
-import { Empty, Loaded, Page } from '../parts/page.tsx';
-import { Fact, Facts, State } from '../parts/small.tsx';
-import { useWords } from '../words/index.ts';
+import { Action } from '../components/action.tsx';
+import { Empty, Loaded, Page } from '../components/page.tsx';
+import { Fact, Facts, State } from '../components/widgets.tsx';
+import { useMessages } from '../messages/index.ts';
 
 const PAGE = 100;
 
@@ -19,7 +19,7 @@ interface Verdict {
 }
 
 export function AuditPage() {
-  const { t, language } = useWords();
+  const { t, language } = useMessages();
   const [text, setText] = useState('');
   const [query, setQuery] = useState('');
   const [verdict, setVerdict] = useState<Verdict | null>(null);
@@ -60,7 +60,7 @@ export function AuditPage() {
 
 /** The newest, and older ones as they are asked for. */
 function Records({ query, newest }: { query: string; newest: AuditRecord[] }) {
-  const { t } = useWords();
+  const { t } = useMessages();
   const [older, setOlder] = useState<AuditRecord[]>([]);
   const [isEnd, setEnd] = useState(newest.length < PAGE);
   const known = new Set(newest.map((each) => each.sequence));
@@ -83,7 +83,7 @@ function Records({ query, newest }: { query: string; newest: AuditRecord[] }) {
 }
 
 function Record({ record }: { record: AuditRecord }) {
-  const { t, language } = useWords();
+  const { t, language } = useMessages();
   return (
     <li>
       <details>
@@ -91,7 +91,7 @@ function Record({ record }: { record: AuditRecord }) {
           <time dateTime={record.at}>{moment(record.at, language)}</time>
           <span className="actor">{record.actor}</span>
           <span>
-            <strong>{deed(record.verb, t)}</strong> {named(record.object)}
+            <strong>{actionName(record.verb, t)}</strong> {named(record.object)}
             {record.reason && <small lang="en">{record.reason}</small>}
           </span>
           <span className={`result ${record.result}`}>{t.results[record.result] ?? record.result}</span>

@@ -2,14 +2,14 @@ import { useState } from 'react';
 import type { Pool, Volume, VolumeOption } from '../api/model.ts';
 import { bytes, moment, parseBytes } from '../format.ts';
 import { nameNow, safeOnHost } from '../lineage.ts';
-import { Counted, wouldFree } from '../parts/counted.tsx';
-import type { Closing } from '../parts/dialog.tsx';
-import { Check, Choice, TextField } from '../parts/dialog.tsx';
-import { Planned } from '../parts/planned.tsx';
+import { ExclusiveSpaceStatus, wouldFree } from '../components/exclusive-space.tsx';
+import type { Closing } from '../components/dialog.tsx';
+import { Check, Choice, TextField } from '../components/dialog.tsx';
+import { PlanDialog } from '../components/plan-dialog.tsx';
 import { go, to } from '../router.tsx';
 import type { Located } from '../storage.ts';
 import { at, pathOf, useStorage } from '../storage.ts';
-import { useWords } from '../words/index.ts';
+import { useMessages } from '../messages/index.ts';
 import { EffectOf, canExplain } from './explanation.tsx';
 
 /** The dialogs that change volumes, snapshots and pools, the same for every system. */
@@ -17,7 +17,7 @@ import { EffectOf, canExplain } from './explanation.tsx';
 type OfVolume = Closing & { volume: Located<Volume> };
 
 export function CreateVolume({ onClose }: Closing) {
-  const { t } = useWords();
+  const { t } = useMessages();
   const pools = useStorage('pools').data ?? [];
   const [chosen, setChosen] = useState('');
   const [name, setName] = useState('');
@@ -31,7 +31,7 @@ export function CreateVolume({ onClose }: Closing) {
   const given = Object.entries(options).filter(([option, value]) => value && declared.some((each) => each.name === option));
   const body = { name, pool: pool?.uuid, sizeBytes, ...(given.length > 0 ? { options: Object.fromEntries(given) } : {}) };
   return (
-    <Planned
+    <PlanDialog
       title={t.volumes.create}
       action={t.create}
       wish={pool && name && sizeBytes ? { method: 'POST', path: at(pool.system, 'volumes'), body } : null}
@@ -42,11 +42,11 @@ export function CreateVolume({ onClose }: Closing) {
         <Choice label={t.pool} value={pool ? idOf(pool) : chosen} onChange={setChosen} of={pools.map((each) => [idOf(each), `${each.system}:${each.path}`])} />
       )}
       <TextField label={t.name} value={name} onChange={setName} />
-      <TextField label={t.size} value={size} onChange={setSize} hint={t.volumes.sizeHint} mistake={sizeBytes ? null : t.sizeMistake} />
+      <TextField label={t.size} value={size} onChange={setSize} hint={t.volumes.sizeHint} error={sizeBytes ? null : t.sizeError} />
       {declared.map((option) => (
         <OptionField key={option.name} option={option} value={options[option.name] ?? option.defaultValue} onChange={(value) => setOptions({ ...options, [option.name]: value })} />
       ))}
-    </Planned>
+    </PlanDialog>
   );
 }
 
@@ -67,7 +67,7 @@ export function canSnapshot({ capabilities }: Volume): boolean {
 }
 
 export function TakeSnapshot({ choices, onClose }: Closing & { choices: Located<Volume>[] }) {
-  const { t } = useWords();
+  const { t } = useMessages();
   // One that is deleted meanwhile stays chosen, and the server says so: no other takes its place.
   const [volume, setVolume] = useState(choices[0]);
   const [typed, setName] = useState<string | null>(null);
@@ -81,7 +81,7 @@ export function TakeSnapshot({ choices, onClose }: Closing & { choices: Located<
   // Read-only, as the command takes it: only such a snapshot can be copied.
   const body = { name, origin: volume.uuid, readOnly: true, ...(needsStore ? { storePercent: Number(percent) } : {}) };
   return (
-    <Planned
+    <PlanDialog
       title={t.snapshots.takeOf(volume.name)}
       action={t.snapshots.take}
       wish={name && /^\d+$/.test(percent) ? { method: 'POST', path: at(volume.system, 'snapshots'), body } : null}
@@ -93,15 +93,15 @@ export function TakeSnapshot({ choices, onClose }: Closing & { choices: Located<
       <TextField label={t.name} value={name} onChange={setName} />
       {needsStore && <TextField label={t.changes.store} hint={t.changes.storeHint} value={percent} onChange={setPercent} />}
       <EffectOf volume={volume} actions={['snapshot']} />
-    </Planned>
+    </PlanDialog>
   );
 }
 
 export function Clone({ volume, onClose }: OfVolume) {
-  const { t } = useWords();
+  const { t } = useMessages();
   const [name, setName] = useState(safeOnHost(`${volume.name}-clone`));
   return (
-    <Planned
+    <PlanDialog
       title={t.changes.of(t.changes.clone, volume.name)}
       action={t.changes.clone}
       wish={name ? { method: 'POST', path: at(volume.system, 'volumes'), body: { name, origin: volume.uuid } } : null}
@@ -110,7 +110,7 @@ export function Clone({ volume, onClose }: OfVolume) {
     >
       <TextField label={t.name} value={name} onChange={setName} />
       <EffectOf volume={volume} actions={['thin-clone', 'thick-clone']} />
-    </Planned>
+    </PlanDialog>
   );
 }
 
@@ -148,59 +148,59 @@ interface GrowProps extends Closing {
 }
 
 function Grow({ verb, name, path, field, nowBytes, onClose }: GrowProps) {
-  const { t } = useWords();
+  const { t } = useMessages();
   const [size, setSize] = useState(bytes(nowBytes * GROWTH));
   const sizeBytes = parseBytes(size);
-  const mistake = sizeBytes === null ? t.sizeMistake : sizeBytes <= nowBytes ? t.changes.shrinkMistake : null;
+  const error = sizeBytes === null ? t.sizeError : sizeBytes <= nowBytes ? t.changes.shrinkError : null;
   return (
-    <Planned
+    <PlanDialog
       title={t.changes.of(t.actions[verb], name)}
       action={t.actions[verb]}
-      wish={mistake ? null : { method: 'PATCH', path, body: { [field]: sizeBytes } }}
+      wish={error ? null : { method: 'PATCH', path, body: { [field]: sizeBytes } }}
       isLong
       onClose={onClose}
     >
-      <TextField label={t.size} value={size} onChange={setSize} hint={t.changes.sizeNow(bytes(nowBytes))} mistake={mistake} />
-    </Planned>
+      <TextField label={t.size} value={size} onChange={setSize} hint={t.changes.sizeNow(bytes(nowBytes))} error={error} />
+    </PlanDialog>
   );
 }
 
 export function Rename({ volume, onClose }: OfVolume) {
-  const { t } = useWords();
+  const { t } = useMessages();
   const [name, setName] = useState(volume.name);
   return (
-    <Planned
+    <PlanDialog
       title={t.changes.of(t.changes.rename, volume.name)}
       action={t.changes.rename}
       wish={name && name !== volume.name ? { method: 'PATCH', path: pathOf(volume), body: { name } } : null}
       onClose={onClose}
     >
       <TextField label={t.name} value={name} onChange={setName} />
-    </Planned>
+    </PlanDialog>
   );
 }
 
 export function SetTags({ volume, onClose }: OfVolume) {
-  const { t } = useWords();
+  const { t } = useMessages();
   const [text, setText] = useState(volume.tags.join(' '));
   const tags = text.split(/[\s,]+/).filter(Boolean);
   return (
-    <Planned
+    <PlanDialog
       title={t.changes.tagsOf(volume.name)}
       action={t.save}
       wish={text === volume.tags.join(' ') ? null : { method: 'PATCH', path: pathOf(volume), body: { tags } }}
       onClose={onClose}
     >
       <TextField label={t.tags} value={text} onChange={setText} hint={t.volumes.tagsHint} />
-    </Planned>
+    </PlanDialog>
   );
 }
 
 /** A change that needs no input. */
 export function Simple({ volume, verb, action, onClose }: OfVolume & { verb: string; action: string }) {
-  const { t } = useWords();
+  const { t } = useMessages();
   return (
-    <Planned
+    <PlanDialog
       title={t.changes.of(action, volume.name)}
       action={action}
       wish={{ method: 'POST', path: `${pathOf(volume)}/${verb}` }}
@@ -211,10 +211,10 @@ export function Simple({ volume, verb, action, onClose }: OfVolume & { verb: str
 }
 
 export function Delete({ volume, onClose }: OfVolume) {
-  const { t } = useWords();
+  const { t } = useMessages();
   const [isNow, setNow] = useState(false);
   return (
-    <Planned
+    <PlanDialog
       title={t.changes.of(t.delete, volume.name)}
       action={t.delete}
       wish={{ method: 'DELETE', path: pathOf(volume), query: isNow ? { now: 'true' } : {} }}
@@ -224,9 +224,9 @@ export function Delete({ volume, onClose }: OfVolume) {
       leave={() => go(volume.isSnapshot ? '/snapshots' : '/volumes', 'replace')}
     >
       <p>{t.changes.deleteAbout}</p>
-      {canExplain(volume) ? <EffectOf volume={volume} actions={['delete']} /> : <Counted volumes={[volume]}>{wouldFree(volume, t)}</Counted>}
+      {canExplain(volume) ? <EffectOf volume={volume} actions={['delete']} /> : <ExclusiveSpaceStatus volumes={[volume]}>{wouldFree(volume, t)}</ExclusiveSpaceStatus>}
       <Check label={t.changes.now} value={isNow} onChange={setNow} />
-    </Planned>
+    </PlanDialog>
   );
 }
 
@@ -235,7 +235,7 @@ export function Delete({ volume, onClose }: OfVolume) {
  * meanwhile must not make another one the target.
  */
 export function useSnapshotChoice<T extends Volume>(label: string, snapshots: T[]) {
-  const { language } = useWords();
+  const { language } = useMessages();
   const [chosen, setChosen] = useState(snapshots[0]?.uuid ?? '');
   const text = ({ name, createdAt }: Volume): string => (createdAt ? `${name} · ${moment(createdAt, language)}` : name);
   const field = <Choice label={label} value={chosen} onChange={setChosen} of={snapshots.map((each) => [each.uuid, text(each)])} />;
@@ -243,20 +243,20 @@ export function useSnapshotChoice<T extends Volume>(label: string, snapshots: T[
 }
 
 export function RollBack({ volume, snapshots, onClose }: OfVolume & { snapshots: Volume[] }) {
-  const { t } = useWords();
+  const { t } = useMessages();
   const { snapshot, field } = useSnapshotChoice(t.changes.rollBackTo, snapshots);
-  const [keepContent, setKept] = useState(true);
+  const [safetySnapshot, setKept] = useState(true);
   return (
-    <Planned
+    <PlanDialog
       title={t.changes.of(t.changes.rollBack, volume.name)}
       action={t.changes.rollBack}
-      wish={snapshot ? { method: 'POST', path: `${pathOf(volume)}/rollback`, body: { snapshot: snapshot.uuid, keepContent } } : null}
+      wish={snapshot ? { method: 'POST', path: `${pathOf(volume)}/rollback`, body: { snapshot: snapshot.uuid, safetySnapshot } } : null}
       confirm={volume.name}
       isLong
       onClose={onClose}
     >
       {field}
-      <Check label={t.changes.keep} value={keepContent} onChange={setKept} />
-    </Planned>
+      <Check label={t.changes.keep} value={safetySnapshot} onChange={setKept} />
+    </PlanDialog>
   );
 }

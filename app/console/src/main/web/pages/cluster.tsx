@@ -6,18 +6,18 @@ import { usePolled } from '../api/polled.ts';
 import { change } from '../api/request.ts';
 import { zonesOf } from '../cluster.ts';
 import { bytes, count, parseBytes } from '../format.ts';
-import { Action } from '../parts/action.tsx';
-import type { Closing } from '../parts/dialog.tsx';
-import { Dialog, Opener, TextField } from '../parts/dialog.tsx';
-import { Empty, Line, Loaded, Page, Section } from '../parts/page.tsx';
-import { Bar, Fact, Facts, State } from '../parts/small.tsx';
-import { changed } from '../parts/work.tsx';
+import { Action } from '../components/action.tsx';
+import type { Closing } from '../components/dialog.tsx';
+import { Dialog, Opener, TextField } from '../components/dialog.tsx';
+import { Empty, Line, Loaded, Page, Section } from '../components/page.tsx';
+import { Bar, Fact, Facts, State } from '../components/widgets.tsx';
+import { changed } from '../components/task.tsx';
 import { Link, to } from '../router.tsx';
 import { useSession } from '../session.tsx';
 import { statusOf } from '../status.ts';
 import { at, useStorage } from '../storage.ts';
 import { lineOf } from '../problem-text.ts';
-import { useWords } from '../words/index.ts';
+import { useMessages } from '../messages/index.ts';
 import { Alerts, useActiveAlerts } from './alerts.tsx';
 import { Nodes } from './nodes.tsx';
 import { AccessKeys, Buckets, Files } from './object-storage.tsx';
@@ -37,7 +37,7 @@ const TABS = ['status', 'buckets', 'files', 'keys'] as const;
 
 /** @param prefix the directory that the tab of files shows */
 export function ClusterPage({ system, tab, prefix }: { system: string; tab: string; prefix: string }) {
-  const { t } = useWords();
+  const { t } = useMessages();
   const { may } = useSession();
   const shown = TABS.find((each) => each === tab) ?? 'status';
   return (
@@ -59,7 +59,7 @@ export function ClusterPage({ system, tab, prefix }: { system: string; tab: stri
 
 /** What needs a person, the space, what heals, and the nodes. */
 function ClusterStatus({ system }: { system: string }) {
-  const { t } = useWords();
+  const { t } = useMessages();
   const state = usePolled<Cluster>(at(system, 'cluster'));
   const alerts = useActiveAlerts().filter((alert) => alert.system === system);
   const thresholds = useStorage('pools', system).data?.[0]?.thresholds ?? null;
@@ -86,9 +86,9 @@ function ClusterStatus({ system }: { system: string }) {
   );
 }
 
-/** The alerts, and what the masters say at this moment: a trouble has to last some minutes to become an alert. */
+/** The alerts, and what the masters say at this moment: a problem has to last some minutes to become an alert. */
 function Problems({ cluster: { problems, notes, health, healthReason, stale }, alerts }: Pick<Of, 'cluster'> & { alerts: Alert[] }) {
-  const { t, language } = useWords();
+  const { t, language } = useMessages();
   const [first, ...others] = problems.length > 0 || health === 'ok' ? problems.map((each) => lineOf(each, language)) : [healthReason];
   return (
     <Section title={t.overview.needs}>
@@ -116,7 +116,7 @@ function Problems({ cluster: { problems, notes, health, healthReason, stale }, a
 }
 
 function Space({ cluster: { space, usable }, thresholds }: Pick<Of, 'cluster'> & { thresholds: Thresholds | null }) {
-  const { t } = useWords();
+  const { t } = useMessages();
   const taken = Math.min(space.validBytes, space.allocatedBytes + space.promisedBytes);
   const free = usable.freeBytes;
   return (
@@ -135,13 +135,13 @@ function Space({ cluster: { space, usable }, thresholds }: Pick<Of, 'cluster'> &
       />
       <p className="hint">{t.cluster.usableAbout(usable.replicas)}</p>
       <p className="hint">{t.cluster.spaceAbout(bytes(taken), bytes(space.validBytes), bytes(space.usedBytes), bytes(space.reserveBytes))}</p>
-      {space.failedBytes > 0 && <p className="mistake">{t.cluster.failedSpace(bytes(space.failedBytes))}</p>}
+      {space.failedBytes > 0 && <p className="error">{t.cluster.failedSpace(bytes(space.failedBytes))}</p>}
     </Section>
   );
 }
 
 function Healing({ system, cluster }: Of) {
-  const { t, language } = useWords();
+  const { t, language } = useMessages();
   const { may } = useSession();
   const { healing, rebalancing, repairBytesPerSecond } = cluster;
   const path = at(system, 'cluster');
@@ -181,7 +181,7 @@ function Healing({ system, cluster }: Of) {
 }
 
 function RepairSpeed({ path, now, onClose }: Closing & { path: string; now: number }) {
-  const { t } = useWords();
+  const { t } = useMessages();
   const [text, setText] = useState(now === 0 ? '' : bytes(now));
   const repairBytesPerSecond = ['', '0'].includes(text.trim()) ? 0 : parseBytes(text);
   return (
@@ -192,7 +192,7 @@ function RepairSpeed({ path, now, onClose }: Closing & { path: string; now: numb
       onDo={() => change('PATCH', path, { repairBytesPerSecond }).then(changed)}
       onClose={onClose}
     >
-      <TextField label={t.cluster.perSecond} hint={t.cluster.speedHint} mistake={repairBytesPerSecond === null ? t.sizeMistake : null} value={text} onChange={setText} />
+      <TextField label={t.cluster.perSecond} hint={t.cluster.speedHint} error={repairBytesPerSecond === null ? t.sizeError : null} value={text} onChange={setText} />
     </Dialog>
   );
 }

@@ -1,18 +1,18 @@
 import { useRef, useState } from 'react';
-import { useAnswer } from '../api/answer.ts';
+import { usePreview } from '../api/preview.ts';
 import { refresh, useResource } from '../api/live.ts';
-import type { Configuration, ConfigurationVersion, Mistake } from '../api/model.ts';
+import type { Configuration, ConfigurationVersion, ConfigError } from '../api/model.ts';
 import { Problem, ask, change } from '../api/request.ts';
-import type { Closing } from '../parts/dialog.tsx';
-import { Dialog, Opener, TextField } from '../parts/dialog.tsx';
-import { Empty, Failure, Line, Lines, Loaded, Section } from '../parts/page.tsx';
-import { Time } from '../parts/small.tsx';
+import type { Closing } from '../components/dialog.tsx';
+import { Dialog, Opener, TextField } from '../components/dialog.tsx';
+import { Empty, Failure, Line, Lines, Loaded, Section } from '../components/page.tsx';
+import { Time } from '../components/widgets.tsx';
 import { useSession } from '../session.tsx';
-import { useWords } from '../words/index.ts';
+import { useMessages } from '../messages/index.ts';
 
 /** The file that everything follows: its text, checked while one types, and all that it ever was. */
 export function ConfigurationPart() {
-  const { t } = useWords();
+  const { t } = useMessages();
   const { may } = useSession();
   const configuration = useResource<Configuration>('/configuration');
   const versions = useResource<ConfigurationVersion[]>('/configuration/versions');
@@ -39,18 +39,18 @@ export function ConfigurationPart() {
 }
 
 function Editor({ text: saved, isReadOnly }: { text: string; isReadOnly: boolean }) {
-  const { t } = useWords();
+  const { t } = useMessages();
   const [text, setText] = useState(saved);
-  const { answer = [], problem } = useAnswer<Mistake[]>('POST', text === saved ? null : '/configuration/check', { text });
-  const mistakes = text === saved ? [] : answer;
+  const { answer = [], problem } = usePreview<ConfigError[]>('POST', text === saved ? null : '/configuration/check', { text });
+  const errors = text === saved ? [] : answer;
   const [isSaving, setSaving] = useState(false);
   const area = useRef<HTMLTextAreaElement>(null);
 
-  const show = (mistake: Mistake): void => {
+  const show = (error: ConfigError): void => {
     const lines = text.split('\n');
-    const start = lines.slice(0, mistake.line - 1).reduce((sum, line) => sum + line.length + 1, 0);
+    const start = lines.slice(0, error.line - 1).reduce((sum, line) => sum + line.length + 1, 0);
     area.current?.focus();
-    area.current?.setSelectionRange(start + mistake.column - 1, start + (lines[mistake.line - 1]?.length ?? 0));
+    area.current?.setSelectionRange(start + error.column - 1, start + (lines[error.line - 1]?.length ?? 0));
   };
 
   return (
@@ -66,19 +66,19 @@ function Editor({ text: saved, isReadOnly }: { text: string; isReadOnly: boolean
         onChange={(event) => setText(event.target.value)}
       />
       {problem && <Failure problem={problem} />}
-      <ul className="mistakes" aria-live="polite">
-        {mistakes.map((mistake) => (
-          <li key={`${mistake.line}:${mistake.column} ${mistake.message}`}>
-            <button type="button" className="plain" onClick={() => show(mistake)}>
-              {t.settings.line(mistake.line)}
+      <ul className="errors" aria-live="polite">
+        {errors.map((error) => (
+          <li key={`${error.line}:${error.column} ${error.message}`}>
+            <button type="button" className="plain" onClick={() => show(error)}>
+              {t.settings.line(error.line)}
             </button>{' '}
-            {mistake.message}
+            {error.message}
           </li>
         ))}
       </ul>
       {text !== saved && (
         <div className="actions">
-          <button type="button" className="primary" disabled={mistakes.length > 0} onClick={() => setSaving(true)}>
+          <button type="button" className="primary" disabled={errors.length > 0} onClick={() => setSaving(true)}>
             {t.save}
           </button>
           <button type="button" onClick={() => setText(saved)}>
@@ -92,7 +92,7 @@ function Editor({ text: saved, isReadOnly }: { text: string; isReadOnly: boolean
 }
 
 function Save({ text, before, onClose }: Closing & { text: string; before: string }) {
-  const { t } = useWords();
+  const { t } = useMessages();
   const [comment, setComment] = useState('');
   return (
     <Dialog
@@ -115,7 +115,7 @@ function Save({ text, before, onClose }: Closing & { text: string; before: strin
 
 /** What going back to a version would change; of the one in force, what it has changed. */
 function Version({ version, latest, onClose }: Closing & { version: ConfigurationVersion; latest: number }) {
-  const { t } = useWords();
+  const { t } = useMessages();
   const isInForce = version.number === latest;
   const since = isInForce ? '' : `?from=${latest}`;
   const diff = useResource<{ diff: string }>(`/configuration/versions/${version.number}/diff${since}`);

@@ -4,11 +4,11 @@ import { useResource } from '../api/live.ts';
 import type { Volume } from '../api/model.ts';
 import { difference, outcomeOf } from '../cluster.ts';
 import { bytes, count } from '../format.ts';
-import { Line, Loaded, Section } from '../parts/page.tsx';
-import { Bar, State } from '../parts/small.tsx';
+import { Line, Loaded, Section } from '../components/page.tsx';
+import { Bar, State } from '../components/widgets.tsx';
 import type { Located } from '../storage.ts';
 import { pathOf } from '../storage.ts';
-import { useWords } from '../words/index.ts';
+import { useMessages } from '../messages/index.ts';
 
 /** What a volume with the capability `explain` costs and why, and what would change that. */
 
@@ -24,8 +24,8 @@ function useExplanation(volume: Located<Volume>) {
   return useResource<Explanation>(canExplain(volume) ? `${pathOf(volume)}/explanation` : null);
 }
 
-export function Explained({ volume }: Of) {
-  const { t, language } = useWords();
+export function SpaceExplanation({ volume }: Of) {
+  const { t, language } = useMessages();
   const explanation = useExplanation(volume);
   return (
     <Loaded of={explanation}>
@@ -54,7 +54,7 @@ export function Explained({ volume }: Of) {
                 </Line>
               ))}
             </ul>
-            {debtBytes > 0 && <p className="mistake">{t.costs.debt(bytes(debtBytes))}</p>}
+            {debtBytes > 0 && <p className="error">{t.costs.debt(bytes(debtBytes))}</p>}
           </Section>
           <div className="two">
             <Section title={t.costs.effects}>
@@ -96,15 +96,15 @@ export function EffectOf({ volume, actions }: Of & { actions: Effect['action'][]
   );
 }
 
-function EffectLine({ effect: { action, atOnceBytes, settledBytes, firstWriteBytes, refusal } }: { effect: Effect }) {
-  const { t } = useWords();
+function EffectLine({ effect: { action, immediateBytes, eventualBytes, firstWriteBytes, refusal } }: { effect: Effect }) {
+  const { t } = useMessages();
   const sentences = [
-    atOnceBytes === settledBytes ? settledBytes !== 0 && t.costs.atOnce : t.costs.later(difference(atOnceBytes)),
+    immediateBytes === eventualBytes ? eventualBytes !== 0 && t.costs.atOnce : t.costs.later(difference(immediateBytes)),
     firstWriteBytes !== 0 && t.costs.whenWritten(difference(firstWriteBytes)),
   ];
   return (
     <Line title={t.costs.actions[action]} about={refusal === null ? sentences.filter(Boolean).join(' ') : refusal}>
-      <strong>{refusal === null ? difference(settledBytes) : t.costs.refused}</strong>
+      <strong>{refusal === null ? difference(eventualBytes) : t.costs.refused}</strong>
     </Line>
   );
 }

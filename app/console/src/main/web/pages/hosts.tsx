@@ -3,18 +3,18 @@ import { useResource } from '../api/live.ts';
 import type { System } from '../api/model.ts';
 import { usePolled } from '../api/polled.ts';
 import { bytes } from '../format.ts';
-import { Empty, Loaded, Page, Section } from '../parts/page.tsx';
-import { Fact, Facts, State, Status, Time, byStatus } from '../parts/small.tsx';
-import type { Column } from '../parts/table.tsx';
-import { Table } from '../parts/table.tsx';
+import { Empty, Loaded, Page, Section } from '../components/page.tsx';
+import { Fact, Facts, State, Status, Time, byStatus } from '../components/widgets.tsx';
+import type { Column } from '../components/table.tsx';
+import { Table } from '../components/table.tsx';
 import { Link, to } from '../router.tsx';
-import { useWords } from '../words/index.ts';
+import { useMessages } from '../messages/index.ts';
 import { AlertsOf } from './alerts.tsx';
 import { Pools } from './pools.tsx';
 
 /** The systems that the server manages, and whether they answer. */
 export function HostsPage() {
-  const { t } = useWords();
+  const { t } = useMessages();
   return (
     <Page title={t.pages.hosts} about={t.hosts.about}>
       <Systems />
@@ -23,12 +23,12 @@ export function HostsPage() {
 }
 
 export function Systems() {
-  const { t } = useWords();
+  const { t } = useMessages();
   const systems = usePolled<System[]>('/systems');
   const columns: Column<System>[] = [
     { key: 'state', title: t.state, show: (each) => <SystemStatus system={each} />, by: byStatus },
     { key: 'name', title: t.name, show: (each) => each.name, by: (each) => each.name },
-    { key: 'where', title: t.hosts.where, show: (each) => each.where, isExtra: true },
+    { key: 'where', title: t.hosts.where, show: (each) => each.location, isExtra: true },
     { key: 'free', title: t.free, show: known((each) => bytes(each.freeBytes)), by: (each) => each.freeBytes, isNumber: true },
     { key: 'size', title: t.size, show: known((each) => bytes(each.sizeBytes)), by: (each) => each.sizeBytes, isNumber: true, isExtra: true },
     { key: 'volumes', title: t.pages.volumes, show: known((each) => each.volumes), by: (each) => each.volumes, isNumber: true, isExtra: true },
@@ -44,11 +44,11 @@ export function Systems() {
 
 /** The figures of a system that never answered are unknown, not zero. */
 function known(show: (system: System) => ReactNode): (system: System) => ReactNode {
-  return (system) => (system.lookedAt === null ? '–' : show(system));
+  return (system) => (system.lastSeenAt === null ? '–' : show(system));
 }
 
 function SystemStatus({ system }: { system: System }) {
-  const { t } = useWords();
+  const { t } = useMessages();
   return system.state === 'ok' ? (
     <Status of={system} />
   ) : (
@@ -57,8 +57,8 @@ function SystemStatus({ system }: { system: System }) {
 }
 
 /** Above a list of all systems: one line for each whose part of it is missing or old. */
-export function Unanswered() {
-  const { t } = useWords();
+export function UnreachableHosts() {
+  const { t } = useMessages();
   return useResource<System[]>('/systems')
     .data?.filter(({ state }) => state !== 'ok')
     .map((system) => (
@@ -69,7 +69,7 @@ export function Unanswered() {
 }
 
 export function HostPage({ name }: { name: string }) {
-  const { t } = useWords();
+  const { t } = useMessages();
   const systems = useResource<System[]>('/systems');
   const system = systems.data?.find((each) => each.name === name);
   return (
@@ -80,7 +80,7 @@ export function HostPage({ name }: { name: string }) {
 }
 
 function Details({ system }: { system: System }) {
-  const { t } = useWords();
+  const { t } = useMessages();
   return (
     <>
       {system.problem && (
@@ -91,9 +91,9 @@ function Details({ system }: { system: System }) {
       )}
       <AlertsOf system={system.name} />
       <Facts>
-        <Fact name={t.hosts.where}><span lang="en">{system.where}</span></Fact>
-        <Fact name={t.hosts.lookedAt}>
-          <Time at={system.lookedAt} none={t.never} />
+        <Fact name={t.hosts.where}><span lang="en">{system.location}</span></Fact>
+        <Fact name={t.hosts.lastSeenAt}>
+          <Time at={system.lastSeenAt} none={t.never} />
         </Fact>
         {system.capabilities.includes('nodes') && (
           <Fact name={t.cluster.nodes}>
@@ -101,7 +101,7 @@ function Details({ system }: { system: System }) {
           </Fact>
         )}
       </Facts>
-      {system.lookedAt !== null && (
+      {system.lastSeenAt !== null && (
         <Section title={t.pages.pools}>
           <Pools system={system.name} />
         </Section>

@@ -4,16 +4,16 @@ import type { Migration, MovedVolume, Task, Volume } from '../api/model.ts';
 import { usePolled } from '../api/polled.ts';
 import { change } from '../api/request.ts';
 import { bytes } from '../format.ts';
-import type { Closing } from '../parts/dialog.tsx';
-import { Check, Choice, Dialog, Opener, TextField } from '../parts/dialog.tsx';
-import { Section } from '../parts/page.tsx';
-import type { Tone } from '../parts/small.tsx';
-import { Command, Fact, Facts, State, Time } from '../parts/small.tsx';
-import { changed, work } from '../parts/work.tsx';
+import type { Closing } from '../components/dialog.tsx';
+import { Check, Choice, Dialog, Opener, TextField } from '../components/dialog.tsx';
+import { Section } from '../components/page.tsx';
+import type { Tone } from '../components/widgets.tsx';
+import { Command, Fact, Facts, State, Time } from '../components/widgets.tsx';
+import { changed, work } from '../components/task.tsx';
 import { Link, to } from '../router.tsx';
 import type { Located } from '../storage.ts';
 import { addressOf, commandOn, useStorage, useSystem } from '../storage.ts';
-import { useWords } from '../words/index.ts';
+import { useMessages } from '../messages/index.ts';
 
 /** Moves a volume to another pool while it is in use. All of it is on the volume's page. */
 
@@ -29,7 +29,7 @@ function useMigration({ uuid }: Volume): Migration | undefined {
 }
 
 export function MoveButton({ volume }: Of) {
-  const { t } = useWords();
+  const { t } = useMessages();
   const isMoving = useMigration(volume) !== undefined;
   return (
     volume.kind === 'thin' &&
@@ -38,10 +38,10 @@ export function MoveButton({ volume }: Of) {
 }
 
 function Start({ volume, onClose }: Of & Closing) {
-  const { t } = useWords();
+  const { t } = useMessages();
   const system = useSystem(volume.system);
   const pools = useStorage('pools').data?.filter(({ thin, uuid }) => thin && uuid !== volume.poolUuid) ?? [];
-  // Data go only where somebody has chosen to send them.
+  // Data go only where the user has chosen to send them.
   const [chosen, setChosen] = useState('');
   const [name, setName] = useState(volume.name);
   const pool = pools.find(({ uuid }) => uuid === chosen);
@@ -70,7 +70,7 @@ export function Moving({ volume }: Of) {
 }
 
 function UnderWay({ migration, name }: { migration: Migration; name: string }) {
-  const { t } = useWords();
+  const { t } = useMessages();
   usePolled('/migrations');
   const actions = (
     <>
@@ -87,7 +87,7 @@ function UnderWay({ migration, name }: { migration: Migration; name: string }) {
         <Fact name={t.migration.copiedUpTo}>
           <Time at={migration.copiedUpTo} />
         </Fact>
-        <Fact name={t.migration.toCarry}>{bytes(migration.toCarryBytes)}</Fact>
+        <Fact name={t.migration.remaining}>{bytes(migration.pendingBytes)}</Fact>
       </Facts>
     </Section>
   );
@@ -109,7 +109,7 @@ function useEnd({ id }: Migration): (how: string) => Promise<void> {
 }
 
 function Finish({ migration, name, onClose }: EndProps) {
-  const { t } = useWords();
+  const { t } = useMessages();
   const [waits, setWaits] = useState(false);
   const end = useEnd(migration);
   const finish = (): Promise<void> => end(waits ? `finish?waitSeconds=${WAIT_SECONDS}` : 'finish');
@@ -122,7 +122,7 @@ function Finish({ migration, name, onClose }: EndProps) {
 }
 
 function Cancel({ migration, name, onClose }: EndProps) {
-  const { t } = useWords();
+  const { t } = useMessages();
   const end = useEnd(migration);
   const mayHaveMoved = migration.state === 'finishing' || migration.state === 'unknown';
   return (
@@ -133,7 +133,7 @@ function Cancel({ migration, name, onClose }: EndProps) {
 }
 
 function Moved({ moved }: { moved: MovedVolume }) {
-  const { t } = useWords();
+  const { t } = useMessages();
   const link = moved.system !== null && <Link href={to('volumes', moved.system, moved.uuid)}>{t.migration.showNew}</Link>;
   return (
     <Section title={t.migration.moved} about={t.migration.movedAbout} actions={link}>

@@ -4,16 +4,16 @@ import { usePolled } from '../api/polled.ts';
 import { change } from '../api/request.ts';
 import { aboutNode } from '../cluster.ts';
 import { bytes, count } from '../format.ts';
-import { Action } from '../parts/action.tsx';
-import type { Closing } from '../parts/dialog.tsx';
-import { Dialog, Opener } from '../parts/dialog.tsx';
-import { Loaded, Section } from '../parts/page.tsx';
-import { Fact, Facts, State, Status, Time, Usage } from '../parts/small.tsx';
-import { changed } from '../parts/work.tsx';
+import { Action } from '../components/action.tsx';
+import type { Closing } from '../components/dialog.tsx';
+import { Dialog, Opener } from '../components/dialog.tsx';
+import { Loaded, Section } from '../components/page.tsx';
+import { Fact, Facts, State, Status, Time, Usage } from '../components/widgets.tsx';
+import { changed } from '../components/task.tsx';
 import { useSession } from '../session.tsx';
 import { statusOf } from '../status.ts';
 import { at } from '../storage.ts';
-import { useWords } from '../words/index.ts';
+import { useMessages } from '../messages/index.ts';
 
 interface Of {
   node: ClusterNode;
@@ -31,7 +31,7 @@ interface Judged {
 
 /** Some nodes of a cluster, each with what can be done to it. */
 export function Nodes({ title, system, nodes, ...judged }: Judged & { title: string; system: string; nodes: ClusterNode[] }) {
-  const { t } = useWords();
+  const { t } = useMessages();
   return (
     <Section title={title}>
       {nodes.length === 0 && <p className="hint">{t.none}</p>}
@@ -45,7 +45,7 @@ export function Nodes({ title, system, nodes, ...judged }: Judged & { title: str
 }
 
 function NodeLine({ node, path, alerts, thresholds }: Of & Judged) {
-  const { t, language } = useWords();
+  const { t, language } = useMessages();
   const { name, state, mode, space } = node;
   const isAway = mode === 'maintenance' || mode === 'decommissioning';
   const status = statusOf(aboutNode(alerts, name));
@@ -68,9 +68,9 @@ function NodeLine({ node, path, alerts, thresholds }: Of & Judged) {
         <div>
           <Usage label={name} used={space.allocatedBytes} whole={space.validBytes} thresholds={thresholds} />
           <p>{t.cluster.allocatedOf(bytes(space.allocatedBytes), bytes(space.validBytes))}</p>
-          {node.asyncWal && <p className="mistake">{t.cluster.asyncWal}</p>}
+          {node.asyncWal && <p className="error">{t.cluster.asyncWal}</p>}
           {node.disks.map((disk) => (
-            <p key={disk.name} className={disk.failure === null ? undefined : 'mistake'}>
+            <p key={disk.name} className={disk.failure === null ? undefined : 'error'}>
               {disk.failure === null ? t.cluster.disk(disk.name, bytes(disk.usedBytes), bytes(disk.capacityBytes)) : t.cluster.failedDisk(disk.name, disk.failure)}
             </p>
           ))}
@@ -82,7 +82,7 @@ function NodeLine({ node, path, alerts, thresholds }: Of & Judged) {
 }
 
 function NodeActions({ node, path }: Of) {
-  const { t } = useWords();
+  const { t } = useMessages();
   const { name, role, state, mode } = node;
   const post = (verb: string) => (): Promise<void> => change('POST', `${path}/${verb}`).then(changed);
   const asking = (label: string, about: string, onDo: () => Promise<void>, confirm?: string) => (onClose: () => void) => (
@@ -111,7 +111,7 @@ function NodeActions({ node, path }: Of) {
 }
 
 function Scrubbing({ node, path, onClose }: Of & Closing) {
-  const { t, language } = useWords();
+  const { t, language } = useMessages();
   const scrub = usePolled<Scrub>(path);
   const isRunning = scrub.data?.running;
   return (

@@ -4,16 +4,16 @@ import { refresh, useResource } from '../api/live.ts';
 import type { Role } from '../api/model.ts';
 import { change } from '../api/request.ts';
 import { bytes } from '../format.ts';
-import { Action } from '../parts/action.tsx';
-import type { Closing } from '../parts/dialog.tsx';
-import { Choice, Dialog, Opener, TextField } from '../parts/dialog.tsx';
-import { Empty, Line, Lines, Loaded, Section } from '../parts/page.tsx';
-import { Command, State, Time } from '../parts/small.tsx';
+import { Action } from '../components/action.tsx';
+import type { Closing } from '../components/dialog.tsx';
+import { Choice, Dialog, Opener, TextField } from '../components/dialog.tsx';
+import { Empty, Line, Lines, Loaded, Section } from '../components/page.tsx';
+import { Command, State, Time } from '../components/widgets.tsx';
 import { Link, to } from '../router.tsx';
 import { useSession } from '../session.tsx';
 import { at } from '../storage.ts';
-import { useWords } from '../words/index.ts';
-import { Deleter, ROLES } from './settings.tsx';
+import { useMessages } from '../messages/index.ts';
+import { DeleteButton, ROLES } from './settings.tsx';
 
 /** The S3 buckets, files and access keys of a cluster. */
 
@@ -24,7 +24,7 @@ const KEY_DAYS = [0, 1, 30, 90, 365];
 const directoryAddress = (system: string, prefix: string): string => to('clusters', system, 'files', prefix);
 
 export function Buckets({ system }: { system: string }) {
-  const { t } = useWords();
+  const { t } = useMessages();
   const { may } = useSession();
   const path = at(system, 's3-buckets');
   const buckets = useResource<S3Bucket[]>(path);
@@ -39,7 +39,7 @@ export function Buckets({ system }: { system: string }) {
                 {t.created} <Time at={createdAt} />
               </span>
             )}
-            {may('administrator') && <Deleter name={name} path={path + to(name)} title={t.changes.of(t.delete, name)} loss={t.objects.bucketLoss} />}
+            {may('administrator') && <DeleteButton name={name} path={path + to(name)} title={t.changes.of(t.delete, name)} loss={t.objects.bucketLoss} />}
           </Line>
         )}
       </Lines>
@@ -48,7 +48,7 @@ export function Buckets({ system }: { system: string }) {
 }
 
 function NewBucket({ path, onClose }: Closing & { path: string }) {
-  const { t } = useWords();
+  const { t } = useMessages();
   const [name, setName] = useState('');
   const create = (): Promise<void> => change('POST', path, { name }).then(() => refresh(path));
   return (
@@ -59,7 +59,7 @@ function NewBucket({ path, onClose }: Closing & { path: string }) {
 }
 
 export function Files({ system, prefix }: { system: string; prefix: string }) {
-  const { t } = useWords();
+  const { t } = useMessages();
   const { may } = useSession();
   const [cursors, setCursors] = useState<string[]>([]);
   const query = `prefix=${encodeURIComponent(prefix)}&after=${encodeURIComponent(cursors.at(-1) ?? '')}&limit=${PAGE_SIZE}`;
@@ -86,7 +86,7 @@ export function Files({ system, prefix }: { system: string; prefix: string }) {
                       {t.objects.download}
                     </a>
                   )}
-                  <Deleter name={nameOf(path)} path={at(system, 'files', id)} title={t.changes.of(t.delete, path)} loss={t.objects.fileLoss} />
+                  <DeleteButton name={nameOf(path)} path={at(system, 'files', id)} title={t.changes.of(t.delete, path)} loss={t.objects.fileLoss} />
                 </Line>
               ))}
             </ul>
@@ -110,7 +110,7 @@ export function Files({ system, prefix }: { system: string; prefix: string }) {
 }
 
 function Breadcrumbs({ system, prefix }: { system: string; prefix: string }) {
-  const { t } = useWords();
+  const { t } = useMessages();
   return (
     <>
       <Link href={directoryAddress(system, '')}>{t.objects.allFiles}</Link>
@@ -125,7 +125,7 @@ function Breadcrumbs({ system, prefix }: { system: string; prefix: string }) {
 }
 
 export function AccessKeys({ system }: { system: string }) {
-  const { t } = useWords();
+  const { t } = useMessages();
   const path = at(system, 'keys');
   const keys = useResource<AccessKey[]>(path);
   const [issued, setIssued] = useState<IssuedKey | null>(null);
@@ -150,7 +150,7 @@ export function AccessKeys({ system }: { system: string }) {
             <span>
               {t.settings.expires} <Time at={expiresAt} none={t.never} />
             </span>
-            <Deleter name={name} path={path + to(name)} title={t.changes.of(t.delete, name)} loss={t.objects.keyLoss} />
+            <DeleteButton name={name} path={path + to(name)} title={t.changes.of(t.delete, name)} loss={t.objects.keyLoss} />
           </Line>
         )}
       </Lines>
@@ -159,7 +159,7 @@ export function AccessKeys({ system }: { system: string }) {
 }
 
 function NewKey({ path, onClose, onIssued }: Closing & { path: string; onIssued: (key: IssuedKey) => void }) {
-  const { t } = useWords();
+  const { t } = useMessages();
   const [name, setName] = useState('');
   const [role, setRole] = useState<Role>('operator');
   const [limits, setLimits] = useState('');

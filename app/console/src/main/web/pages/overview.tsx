@@ -3,14 +3,14 @@ import { useResource } from '../api/live.ts';
 import type { Forecast, Overview, System, User } from '../api/model.ts';
 import { usePolled } from '../api/polled.ts';
 import { bytes, count, day } from '../format.ts';
-import { Opener } from '../parts/dialog.tsx';
-import { Future } from '../parts/future.tsx';
-import { Empty, Line, Loaded, Page, Section } from '../parts/page.tsx';
-import { Bar, Command, State, TONES } from '../parts/small.tsx';
+import { Opener } from '../components/dialog.tsx';
+import { ForecastChart } from '../components/forecast.tsx';
+import { Empty, Line, Loaded, Page, Section } from '../components/page.tsx';
+import { Bar, Command, State, TONES } from '../components/widgets.tsx';
 import { Link, to } from '../router.tsx';
 import { useSession } from '../session.tsx';
 import { find, pageOf, useStorage } from '../storage.ts';
-import { useWords } from '../words/index.ts';
+import { useMessages } from '../messages/index.ts';
 import { Alerts } from './alerts.tsx';
 import { GrowVolume, canGrow } from './changes.tsx';
 import { Systems } from './hosts.tsx';
@@ -18,9 +18,9 @@ import { ExtendPool } from './pools.tsx';
 import { NewUser } from './settings.tsx';
 import { NewSnapshot, NewVolume } from './volumes.tsx';
 
-/** What needs a person, worst first; then how full it all is, and when it will be. */
+/** The overview page: problems, worst first, then capacity and its forecast. */
 export function OverviewPage() {
-  const { t } = useWords();
+  const { t } = useMessages();
   const overview = usePolled<Overview>('/overview');
   return (
     <Page title={t.pages.overview}>
@@ -28,7 +28,7 @@ export function OverviewPage() {
         {(all) => (
           <>
             <Section title={t.overview.needs}>
-              <Needs overview={all} />
+              <ProblemSummary overview={all} />
             </Section>
             <FirstSteps />
             <div className="two">
@@ -52,11 +52,11 @@ export function OverviewPage() {
 /** More than a person takes in at a glance. */
 const MANY = 6;
 
-function Needs({ overview: { needs, status } }: { overview: Overview }) {
-  const { t, language } = useWords();
+function ProblemSummary({ overview: { problems, status } }: { overview: Overview }) {
+  const { t, language } = useMessages();
   const [isUnfolded, setUnfolded] = useState(false);
-  const alerts = needs.flatMap(({ alert }) => alert ?? []);
-  if (needs.length === 0) {
+  const alerts = problems.flatMap(({ alert }) => alert ?? []);
+  if (problems.length === 0) {
     return status === 'ok' ? (
       <p className="calm">
         <State tone="good">{t.overview.nothing}</State> {t.overview.nothingAbout}
@@ -69,9 +69,9 @@ function Needs({ overview: { needs, status } }: { overview: Overview }) {
   }
   return (
     <>
-      {alerts.length < needs.length && (
+      {alerts.length < problems.length && (
         <ol className="needs">
-          {needs
+          {problems
             .filter(({ alert }) => alert === null)
             .map(({ severity, title, detail, system, command }) => (
               <li key={title} className={severity}>
@@ -100,7 +100,7 @@ function Needs({ overview: { needs, status } }: { overview: Overview }) {
 
 /** Shown until there is a volume, a snapshot and a user. */
 function FirstSteps() {
-  const { t } = useWords();
+  const { t } = useMessages();
   const { may } = useSession();
   const systems = useResource<System[]>('/systems').data?.filter(({ pools }) => pools > 0) ?? [];
   const users = useResource<User[]>(may('administrator') ? '/users' : null).data;
@@ -126,7 +126,7 @@ function FirstSteps() {
 }
 
 function Capacity({ capacity }: { capacity: Overview['capacity'] }) {
-  const { t } = useWords();
+  const { t } = useMessages();
   const thresholds = useStorage('pools').data?.find((pool) => pool.thresholds)?.thresholds;
   return (
     <>
@@ -150,7 +150,7 @@ function Capacity({ capacity }: { capacity: Overview['capacity'] }) {
 
 /** What will be full first, with the button that prevents it. */
 function Earliest({ forecast }: { forecast: Forecast }) {
-  const { t, language } = useWords();
+  const { t, language } = useMessages();
   const { system, uuid, target, fullAt, fullFrom, fullTo } = forecast;
   const pool = find(useStorage('pools', system).data, uuid);
   const volume = find(useStorage(target === 'snapshot-store' ? 'snapshots' : 'volumes', system).data, uuid);
@@ -163,7 +163,7 @@ function Earliest({ forecast }: { forecast: Forecast }) {
       <p className="hint">
         {range} · {t.targets[target] ?? target}
       </p>
-      <Future of={forecast} height={150} />
+      <ForecastChart of={forecast} height={150} />
       <div className="actions">
         {pool && <ExtendPool pool={pool} isMetadata={target === 'metadata'} />}
         {volume && canGrow(volume) && <Opener label={t.actions.grow} dialog={(onClose) => <GrowVolume volume={volume} onClose={onClose} />} />}

@@ -1,22 +1,22 @@
 import { useState } from 'react';
 import { refresh } from '../api/live.ts';
 import { change } from '../api/request.ts';
-import type { Closing } from '../parts/dialog.tsx';
-import { Dialog, TextField } from '../parts/dialog.tsx';
-import { useWords } from '../words/index.ts';
+import type { Closing } from '../components/dialog.tsx';
+import { Dialog, TextField } from '../components/dialog.tsx';
+import { useMessages } from '../messages/index.ts';
 
-export const SHORTEST_PASSWORD = 12;
+export const MIN_PASSWORD_LENGTH = 12;
 
 /** Changes one's own password, and with it signs out everywhere: whoever knew the old one is out too. */
 export function ChangePassword({ onClose }: Closing) {
-  const { t } = useWords();
+  const { t } = useMessages();
   const [current, setCurrent] = useState('');
   const [next, setNext] = useState('');
   return (
     <Dialog
       title={t.password.change}
       action={t.password.change}
-      isReady={current !== '' && next.length >= SHORTEST_PASSWORD}
+      isReady={current !== '' && next.length >= MIN_PASSWORD_LENGTH}
       onClose={onClose}
       onDo={async () => {
         await change('PUT', '/session/password', { currentPassword: current, password: next });
@@ -25,7 +25,7 @@ export function ChangePassword({ onClose }: Closing) {
     >
       <p>{t.password.about}</p>
       <TextField label={t.password.current} type="password" autoComplete="current-password" value={current} onChange={setCurrent} />
-      <TextField label={t.password.next} hint={t.settings.passwordHint(SHORTEST_PASSWORD)} type="password" autoComplete="new-password" value={next} onChange={setNext} />
+      <TextField label={t.password.next} hint={t.settings.passwordHint(MIN_PASSWORD_LENGTH)} type="password" autoComplete="new-password" value={next} onChange={setNext} />
     </Dialog>
   );
 }

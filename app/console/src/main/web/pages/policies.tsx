@@ -1,31 +1,31 @@
 import { useState } from 'react';
-import { useAnswer } from '../api/answer.ts';
+import { usePreview } from '../api/preview.ts';
 import { refresh, useResource } from '../api/live.ts';
 import type { Alert, Policy, PolicyPreview, Retention, System, Volume } from '../api/model.ts';
 import { change } from '../api/request.ts';
 import type { CalendarDay } from '../calendar.ts';
 import { calendarOf, longestFirst } from '../calendar.ts';
 import { clock, moment } from '../format.ts';
-import { Action } from '../parts/action.tsx';
-import type { Closing } from '../parts/dialog.tsx';
-import { Choice, Dialog, Opener, TextField } from '../parts/dialog.tsx';
-import { Empty, Failure, Loaded, Page, Section } from '../parts/page.tsx';
-import { Planned } from '../parts/planned.tsx';
-import type { Tone } from '../parts/small.tsx';
-import { Fact, Facts, State, Status, Tags, Time } from '../parts/small.tsx';
-import type { Column } from '../parts/table.tsx';
-import { Table } from '../parts/table.tsx';
+import { Action } from '../components/action.tsx';
+import type { Closing } from '../components/dialog.tsx';
+import { Choice, Dialog, Opener, TextField } from '../components/dialog.tsx';
+import { Empty, Failure, Loaded, Page, Section } from '../components/page.tsx';
+import { PlanDialog } from '../components/plan-dialog.tsx';
+import type { Tone } from '../components/widgets.tsx';
+import { Fact, Facts, State, Status, Tags, Time } from '../components/widgets.tsx';
+import type { Column } from '../components/table.tsx';
+import { Table } from '../components/table.tsx';
 import { go, to } from '../router.tsx';
 import { useSession } from '../session.tsx';
 import { statusOf } from '../status.ts';
 import type { Located } from '../storage.ts';
-import { useWords } from '../words/index.ts';
+import { useMessages } from '../messages/index.ts';
 import { Alerts, useActiveAlerts } from './alerts.tsx';
 
 export function PoliciesPage() {
-  const { t } = useWords();
+  const { t } = useMessages();
   const policies = useResource<Policy[]>('/policies');
-  const make = <Opener label={t.policies.make} style="primary" dialog={(onClose) => <MakePolicy onClose={onClose} />} />;
+  const make = <Opener label={t.policies.create} style="primary" dialog={(onClose) => <CreatePolicy onClose={onClose} />} />;
   return (
     <Page title={t.pages.policies} about={t.policies.about} actions={make}>
       <Loaded of={policies} empty={<Empty title={t.policies.none} about={t.policies.noneNext} action={make} />}>
@@ -36,7 +36,7 @@ export function PoliciesPage() {
 }
 
 function Policies({ policies }: { policies: Policy[] }) {
-  const { t } = useWords();
+  const { t } = useMessages();
   const columns: Column<Policy>[] = [
     { key: 'state', title: t.state, show: (each) => <PolicyStatus policy={each} /> },
     { key: 'name', title: t.name, show: (each) => each.title || each.id, by: (each) => each.title || each.id },
@@ -54,7 +54,7 @@ function useAlertsOf({ id }: Policy): Alert[] {
 
 /** As bad as its worst alert, like every other state. */
 function PolicyStatus({ policy }: { policy: Policy }) {
-  const { t } = useWords();
+  const { t } = useMessages();
   const status = statusOf(useAlertsOf(policy));
   return policy.enabled ? <Status of={{ status }} /> : <State tone={status === 'critical' ? status : 'warning'}>{t.policies.paused}</State>;
 }
@@ -62,7 +62,7 @@ function PolicyStatus({ policy }: { policy: Policy }) {
 const RESULTS: Record<string, Tone> = { succeeded: 'good', done: 'good', failed: 'critical' };
 
 function LastRun({ policy }: { policy: Policy }) {
-  const { t } = useWords();
+  const { t } = useMessages();
   const run = policy.lastRun;
   return run ? (
     <span title={run.reason ?? ''}>
@@ -79,7 +79,7 @@ const BUCKETS = ['last', 'hourly', 'daily', 'weekly', 'monthly', 'yearly', 'minK
 const ZONES = ['UTC', ...Intl.supportedValuesOf('timeZone').filter((zone) => zone !== 'UTC')];
 
 export function PolicyPage({ id }: { id: string }) {
-  const { t } = useWords();
+  const { t } = useMessages();
   const policies = useResource<Policy[]>('/policies');
   const policy = policies.data?.find((each) => each.id === id);
   return (
@@ -100,7 +100,7 @@ async function write(method: 'POST' | 'PATCH' | 'DELETE', path: string, body?: u
 }
 
 function Actions({ policy }: { policy: Policy }) {
-  const { t } = useWords();
+  const { t } = useMessages();
   const name = policy.title || policy.id;
   const path = to('policies', policy.id);
   const asking = (action: string, about: string, onDo: () => Promise<void>) => (onClose: () => void) => (
@@ -118,17 +118,17 @@ function Actions({ policy }: { policy: Policy }) {
       <Opener
         label={t.policies.run}
         dialog={(onClose) => (
-          <Planned title={t.changes.of(t.actions.run, name)} action={t.policies.run} wish={{ method: 'POST', path: `${path}/run` }} onClose={onClose} />
+          <PlanDialog title={t.changes.of(t.actions.run, name)} action={t.policies.run} wish={{ method: 'POST', path: `${path}/run` }} onClose={onClose} />
         )}
       />
-      {/* The key closes an open dialog when somebody else does the same: it would turn into its opposite. */}
+      {/* The key closes an open dialog when another user does the same: it would turn into its opposite. */}
       <Opener key={turn} label={turn} dialog={asking(turn, turnAbout, () => write('PATCH', path, { paused: policy.enabled }))} />
       <Opener label={t.policies.remove} style="dangerous" dialog={asking(t.policies.remove, t.policies.removeAbout, remove)} />
     </>
   );
 }
 
-/** What is on the page: as the server has it, and over that what somebody has changed and not saved. */
+/** What is on the page: as the server has it, and over that what the user has changed and not saved. */
 interface Draft {
   schedule: string;
   zone: string;
@@ -136,7 +136,7 @@ interface Draft {
 }
 
 function Edited({ policy }: { policy: Policy }) {
-  const { t } = useWords();
+  const { t } = useMessages();
   const { may } = useSession();
   const [edited, setEdited] = useState<Partial<Draft>>({});
   const draft: Draft = { ...policy, ...edited, retention: { ...policy.retention, ...edited.retention } };
@@ -216,8 +216,8 @@ const PREVIEW_DAYS = 35;
 
 /** What would come of it: when it runs, and what is kept for how long. */
 function Preview({ draft: { schedule, zone, retention } }: { draft: Draft }) {
-  const { t, language } = useWords();
-  const { answer, asked, problem } = useAnswer<PolicyPreview>('POST', '/policies/preview', { schedule, zone, retention, days: PREVIEW_DAYS });
+  const { t, language } = useMessages();
+  const { answer, asked, problem } = usePreview<PolicyPreview>('POST', '/policies/preview', { schedule, zone, retention, days: PREVIEW_DAYS });
   // Not the zone that is being typed, which may be none yet.
   const preview = answer && { ...answer, zone: (asked as Draft).zone };
   return (
@@ -246,7 +246,7 @@ function Preview({ draft: { schedule, zone, retention } }: { draft: Draft }) {
 }
 
 function Calendar({ preview, zone }: { preview: PolicyPreview; zone: string }) {
-  const { t, language } = useWords();
+  const { t, language } = useMessages();
   const [chosen, setChosen] = useState<string | null>(null);
   const days = calendarOf(preview);
   const first = days[0];
@@ -315,7 +315,7 @@ function howLong({ kept, longestDays }: CalendarDay): string {
 
 /** Hourly, daily or weekly; cron only for those who ask for it. */
 function ScheduleField({ value, onChange }: { value: string; onChange: (schedule: string) => void }) {
-  const { t } = useWords();
+  const { t } = useMessages();
   const [wantsCron, setWantsCron] = useState(false);
   const isCron = wantsCron || !(value in t.policies.periods);
   const choose = (period: string): void => {
@@ -334,8 +334,8 @@ function ScheduleField({ value, onChange }: { value: string; onChange: (schedule
 const USUALLY_KEPT: Record<string, string> = { '@hourly': '24', '@daily': '7', '@weekly': '4' };
 
 /** @param volume the one that it is for; without it, the dialog asks */
-export function MakePolicy({ volume, onClose }: Closing & { volume?: Located<Volume> }) {
-  const { t } = useWords();
+export function CreatePolicy({ volume, onClose }: Closing & { volume?: Located<Volume> }) {
+  const { t } = useMessages();
   const systems = useResource<System[]>('/systems').data ?? [];
   const [chosen, setSystem] = useState(volume?.system);
   const [pattern, setPattern] = useState(volume?.uuid ?? '*');
@@ -349,7 +349,7 @@ export function MakePolicy({ volume, onClose }: Closing & { volume?: Located<Vol
     go(to('policies', id));
   };
   return (
-    <Dialog title={volume ? t.policies.makeFor(volume.name) : t.policies.make} action={t.create} isReady={pattern !== '' && /^[1-9]\d*$/.test(keep)} onClose={onClose} onDo={make}>
+    <Dialog title={volume ? t.policies.createFor(volume.name) : t.policies.create} action={t.create} isReady={pattern !== '' && /^[1-9]\d*$/.test(keep)} onClose={onClose} onDo={make}>
       {!volume && systems.length > 1 && <Choice label={t.hosts.one} value={system} onChange={setSystem} of={systems.map(({ name }) => [name, name])} />}
       {!volume && <TextField label={t.pages.volumes} hint={t.policies.volumesHint} value={pattern} onChange={setPattern} />}
       <ScheduleField value={schedule} onChange={setSchedule} />

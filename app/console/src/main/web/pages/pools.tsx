@@ -1,28 +1,28 @@
 import { useResource } from '../api/live.ts';
 import type { Allocation, Pool } from '../api/model.ts';
 import { bytes, count } from '../format.ts';
-import { AllocationMap } from '../parts/allocation-map.tsx';
-import { Opener } from '../parts/dialog.tsx';
-import { Futures } from '../parts/future.tsx';
-import { Empty, Loaded, Page, Section } from '../parts/page.tsx';
-import { Command, Fact, Facts, Filled, Status, Usage, byStatus } from '../parts/small.tsx';
-import type { Column } from '../parts/table.tsx';
-import { Table } from '../parts/table.tsx';
+import { AllocationMap } from '../components/allocation-map.tsx';
+import { Opener } from '../components/dialog.tsx';
+import { ForecastCharts } from '../components/forecast.tsx';
+import { Empty, Loaded, Page, Section } from '../components/page.tsx';
+import { Command, Fact, Facts, Filled, Status, Usage, byStatus } from '../components/widgets.tsx';
+import type { Column } from '../components/table.tsx';
+import { Table } from '../components/table.tsx';
 import { to } from '../router.tsx';
 import type { Located } from '../storage.ts';
 import { at, find, useStorage, useSystem } from '../storage.ts';
-import { useWords } from '../words/index.ts';
+import { useMessages } from '../messages/index.ts';
 import { AlertsOf } from './alerts.tsx';
 import { GrowPool } from './changes.tsx';
-import { Unanswered } from './hosts.tsx';
+import { UnreachableHosts } from './hosts.tsx';
 import { Volumes } from './volumes.tsx';
 
 /** The pools of all systems in one list. */
 export function PoolsPage() {
-  const { t } = useWords();
+  const { t } = useMessages();
   return (
     <Page title={t.pages.pools} about={t.pools.about}>
-      <Unanswered />
+      <UnreachableHosts />
       <Pools />
     </Page>
   );
@@ -31,7 +31,7 @@ export function PoolsPage() {
 const nameOf = ({ system, path }: Located<Pool>): string => `${system}:${path}`;
 
 export function Pools({ system }: { system?: string }) {
-  const { t } = useWords();
+  const { t } = useMessages();
   const pools = useStorage('pools', system);
   const columns: Column<Located<Pool>>[] = [
     { key: 'state', title: t.state, show: (each) => <Status of={each} />, by: byStatus },
@@ -66,7 +66,7 @@ export function Pools({ system }: { system?: string }) {
 
 /** A pool of any system. */
 export function PoolPage({ system, id }: { system: string; id: string }) {
-  const { t } = useWords();
+  const { t } = useMessages();
   const pools = useStorage('pools', system);
   const pool = find(pools.data, id);
   return (
@@ -90,7 +90,7 @@ export function PoolPage({ system, id }: { system: string; id: string }) {
 
 /** A pool that takes devices grows by them, not to a size. */
 export function ExtendPool({ pool, isMetadata = false }: { pool: Located<Pool>; isMetadata?: boolean }) {
-  const { t } = useWords();
+  const { t } = useMessages();
   return (
     pool.capabilities.includes(isMetadata ? 'extend-metadata' : 'extend-data') &&
     !pool.capabilities.includes('add-devices') && (
@@ -103,7 +103,7 @@ export function ExtendPool({ pool, isMetadata = false }: { pool: Located<Pool>; 
 }
 
 function Details({ pool }: { pool: Located<Pool> }) {
-  const { t, language } = useWords();
+  const { t, language } = useMessages();
   const volumes = useStorage('volumes', pool.system).data?.filter(({ poolUuid }) => poolUuid === pool.uuid) ?? [];
   const hasMap = useSystem(pool.system)?.served;
   const allocation = useResource<Allocation>(hasMap ? at(pool.system, 'pools', pool.uuid, 'allocation') : null).data;
@@ -123,7 +123,7 @@ function Details({ pool }: { pool: Located<Pool> }) {
         {pool.thin && (
           <Fact name={t.pools.promised}>
             {bytes(pool.virtualBytes)}
-            <p className="hint">{t.pools.overProvisioning(times(pool.virtualBytes), times(pool.promisedBytes))}</p>
+            <p className="hint">{t.pools.overProvisioning(times(pool.virtualBytes), times(pool.provisionedBytes))}</p>
           </Fact>
         )}
         <Fact name={t.pools.block}>{bytes(pool.unitBytes)}</Fact>
@@ -136,7 +136,7 @@ function Details({ pool }: { pool: Located<Pool> }) {
         )}
         <Fact name="UUID">{pool.uuid}</Fact>
       </Facts>
-      <Futures uuid={pool.uuid} />
+      <ForecastCharts uuid={pool.uuid} />
       {volumes.length > 0 && (
         <Section title={t.pools.takers}>
           <Volumes volumes={volumes} isPart />

@@ -1,14 +1,14 @@
 import { useState } from 'react';
 import type { System, Volume } from '../api/model.ts';
 import { download } from '../api/request.ts';
-import type { Closing } from '../parts/dialog.tsx';
-import { Choice, Dialog, Opener, TextField } from '../parts/dialog.tsx';
-import { Section } from '../parts/page.tsx';
-import { Planned } from '../parts/planned.tsx';
-import { Command, Fact, Facts } from '../parts/small.tsx';
+import type { Closing } from '../components/dialog.tsx';
+import { Choice, Dialog, Opener, TextField } from '../components/dialog.tsx';
+import { Section } from '../components/page.tsx';
+import { PlanDialog } from '../components/plan-dialog.tsx';
+import { Command, Fact, Facts } from '../components/widgets.tsx';
 import type { Located } from '../storage.ts';
 import { addressOf, commandOn, pathOf, quoted, useStorage } from '../storage.ts';
-import { useWords } from '../words/index.ts';
+import { useMessages } from '../messages/index.ts';
 import { useSnapshotChoice } from './changes.tsx';
 
 interface RecoveryProps {
@@ -24,7 +24,7 @@ const copyCommand = (system: System, snapshot: Volume): string => commandOn(syst
 
 /** Gets a file back or copies a snapshot. The commands reach what the server must not: any directory, disk or ssh host. */
 export function Recovery(props: RecoveryProps) {
-  const { t } = useWords();
+  const { t } = useMessages();
   const [newest] = props.snapshots;
   if (!newest) {
     return null;
@@ -50,7 +50,7 @@ export function Recovery(props: RecoveryProps) {
 }
 
 function GetFile({ system, snapshots, onClose }: RecoveryProps & Closing) {
-  const { t } = useWords();
+  const { t } = useMessages();
   const { snapshot, field } = useSnapshotChoice(t.kinds.snapshot, snapshots);
   const [path, setPath] = useState('');
   const name = path.slice(path.lastIndexOf('/') + 1);
@@ -66,14 +66,14 @@ function GetFile({ system, snapshots, onClose }: RecoveryProps & Closing) {
 }
 
 function Copy({ system, snapshots, onClose }: RecoveryProps & Closing) {
-  const { t } = useWords();
+  const { t } = useMessages();
   const { snapshot, field } = useSnapshotChoice(t.kinds.snapshot, snapshots);
   const pools = useStorage('pools').data?.filter(({ thin, uuid }) => thin && uuid !== snapshot?.poolUuid) ?? [];
-  // Data go only where somebody has chosen to send them.
+  // Data go only where the user has chosen to send them.
   const [chosen, setChosen] = useState('');
   const pool = pools.find(({ uuid }) => uuid === chosen);
   return (
-    <Planned
+    <PlanDialog
       title={t.recovery.copy}
       action={t.copy}
       wish={snapshot && pool ? { method: 'POST', path: `${pathOf(snapshot)}/copy`, body: { system: pool.system, pool: pool.uuid } } : null}
@@ -84,6 +84,6 @@ function Copy({ system, snapshots, onClose }: RecoveryProps & Closing) {
       <Choice label={t.recovery.target} value={chosen} onChange={setChosen} of={pools.map((each) => [each.uuid, `${each.system}:${each.path}`])} />
       <p className="hint">{t.recovery.otherTargets}</p>
       {snapshot && <Command text={copyCommand(system, snapshot)} />}
-    </Planned>
+    </PlanDialog>
   );
 }

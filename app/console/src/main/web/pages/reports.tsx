@@ -3,21 +3,21 @@ import { refresh, useResource } from '../api/live.ts';
 import type { Report } from '../api/model.ts';
 import { change } from '../api/request.ts';
 import { day } from '../format.ts';
-import type { Closing } from '../parts/dialog.tsx';
-import { Choice, Dialog, Opener } from '../parts/dialog.tsx';
-import { Empty, Line, Lines, Page } from '../parts/page.tsx';
-import { Time } from '../parts/small.tsx';
+import type { Closing } from '../components/dialog.tsx';
+import { Choice, Dialog, Opener } from '../components/dialog.tsx';
+import { Empty, Line, Lines, Page } from '../components/page.tsx';
+import { Time } from '../components/widgets.tsx';
 import { to } from '../router.tsx';
-import { useWords } from '../words/index.ts';
+import { useMessages } from '../messages/index.ts';
 
 /** What a report is called that no schedule has made. */
 const BY_HAND = 'now';
 
 /** Everything of every host on one page, for people who were not there. */
 export function ReportsPage() {
-  const { t, language } = useWords();
+  const { t, language } = useMessages();
   const reports = useResource<Report[]>('/reports');
-  const make = <Opener label={t.reports.make} style="primary" dialog={(onClose) => <MakeReport onClose={onClose} />} />;
+  const make = <Opener label={t.reports.create} style="primary" dialog={(onClose) => <MakeReport onClose={onClose} />} />;
   const link = (report: Report) => (
     <a href={fileOf(report.id)} target="_blank" rel="noreferrer">
       {t.overview.between(day(report.from, language), day(report.to, language))}
@@ -41,12 +41,12 @@ const fileOf = (id: string): string => `/api/v1${to('reports', id)}`;
 const DAYS = [1, 7, 30, 90];
 
 function MakeReport({ onClose }: Closing) {
-  const { t } = useWords();
+  const { t } = useMessages();
   const [days, setDays] = useState(7);
   return (
     <Dialog
-      title={t.reports.make}
-      action={t.reports.make}
+      title={t.reports.create}
+      action={t.reports.create}
       onClose={onClose}
       onDo={async () => {
         await change('POST', '/reports', { days });

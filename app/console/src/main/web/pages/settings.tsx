@@ -3,21 +3,21 @@ import { useState } from 'react';
 import { refresh, useResource } from '../api/live.ts';
 import type { Role, Token, User } from '../api/model.ts';
 import { change } from '../api/request.ts';
-import { Action } from '../parts/action.tsx';
-import type { Closing } from '../parts/dialog.tsx';
-import { Choice, Dialog, Opener, TextField } from '../parts/dialog.tsx';
-import { Empty, Line, Lines, Page, Section } from '../parts/page.tsx';
-import { Command, Time } from '../parts/small.tsx';
+import { Action } from '../components/action.tsx';
+import type { Closing } from '../components/dialog.tsx';
+import { Choice, Dialog, Opener, TextField } from '../components/dialog.tsx';
+import { Empty, Line, Lines, Page, Section } from '../components/page.tsx';
+import { Command, Time } from '../components/widgets.tsx';
 import { Link, to } from '../router.tsx';
 import { useSession } from '../session.tsx';
-import { useWords } from '../words/index.ts';
+import { useMessages } from '../messages/index.ts';
 import { ConfigurationPart } from './configuration.tsx';
-import { SHORTEST_PASSWORD } from './password.tsx';
+import { MIN_PASSWORD_LENGTH } from './password.tsx';
 
 export const ROLES: Role[] = ['viewer', 'operator', 'administrator'];
 
 export function SettingsPage({ part = 'users' }: { part?: string | undefined }) {
-  const { t } = useWords();
+  const { t } = useMessages();
   const { may } = useSession();
   const parts: Record<string, [string, ReactNode]> = {
     users: [t.settings.users, <Users key="users" />],
@@ -43,7 +43,7 @@ export function SettingsPage({ part = 'users' }: { part?: string | undefined }) 
 }
 
 function Users() {
-  const { t } = useWords();
+  const { t } = useMessages();
   const users = useResource<User[]>('/users');
   return (
     <Section title={t.settings.users} about={t.settings.usersAbout} actions={<NewUser isFirst={users.data?.length === 0} />}>
@@ -55,10 +55,10 @@ function Users() {
 }
 
 function UserLine({ user }: { user: User }) {
-  const { t } = useWords();
+  const { t } = useMessages();
   const { session } = useSession();
   const { name, provider, disabled } = user;
-  const remarks = [t.roles[user.role], provider !== null && t.settings.vouched(new URL(provider).host), disabled && t.settings.isShutOut];
+  const remarks = [t.roles[user.role], provider !== null && t.settings.vouched(new URL(provider).host), disabled && t.settings.isDisabled];
   const shutOutOrLetIn = (): Promise<void> => change('PUT', to('users', name), { disabled: !disabled }).then(() => refresh('/users'));
   return (
     <Line title={name} about={remarks.filter(Boolean).join(' · ')}>
@@ -68,8 +68,8 @@ function UserLine({ user }: { user: User }) {
       {provider === null && <Opener label={t.change} of={name} dialog={(onClose) => <UserDialog user={user} onClose={onClose} />} />}
       {name !== session.user && (
         <>
-          <Action label={disabled ? t.settings.letIn : t.settings.shutOut} of={name} onDo={shutOutOrLetIn} />
-          <Deleter name={name} path={to('users', name)} title={t.settings.deleteUser(name)} loss={t.settings.deleteUserLoss} />
+          <Action label={disabled ? t.settings.enable : t.settings.disable} of={name} onDo={shutOutOrLetIn} />
+          <DeleteButton name={name} path={to('users', name)} title={t.settings.deleteUser(name)} loss={t.settings.deleteUserLoss} />
         </>
       )}
     </Line>
@@ -78,8 +78,8 @@ function UserLine({ user }: { user: User }) {
 
 /** Deletes a user or a token, once its name is typed. */
 /** A button that deletes the resource at `path` once its name is typed, and reloads its list. */
-export function Deleter({ name, path, title, loss }: { name: string; path: string; title: string; loss: string }) {
-  const { t } = useWords();
+export function DeleteButton({ name, path, title, loss }: { name: string; path: string; title: string; loss: string }) {
+  const { t } = useMessages();
   const remove = (): Promise<void> => change('DELETE', path).then(() => refresh(path.slice(0, path.lastIndexOf('/'))));
   const dialog = (onClose: () => void) => (
     <Dialog title={title} confirm={name} action={t.delete} onClose={onClose} onDo={remove}>
@@ -91,16 +91,16 @@ export function Deleter({ name, path, title, loss }: { name: string; path: strin
 
 /** @param isFirst it is for the owner, who must be able to come back and manage the rest */
 export function NewUser({ isFirst }: { isFirst: boolean }) {
-  const { t } = useWords();
+  const { t } = useMessages();
   return <Opener label={t.settings.addUser} style="primary" dialog={(onClose) => <UserDialog isFirst={isFirst} onClose={onClose} />} />;
 }
 
 function UserDialog({ user, isFirst, onClose }: Closing & { user?: User; isFirst?: boolean }) {
-  const { t } = useWords();
+  const { t } = useMessages();
   const [name, setName] = useState(user?.name ?? '');
   const [role, setRole] = useState<Role>(user?.role ?? (isFirst ? 'administrator' : 'viewer'));
   const [password, setPassword] = useState('');
-  const isLongEnough = password.length >= SHORTEST_PASSWORD || (user !== undefined && password === '');
+  const isLongEnough = password.length >= MIN_PASSWORD_LENGTH || (user !== undefined && password === '');
   return (
     <Dialog
       title={user ? t.settings.changeUser(user.name) : t.settings.addUser}
@@ -118,7 +118,7 @@ function UserDialog({ user, isFirst, onClose }: Closing & { user?: User; isFirst
       <RoleField value={role} onChange={setRole} />
       <TextField
         label={t.signIn.password}
-        hint={user ? t.settings.passwordStays : t.settings.passwordHint(SHORTEST_PASSWORD)}
+        hint={user ? t.settings.passwordStays : t.settings.passwordHint(MIN_PASSWORD_LENGTH)}
         type="password"
         autoComplete="new-password"
         value={password}
@@ -129,15 +129,15 @@ function UserDialog({ user, isFirst, onClose }: Closing & { user?: User; isFirst
 }
 
 function RoleField({ value, onChange }: { value: Role; onChange: (role: Role) => void }) {
-  const { t } = useWords();
+  const { t } = useMessages();
   return <Choice label={t.settings.role} hint={t.settings.rolesAbout[value]} value={value} onChange={onChange} of={ROLES.map((role) => [role, t.roles[role]])} />;
 }
 
 function Tokens() {
-  const { t } = useWords();
+  const { t } = useMessages();
   const tokens = useResource<Token[]>('/tokens');
   const [made, setMade] = useState<Token | null>(null);
-  const make = <Opener label={t.settings.makeToken} style="primary" dialog={(onClose) => <MakeToken onClose={onClose} onMade={setMade} />} />;
+  const make = <Opener label={t.settings.createToken} style="primary" dialog={(onClose) => <MakeToken onClose={onClose} onMade={setMade} />} />;
   return (
     <Section title={t.settings.tokens} about={t.settings.tokensAbout} actions={make}>
       {made?.secret && (
@@ -155,7 +155,7 @@ function Tokens() {
             <span>
               {t.settings.expires} <Time at={expiresAt} />
             </span>
-            <Deleter name={name} path={to('tokens', id)} title={t.settings.deleteToken(name)} loss={t.settings.deleteTokenLoss} />
+            <DeleteButton name={name} path={to('tokens', id)} title={t.settings.deleteToken(name)} loss={t.settings.deleteTokenLoss} />
           </Line>
         )}
       </Lines>
@@ -166,7 +166,7 @@ function Tokens() {
 const DAYS = [1, 30, 90, 365];
 
 function MakeToken({ onClose, onMade }: Closing & { onMade: (token: Token) => void }) {
-  const { t } = useWords();
+  const { t } = useMessages();
   const [name, setName] = useState('');
   const [role, setRole] = useState<Role>('viewer');
   const [paths, setPaths] = useState('');
@@ -174,7 +174,7 @@ function MakeToken({ onClose, onMade }: Closing & { onMade: (token: Token) => vo
   const mayAll = role === 'administrator';
   return (
     <Dialog
-      title={t.settings.makeToken}
+      title={t.settings.createToken}
       action={t.create}
       isReady={name !== ''}
       onClose={onClose}

@@ -1,12 +1,12 @@
 import { useResource } from '../api/live.ts';
 import type { Task } from '../api/model.ts';
-import { titleOf } from '../deeds.ts';
+import { titleOf } from '../audit-actions.ts';
 import { percent } from '../format.ts';
-import { Empty, Lines, Page } from '../parts/page.tsx';
-import type { Tone } from '../parts/small.tsx';
-import { State, Time } from '../parts/small.tsx';
-import { StopTask, TaskProgress } from '../parts/work.tsx';
-import { useWords } from '../words/index.ts';
+import { Empty, Lines, Page } from '../components/page.tsx';
+import type { Tone } from '../components/widgets.tsx';
+import { State, Time } from '../components/widgets.tsx';
+import { StopTask, TaskProgress } from '../components/task.tsx';
+import { useMessages } from '../messages/index.ts';
 
 const STATES: Record<Task['state'], Tone> = {
   running: 'busy',
@@ -17,7 +17,7 @@ const STATES: Record<Task['state'], Tone> = {
 
 /** What takes long, as it goes, and how it ended. */
 export function TasksPage() {
-  const { t } = useWords();
+  const { t } = useMessages();
   const tasks = useResource<Task[]>('/tasks');
   const newestFirst = { ...tasks, data: tasks.data?.toSorted((a, b) => b.startedAt.localeCompare(a.startedAt)) };
   return (

@@ -1,33 +1,33 @@
 import type { TrashItem } from '../api/model.ts';
-import { Counted, wouldFree } from '../parts/counted.tsx';
-import { Opener } from '../parts/dialog.tsx';
-import { Empty, Line, Lines, Page } from '../parts/page.tsx';
-import { Planned } from '../parts/planned.tsx';
-import { Time } from '../parts/small.tsx';
+import { ExclusiveSpaceStatus, wouldFree } from '../components/exclusive-space.tsx';
+import { Opener } from '../components/dialog.tsx';
+import { Empty, Line, Lines, Page } from '../components/page.tsx';
+import { PlanDialog } from '../components/plan-dialog.tsx';
+import { Time } from '../components/widgets.tsx';
 import type { Located } from '../storage.ts';
 import { at, useStorage } from '../storage.ts';
-import { useWords } from '../words/index.ts';
+import { useMessages } from '../messages/index.ts';
 
 /** What was deleted on any system and can come back. */
 export function TrashPage() {
-  const { t } = useWords();
+  const { t } = useMessages();
   const trash = useStorage('trash');
   return (
     <Page title={t.pages.trash} about={t.trash.about}>
       <Lines of={trash} empty={<Empty title={t.trash.none} />}>
         {(item) => <Item key={`${item.system}:${item.uuid}`} item={item} />}
       </Lines>
-      {trash.data?.[0] && <Counted volumes={trash.data} />}
+      {trash.data?.[0] && <ExclusiveSpaceStatus volumes={trash.data} />}
     </Page>
   );
 }
 
 function Item({ item }: { item: Located<TrashItem> }) {
-  const { t } = useWords();
+  const { t } = useMessages();
   const path = at(item.system, 'trash', item.uuid);
-  const dialog = (action: string) => ({ title: t.changes.of(action, item.was), action });
+  const dialog = (action: string) => ({ title: t.changes.of(action, item.originalName), action });
   return (
-    <Line title={item.was} about={[item.system, wouldFree(item, t)].filter(Boolean).join(' · ')}>
+    <Line title={item.originalName} about={[item.system, wouldFree(item, t)].filter(Boolean).join(' · ')}>
       {item.until !== null && (
         <span>
           {t.trash.until} <Time at={item.until} />
@@ -35,15 +35,15 @@ function Item({ item }: { item: Located<TrashItem> }) {
       )}
       <Opener
         label={t.trash.restore}
-        of={item.was}
-        dialog={(onClose) => <Planned {...dialog(t.trash.restore)} wish={{ method: 'POST', path: `${path}/restore` }} onClose={onClose} />}
+        of={item.originalName}
+        dialog={(onClose) => <PlanDialog {...dialog(t.trash.restore)} wish={{ method: 'POST', path: `${path}/restore` }} onClose={onClose} />}
       />
       <Opener
         label={t.trash.purge}
-        of={item.was}
+        of={item.originalName}
         style="dangerous"
         dialog={(onClose) => (
-          <Planned {...dialog(t.trash.purge)} wish={{ method: 'DELETE', path, query: { now: 'true' } }} confirm={item.was} isLong onClose={onClose} />
+          <PlanDialog {...dialog(t.trash.purge)} wish={{ method: 'DELETE', path, query: { now: 'true' } }} confirm={item.originalName} isLong onClose={onClose} />
         )}
       />
     </Line>

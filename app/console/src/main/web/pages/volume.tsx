@@ -2,25 +2,25 @@ import { useMemo, useState } from 'react';
 import { refresh, useResource } from '../api/live.ts';
 import type { Export, Series, System, Volume } from '../api/model.ts';
 import { bytes, moment } from '../format.ts';
-import type { Descent } from '../lineage.ts';
+import type { LineageNode } from '../lineage.ts';
 import { lineage, relatives } from '../lineage.ts';
-import { Chart } from '../parts/chart.tsx';
-import { Counted, wouldFree } from '../parts/counted.tsx';
-import { Opener } from '../parts/dialog.tsx';
-import { Futures } from '../parts/future.tsx';
-import { LiveIo } from '../parts/live-io.tsx';
-import { Empty, Loaded, Page, Section } from '../parts/page.tsx';
-import { Bar, Command, Fact, Facts, Filled, Status, Tags, Time } from '../parts/small.tsx';
+import { Chart } from '../components/chart.tsx';
+import { ExclusiveSpaceStatus, wouldFree } from '../components/exclusive-space.tsx';
+import { Opener } from '../components/dialog.tsx';
+import { ForecastCharts } from '../components/forecast.tsx';
+import { LiveIo } from '../components/live-io.tsx';
+import { Empty, Loaded, Page, Section } from '../components/page.tsx';
+import { Bar, Command, Fact, Facts, Filled, Status, Tags, Time } from '../components/widgets.tsx';
 import { Link, to } from '../router.tsx';
 import type { Located } from '../storage.ts';
 import { addressOf, at, commandOn, driveOf, find, isDirectory, pageOf, useStorage, useSystem } from '../storage.ts';
-import { useWords } from '../words/index.ts';
+import { useMessages } from '../messages/index.ts';
 import { AlertsOf } from './alerts.tsx';
 import { Clone, Delete, GrowVolume, Rename, RollBack, SetTags, Simple, TakeSnapshot, canGrow, canSnapshot } from './changes.tsx';
-import { Explained, canExplain } from './explanation.tsx';
-import { Keeping } from './keeping.tsx';
+import { SpaceExplanation, canExplain } from './explanation.tsx';
+import { RetentionSection } from './retention.tsx';
 import { MoveButton, Moving } from './migration.tsx';
-import { MakePolicy } from './policies.tsx';
+import { CreatePolicy } from './policies.tsx';
 import { Recovery } from './recovery.tsx';
 import { fillOf, takenBytes, kindOf } from './volumes.tsx';
 
@@ -30,7 +30,7 @@ interface Of {
 
 /** A volume or snapshot of any system: its state, its cost, how to reach it, and what its capabilities allow. */
 export function VolumePage({ system, id, what }: { system: string; id: string; what: 'volumes' | 'snapshots' }) {
-  const { t } = useWords();
+  const { t } = useMessages();
   const lists = { volumes: useStorage('volumes', system), snapshots: useStorage('snapshots', system) };
   const all = [...(lists.volumes.data ?? []), ...(lists.snapshots.data ?? [])];
   // Once it is found it is followed by its uuid, also through a rename.
@@ -52,11 +52,11 @@ export function VolumePage({ system, id, what }: { system: string; id: string; w
 }
 
 function Actions({ volume, all }: Of & { all: Located<Volume>[] }) {
-  const { t } = useWords();
+  const { t } = useMessages();
   const { isSnapshot, isUnlocked, capabilities } = volume;
   const target = isSnapshot ? all.find((each) => each.uuid === volume.originUuid && !each.isSnapshot) : volume;
   const snapshots = (isSnapshot ? [volume] : relatives(all, volume)).filter((each) => each.capabilities.includes('roll-back'));
-  // The key closes an open Lock when somebody else locks: it would turn into Unlock.
+  // The key closes an open Lock when another user locks: it would turn into Unlock.
   const simple = (verb: string, action: string) => (
     <Opener key={verb} label={action} dialog={(onClose) => <Simple volume={volume} verb={verb} action={action} onClose={onClose} />} />
   );
@@ -65,7 +65,7 @@ function Actions({ volume, all }: Of & { all: Located<Volume>[] }) {
       {!isSnapshot && canSnapshot(volume) && (
         <>
           <Opener label={t.snapshots.take} style="primary" dialog={(onClose) => <TakeSnapshot choices={[volume]} onClose={onClose} />} />
-          <Opener label={t.policies.schedule} dialog={(onClose) => <MakePolicy volume={volume} onClose={onClose} />} />
+          <Opener label={t.policies.schedule} dialog={(onClose) => <CreatePolicy volume={volume} onClose={onClose} />} />
         </>
       )}
       {target && snapshots.length > 0 && (
@@ -86,7 +86,7 @@ function Actions({ volume, all }: Of & { all: Located<Volume>[] }) {
 }
 
 function Details({ volume, all }: Of & { all: Located<Volume>[] }) {
-  const { t } = useWords();
+  const { t } = useMessages();
   const system = useSystem(volume.system);
   const family = lineage(all, volume.uuid);
   const snapshots = volume.isSnapshot ? [volume] : relatives(all, volume).filter(({ originUuid }) => originUuid === volume.uuid);
@@ -94,7 +94,7 @@ function Details({ volume, all }: Of & { all: Located<Volume>[] }) {
     <>
       <AlertsOf system={volume.system} subject={volume.uuid} />
       {!volume.isSnapshot && <Moving volume={volume} />}
-      {canExplain(volume) ? <Explained volume={volume} /> : <Space volume={volume} others={all.length} />}
+      {canExplain(volume) ? <SpaceExplanation volume={volume} /> : <Space volume={volume} others={all.length} />}
       {family && family.children.length > 0 && (
         <Section title={t.volumes.lineage} about={t.volumes.lineageAbout}>
           <ul className="family">
@@ -103,9 +103,9 @@ function Details({ volume, all }: Of & { all: Located<Volume>[] }) {
         </Section>
       )}
       {system && <Recovery system={system} snapshots={snapshots} />}
-      {volume.isSnapshot && <Keeping snapshot={volume} />}
+      {volume.isSnapshot && <RetentionSection snapshot={volume} />}
       {system && <Access volume={volume} system={system} />}
-      <Futures uuid={volume.uuid} />
+      <ForecastCharts uuid={volume.uuid} />
       <Properties volume={volume} />
     </>
   );
@@ -113,7 +113,7 @@ function Details({ volume, all }: Of & { all: Located<Volume>[] }) {
 
 /** Measured against the pool: a thin size says little of what a volume costs. */
 function Space({ volume, others }: Of & { others: number }) {
-  const { t } = useWords();
+  const { t } = useMessages();
   const pool = find(useStorage('pools', volume.system).data, volume.poolUuid);
   const taken = takenBytes(volume);
   const freed = volume.exclusiveBytes === null ? null : Math.min(taken, volume.exclusiveBytes);
@@ -141,15 +141,15 @@ function Space({ volume, others }: Of & { others: number }) {
         </>
       )}
       {/* A write or a new snapshot changes what it holds alone. */}
-      <Counted key={`${taken} ${others}`} volumes={[volume]}>
+      <ExclusiveSpaceStatus key={`${taken} ${others}`} volumes={[volume]}>
         {wouldFree(volume, t)}
-      </Counted>
+      </ExclusiveSpaceStatus>
     </Section>
   );
 }
 
-function Member({ descent: { volume, children }, current }: { descent: Descent<Located<Volume>>; current: string }) {
-  const { t, language } = useWords();
+function Member({ descent: { volume, children }, current }: { descent: LineageNode<Located<Volume>>; current: string }) {
+  const { t, language } = useMessages();
   const role = volume.isSnapshot ? 'snapshot' : volume.originUuid === null ? 'volume' : 'clone';
   return (
     <li>
@@ -171,7 +171,7 @@ function Member({ descent: { volume, children }, current }: { descent: Descent<L
 }
 
 function Access({ volume, system }: Of & { system: System }) {
-  const { t } = useWords();
+  const { t } = useMessages();
   const address = addressOf(system, volume);
   const served = useResource<Export[]>(system.served ? at(system.name, 'exports') : null).data?.find(({ name }) => name === volume.storedName);
   const endpoint = served?.tcpUri ?? volume.address;
@@ -202,7 +202,7 @@ const reload = (): Promise<void> => refresh('/systems/');
 
 /** Reads and writes of the last day, as often as the system is polled. */
 function Traffic({ volume: { system, uuid } }: Of) {
-  const { t } = useWords();
+  const { t } = useMessages();
   const [from] = useState(() => new Date(Date.now() - 86_400_000).toISOString());
   const of = (measure: string): string =>
     `/series?${new URLSearchParams({ system, object: uuid, measure, from, points: '300' }).toString()}`;
@@ -219,7 +219,7 @@ function Traffic({ volume: { system, uuid } }: Of) {
 }
 
 function Properties({ volume }: Of) {
-  const { t } = useWords();
+  const { t } = useMessages();
   const encryption = volume.isUnlocked !== null && (volume.isUnlocked ? t.volumes.encrypted : t.volumes.locked);
   return (
     <Section title={t.volumes.facts}>

@@ -1,25 +1,25 @@
 import type { Volume } from '../api/model.ts';
 import { bytes } from '../format.ts';
-import { Counted } from '../parts/counted.tsx';
-import { Opener } from '../parts/dialog.tsx';
-import { Empty, Loaded, Page } from '../parts/page.tsx';
-import { Status, Time, Usage, byStatus } from '../parts/small.tsx';
-import type { Column } from '../parts/table.tsx';
-import { Table } from '../parts/table.tsx';
-import { Timeline } from '../parts/timeline.tsx';
+import { ExclusiveSpaceStatus } from '../components/exclusive-space.tsx';
+import { Opener } from '../components/dialog.tsx';
+import { Empty, Loaded, Page } from '../components/page.tsx';
+import { Status, Time, Usage, byStatus } from '../components/widgets.tsx';
+import type { Column } from '../components/table.tsx';
+import { Table } from '../components/table.tsx';
+import { Timeline } from '../components/timeline.tsx';
 import type { Located } from '../storage.ts';
 import { pageOf, pathOf, useStorage } from '../storage.ts';
-import { useWords } from '../words/index.ts';
+import { useMessages } from '../messages/index.ts';
 import { CreateVolume, TakeSnapshot, canSnapshot } from './changes.tsx';
-import { Unanswered } from './hosts.tsx';
+import { UnreachableHosts } from './hosts.tsx';
 
 /** The volumes of all systems in one list. */
 export function VolumesPage() {
-  const { t } = useWords();
+  const { t } = useMessages();
   const volumes = useStorage('volumes');
   return (
     <Page title={t.pages.volumes} about={t.volumes.about} actions={<NewVolume />}>
-      <Unanswered />
+      <UnreachableHosts />
       <Loaded of={volumes} empty={<Empty title={t.volumes.none} about={t.volumes.noneNext} />}>
         {(all) => <Volumes volumes={all} />}
       </Loaded>
@@ -28,17 +28,17 @@ export function VolumesPage() {
 }
 
 export function NewVolume() {
-  const { t } = useWords();
+  const { t } = useMessages();
   return <Opener label={t.volumes.create} style="primary" dialog={(onClose) => <CreateVolume onClose={onClose} />} />;
 }
 
 /** The snapshots of all systems, in time and in one list. */
 export function SnapshotsPage() {
-  const { t } = useWords();
+  const { t } = useMessages();
   const snapshots = useStorage('snapshots');
   return (
     <Page title={t.pages.snapshots} about={t.snapshots.about} actions={<NewSnapshot />}>
-      <Unanswered />
+      <UnreachableHosts />
       <Loaded of={snapshots} empty={<Empty title={t.snapshots.none} about={t.snapshots.noneNext} />}>
         {(all) => (
           <>
@@ -52,7 +52,7 @@ export function SnapshotsPage() {
 }
 
 export function NewSnapshot() {
-  const { t } = useWords();
+  const { t } = useMessages();
   const choices = useStorage('volumes').data?.filter(canSnapshot) ?? [];
   return (
     choices.length > 0 && (
@@ -69,7 +69,7 @@ interface VolumesProps {
 }
 
 export function Volumes({ volumes, isSnapshots = false, isPart = false }: VolumesProps) {
-  const { t } = useWords();
+  const { t } = useMessages();
   const poolSizes = new Map(useStorage('pools').data?.map(({ uuid, sizeBytes }) => [uuid, sizeBytes]));
   const counts = new Map<string, number>();
   for (const { name } of volumes) {
@@ -123,7 +123,7 @@ export function Volumes({ volumes, isSnapshots = false, isPart = false }: Volume
         isDescending={isSnapshots || isPart}
         isPart={isPart}
       />
-      <Counted volumes={volumes}>{t.volumes.freedAbout}</Counted>
+      <ExclusiveSpaceStatus volumes={volumes}>{t.volumes.freedAbout}</ExclusiveSpaceStatus>
     </>
   );
 }

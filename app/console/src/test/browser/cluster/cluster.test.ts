@@ -64,8 +64,8 @@ test('datanodes stand in their zones, and what is being healed is listed', async
     await zone.getByRole('listitem', { name: `datanode-${number}` }).waitFor();
     expect(await zone.getByRole('listitem', { name: 'datanode-' }).count()).toBe(1);
   }
-  const healing = page.getByRole('region', { name: 'Healing' });
-  expect(await healing.textContent()).toContain('Lacking a replica987');
+  const healing = page.getByRole('region', { name: 'Data health' });
+  expect(await healing.textContent()).toContain('Degraded987');
   expect(await healing.getByRole('progressbar', { name: 'Extent 7 to datanode-2, 3 KiB to go' }).getAttribute('value')).toBe('1024');
   await visit.end();
 });
@@ -88,7 +88,7 @@ test('the page is as bad as its worst alert, also when the masters see nothing w
 
   // Loaded anew, since the console keeps the alerts that it has read.
   await page.goto(`/clusters/${name}`);
-  const needs = page.getByRole('region', { name: 'Needs attention' });
+  const needs = page.getByRole('region', { name: 'Action required' });
   await needs.getByText('The pool is full').waitFor();
   expect(await needs.locator('.state.good').count()).toBe(0);
   await page.getByRole('region', { name: 'Capacity' }).locator('.bar.critical').waitFor();
@@ -104,7 +104,7 @@ test('a volume says what it costs, and its dialog what deleting it would free', 
 
   await visit.go('/volumes');
   await page.getByRole('link', { name: /db$/ }).click();
-  await page.getByRole('region', { name: 'What it costs' }).getByText('3 GiB over all replicas').waitFor();
+  await page.getByRole('region', { name: 'Raw space usage' }).getByText('3 GiB over all replicas').waitFor();
   await page.getByRole('button', { name: 'Delete', exact: true }).click();
   await page.getByRole('dialog').getByText('−3 GiB', { exact: true }).waitFor();
   await visit.end();
@@ -122,7 +122,7 @@ test('a viewer reads the masters in Chinese on a phone, and has no button', asyn
 
 test('the overview tells of the stopped datanode, and usable space leaves it out', async ({ browser }) => {
   const visit = await Visit.signedIn(browser, 'viewer', DESK);
-  await visit.page.getByRole('region', { name: 'Needs attention' }).getByText('datanode-3').first().waitFor();
+  await visit.page.getByRole('region', { name: 'Action required' }).getByText('datanode-3').first().waitFor();
   await visit.go(`/clusters/${name}`);
   await visit.page.getByText('free of 25.6 GiB').waitFor();
   await visit.end();

@@ -1,0 +1,43 @@
+import { useEffect, useState } from 'react';
+import type { Method } from './request.ts';
+import { change } from './request.ts';
+
+const TYPING_MILLIS = 300;
+
+interface Known<T> {
+  /** The last one, which stays through typing and failures. */
+  answer?: T;
+  /** The body that it answers. */
+  asked?: unknown;
+  problem?: Error;
+}
+
+/**
+ * Asks a question that changes nothing, such as a dry run, whenever typing pauses. The answer to an outdated question is dropped.
+ *
+ * @param path below /api/v1, or null to ask nothing
+ */
+export function usePreview<T>(method: Method, path: string | null, body?: unknown) {
+  const [round, setRound] = useState(0);
+  const question = JSON.stringify({ method, path, body, round });
+  const [known, setKnown] = useState<Known<T> & { of?: string }>({});
+  useEffect(() => {
+    const asked = JSON.parse(question) as { method: Method; path: string | null; body?: unknown };
+    let isOutdated = false;
+    const ask = async (): Promise<void> => {
+      try {
+        const answer = asked.path === null ? null : await change<T>(asked.method, asked.path, asked.body);
+        setKnown((before) => (isOutdated || answer === null ? before : { answer, asked: asked.body, of: question }));
+      } catch (problem) {
+        setKnown((before) => (isOutdated ? before : { ...before, problem: problem as Error, of: question }));
+      }
+    };
+    const soon = window.setTimeout(() => void ask(), TYPING_MILLIS);
+    return () => {
+      isOutdated = true;
+      window.clearTimeout(soon);
+    };
+  }, [question]);
+  const isCurrent = known.of === question;
+  return { ...known, problem: isCurrent ? known.problem : undefined, isCurrent, askAgain: () => setRound((last) => last + 1) };
+}

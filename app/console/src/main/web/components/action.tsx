@@ -1,0 +1,38 @@
+import { useState } from 'react';
+import { useMessages } from '../messages/index.ts';
+import { Failure } from './page.tsx';
+
+/** Runs what a button does, and tells whether that is under way and how it has failed. */
+export function useAction(firstProblem: Error | null = null) {
+  const [isBusy, setBusy] = useState(false);
+  const [problem, setProblem] = useState(firstProblem);
+  const run = (action: () => Promise<unknown>): void => {
+    setBusy(true);
+    setProblem(null);
+    void action()
+      .catch(setProblem)
+      .finally(() => setBusy(false));
+  };
+  return { run, isBusy, failure: problem && <Failure problem={problem} /> };
+}
+
+export interface ButtonProps {
+  label: string;
+  /** What it is for, where several such buttons stand on a page. */
+  of?: string;
+  style?: 'primary' | 'dangerous' | 'plain' | undefined;
+}
+
+/** A button that acts without a dialog. It cannot be pressed twice, and a failure is shown beside it. */
+export function Action({ label, of, style, onDo }: ButtonProps & { onDo: () => Promise<unknown> }) {
+  const { t } = useMessages();
+  const { run, isBusy, failure } = useAction();
+  return (
+    <>
+      <button type="button" className={style} disabled={isBusy} aria-label={of && `${label}: ${of}`} onClick={() => run(onDo)}>
+        {isBusy ? t.working : label}
+      </button>
+      {failure}
+    </>
+  );
+}

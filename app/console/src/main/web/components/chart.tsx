@@ -1,0 +1,218 @@
+import { useEffect, useRef } from 'react';
+import UPlot from 'uplot';
+import 'uplot/dist/uPlot.min.css';
+import type { Series } from '../api/model.ts';
+import { bytes, day, moment } from '../format.ts';
+import { useTheme } from '../settings.ts';
+import { useMessages } from '../messages/index.ts';
+
+interface Line {
+  label: string;
+  points: [number, number][];
+}
+
+interface ChartProps {
+  label: string;
+  lines: Line[];
+  /** What may come, as a band. */
+  forecast?: Series['forecast'];
+  /** A level not to be reached. */
+  limit?: { label: string; value: number } | undefined;
+  unit?: 'bytes' | 'bytes/s' | 'count';
+  height?: number;
+  /** Of what has neither a forecast nor a limit. */
+  hasLegend?: boolean;
+  /** The seconds since 1970 at both ends; without it, those of the values. */
+  span?: [number, number] | undefined;
+}
+
+/** Values over time. The canvas is for the eye; the same in words is in its label. */
+export function Chart({ label, lines, forecast = [], limit, unit = 'bytes', height = 200, hasLegend, span }: ChartProps) {
+  const box = useRef<HTMLDivElement>(null);
+  const light = useTheme();
+  const { t, language } = useMessages();
+
+  useEffect(() => {
+    const element = box.current;
+    if (!element) {
+      return undefined;
+    }
+    let plot: UPlot | undefined;
+    const draw = (): void => {
+      plot?.destroy();
+      plot = new UPlot(
+        options(element, { lines, forecast, limit, unit, height, span }, language, t.forecast),
+        table(lines, forecast, limit?.value),
+        element,
+      );
+    };
+    draw();
+    const dark = matchMedia('(prefers-color-scheme: dark)');
+    dark.addEventListener('change', draw);
+    const resized = new ResizeObserver(() => plot?.setSize({ width: element.clientWidth, height }));
+    resized.observe(element);
+    return () => {
+      dark.removeEventListener('change', draw);
+      resized.disconnect();
+      plot?.destroy();
+    };
+  }, [lines, forecast, limit, unit, height, span, light, language, t]);
+
+  const last = lines[0]?.points.at(-1)?.[1];
+  const end = forecast.at(-1);
+  const parts = [
+    label,
+    last === undefined ? '' : written(last, unit),
+    end ? t.expected(written(end[1], unit), written(end[3], unit), day(end[0] * 1000, language)) : '',
+  ];
+  return (
+    <figure className="charted">
+      <div className="chart" ref={box} role="img" aria-label={parts.filter(Boolean).join(': ')} />
+      {(end || limit || hasLegend) && (
+        <figcaption>
+          {lines.map((line) => (
+            <span key={line.label}>{line.label}</span>
+          ))}
+          {end && <span className="ahead">{t.forecastBand}</span>}
+          {limit && <span className="limit">{`${limit.label} ${written(limit.value, unit)}`}</span>}
+        </figcaption>
+      )}
+    </figure>
+  );
+}
+
+function written(value: number, unit: string): string {
+  return unit === 'count' ? String(Math.round(value)) : bytes(value) + (unit === 'bytes/s' ? '/s' : '');
+}
+
+/** All times of all lines in one column, as uPlot wants them: times, the lines, low, middle, high, the limit. */
+export function table(
+  lines: Line[],
+  forecast: Series['forecast'],
+  limit: number | undefined,
+): UPlot.AlignedData {
+  const times = [
+    ...new Set([...lines.flatMap((line) => line.points.map(([time]) => time)), ...forecast.map(([time]) => time)]),
+  ].toSorted((a, b) => a - b);
+  const column = (values: Map<number, number>): (number | null | undefined)[] =>
+    times.map((time) => values.get(time));
+  const columns = lines.map((line) => column(new Map(line.points)));
+  for (const place of [1, 2, 3] as const) {
+    columns.push(column(new Map(forecast.map((point) => [point[0], point[place]]))));
+  }
+  columns.push(times.map(() => limit));
+  return [times, ...columns] as UPlot.AlignedData;
+}
+
+function options(
+  element: HTMLElement,
+  shown: { lines: Line[]; forecast: Series['forecast']; unit: string; height: number } & Pick<ChartProps, 'limit' | 'span'>,
+  language: string,
+  forecastWord: string,
+): UPlot.Options {
+  const style = getComputedStyle(element);
+  const color = (name: string): string => style.getPropertyValue(`--${name}`).trim();
+  const axis: UPlot.Axis = {
+    stroke: color('ink-quiet'),
+    font: `11px ${style.fontFamily}`,
+    grid: { stroke: color('line'), width: 1 },
+    ticks: { show: false },
+  };
+  const value = (_: UPlot, raw: number | null): string => (raw === null ? '–' : written(raw, shown.unit));
+  const strokes = [color('accent'), color('shared-ink')];
+  const first = shown.lines.length + 1;
+  const hasForecast = shown.forecast.length > 0;
+  return {
+    width: element.clientWidth,
+    height: shown.height,
+    legend: { show: false },
+    plugins: [tip(language, shown.unit)],
+    cursor: { y: false, points: { size: 6 }, drag: { x: false, y: false } },
+    scales: {
+      x: shown.span ? { auto: false, min: shown.span[0], max: shown.span[1], range: shown.span } : {},
+      y: { range: (_, __, high) => [0, Math.max(high * 1.08, shown.unit === 'count' ? 1 : 1024)] },
+    },
+    axes: [
+      {
+        ...axis,
+        size: 30,
+        space: 70,
+        values: (_, splits, __, ___, step) =>
+          splits.map((time) =>
+            new Intl.DateTimeFormat(
+              language,
+              step >= 86_400
+                ? { month: 'short', day: 'numeric' }
+                : { hour: '2-digit', minute: '2-digit', ...(step < 60 ? { second: '2-digit' } : {}), hourCycle: 'h23' },
+            ).format(time * 1000),
+          ),
+      },
+      {
+        ...axis,
+        size: 72,
+        space: 26,
+        incrs: shown.unit === 'count' ? undefined : powersOfTwo(),
+        values: (_, splits) => splits.map((each) => written(each, shown.unit)),
+      } as UPlot.Axis,
+    ],
+    series: [
+      {},
+      ...shown.lines.map((line, index) => ({
+        label: line.label,
+        stroke: strokes[index] ?? color('ink'),
+        width: 1.75,
+        points: { show: line.points.length < 2 },
+        spanGaps: true,
+        value,
+      })),
+      { label: `${forecastWord} ↓`, stroke: 'transparent', points: { show: false }, value },
+      {
+        label: forecastWord,
+        stroke: color('accent'),
+        dash: [4, 4],
+        width: 1.25,
+        points: { show: false },
+        value,
+      },
+      { label: `${forecastWord} ↑`, stroke: 'transparent', points: { show: false }, value },
+      {
+        label: shown.limit?.label ?? '',
+        show: shown.limit !== undefined,
+        stroke: color('critical'),
+        width: 1,
+        points: { show: false },
+        value,
+      },
+    ],
+    ...(hasForecast
+      ? { bands: [{ series: [first + 2, first] as [number, number], fill: color('band') }] }
+      : {}),
+  };
+}
+
+/** Says beside the pointer what there was, or may be, at that time. */
+function tip(language: string, unit: string): UPlot.Plugin {
+  const box = document.createElement('div');
+  box.className = 'chart-tip';
+  box.hidden = true;
+  const follow = (plot: UPlot): void => {
+    const { idx, left = -1 } = plot.cursor;
+    const time = typeof idx === 'number' && left >= 0 ? plot.data[0][idx] : undefined;
+    box.hidden = time === undefined;
+    if (typeof idx === 'number' && time !== undefined) {
+      const lines = plot.series.slice(1).flatMap(({ label, show }, place) => {
+        const value = plot.data[place + 1]?.[idx];
+        return show === false || typeof value !== 'number' ? [] : [`${String(label)} ${written(value, unit)}`];
+      });
+      box.textContent = [moment(time * 1000, language), ...lines].join('\n');
+      const isRight = left > plot.over.clientWidth / 2;
+      box.style.left = isRight ? '' : `${left + 12}px`;
+      box.style.right = isRight ? `${plot.over.clientWidth - left + 12}px` : '';
+    }
+  };
+  return { hooks: { init: (plot) => plot.over.append(box), setCursor: follow } };
+}
+
+function powersOfTwo(): number[] {
+  return Array.from({ length: 60 }, (_, power) => 2 ** power);
+}

@@ -1,0 +1,169 @@
+import type { FormEvent, InputHTMLAttributes, ReactNode } from 'react';
+import { useId, useLayoutEffect, useRef, useState } from 'react';
+import { createPortal } from 'react-dom';
+import type { Role } from '../api/model.ts';
+import { useSession } from '../session.tsx';
+import { useMessages } from '../messages/index.ts';
+import type { ButtonProps } from './action.tsx';
+import { useAction } from './action.tsx';
+
+export interface Closing {
+  onClose: () => void;
+}
+
+interface OpenerProps extends ButtonProps {
+  needs?: Role;
+  dialog: (onClose: () => void) => ReactNode;
+}
+
+/** A button that opens a dialog. Viewers change nothing, so they do not see it unless it `needs` no more. */
+export function Opener({ label, of, style, needs = 'operator', dialog }: OpenerProps) {
+  const [isOpen, setOpen] = useState(false);
+  return (
+    useSession().may(needs) && (
+      <>
+        <button type="button" className={style} aria-label={of && `${label}: ${of}`} onClick={() => setOpen(true)}>
+          {label}
+        </button>
+        {isOpen && dialog(() => setOpen(false))}
+      </>
+    )
+  );
+}
+
+interface DialogProps extends Closing {
+  title: string;
+  /** What the button that does it says. */
+  action: string;
+  children: ReactNode;
+  /** The name of what will be lost. It has to be typed, so that nobody destroys a thing by habit. */
+  confirm?: string | undefined;
+  isReady?: boolean;
+  isWide?: boolean;
+  /** Done when what it returns is; what it throws is shown here. */
+  onDo: () => Promise<unknown>;
+}
+
+/** Asks before something is done, and stays when it could not be. */
+export function Dialog(props: DialogProps) {
+  const { title, action, children, confirm, isReady = true, isWide, onDo, onClose } = props;
+  const { t } = useMessages();
+  const dialog = useRef<HTMLDialogElement>(null);
+  const { run, isBusy, failure } = useAction();
+  const [typed, setTyped] = useState('');
+  const titleId = useId();
+
+  useLayoutEffect(() => {
+    const shown = dialog.current;
+    shown?.showModal();
+    return () => shown?.close(); // which gives the focus back to whatever opened it
+  }, []);
+
+  const submit = (event: FormEvent): void => {
+    event.preventDefault();
+    run(() => onDo().then(onClose));
+  };
+
+  // Outside the list or header of its button, whose styles it must not inherit.
+  return createPortal(
+    <dialog
+      ref={dialog}
+      aria-labelledby={titleId}
+      className={isWide ? 'wide' : ''}
+      // While one develops, React closes and opens it once more: nobody has closed what is open.
+      onClose={() => {
+        if (dialog.current?.open === false) {
+          onClose();
+        }
+      }}
+    >
+      <form onSubmit={submit}>
+        <h2 id={titleId}>{title}</h2>
+        {children}
+        {confirm !== undefined && <TextField label={t.typeName(confirm)} value={typed} onChange={setTyped} />}
+        {failure}
+        <footer className="actions">
+          <button type="button" onClick={onClose}>
+            {isBusy ? t.close : t.cancel}
+          </button>
+          <button
+            type="submit"
+            className={confirm === undefined ? 'primary' : 'dangerous'}
+            disabled={!isReady || isBusy || (confirm ?? typed) !== typed}
+          >
+            {isBusy ? t.working : action}
+          </button>
+        </footer>
+      </form>
+    </dialog>,
+    document.body,
+  );
+}
+
+interface FieldProps {
+  label: string;
+  hint?: ReactNode;
+  error?: string | null | undefined;
+  children: (id: string, about: string) => ReactNode;
+}
+
+function Field({ label, hint, error, children }: FieldProps) {
+  const id = useId();
+  return (
+    <div className="field">
+      <label htmlFor={id}>{label}</label>
+      {children(id, `${id}-about`)}
+      <p id={`${id}-about`} className={error ? 'error' : 'hint'}>
+        {error ?? hint}
+      </p>
+    </div>
+  );
+}
+
+interface InputProps<T> extends Omit<FieldProps, 'children'> {
+  value: T;
+  onChange: (value: T) => void;
+}
+
+type Attributes = Omit<InputHTMLAttributes<HTMLInputElement>, 'value' | 'onChange'>;
+
+export function TextField({ label, hint, error, onChange, ...input }: InputProps<string> & Attributes) {
+  return (
+    <Field label={label} hint={hint} error={error}>
+      {(id, about) => (
+        <input id={id} aria-describedby={about} autoComplete="off" spellCheck={false} {...input} onChange={(event) => onChange(event.target.value)} />
+      )}
+    </Field>
+  );
+}
+
+/**
+ * A value that is no longer among the choices shows as none: a browser would show the first in its place.
+ *
+ * @param of each value with its label
+ */
+export function Choice<T extends string | number>({ value, onChange, of, ...field }: InputProps<T> & { of: [T, string][] }) {
+  return (
+    <Field {...field}>
+      {(id, about) => (
+        <select id={id} aria-describedby={about} value={value} onChange={(event) => onChange(of[event.target.selectedIndex]?.[0] ?? value)}>
+          {of.map(([each, text]) => (
+            <option key={each} value={each}>
+              {text}
+            </option>
+          ))}
+          {!of.some(([each]) => each === value) && <option value={value}>–</option>}
+        </select>
+      )}
+    </Field>
+  );
+}
+
+export function Check({ label, value, onChange }: InputProps<boolean>) {
+  return (
+    <label className="check">
+      <input type="checkbox" checked={value} onChange={(event) => onChange(event.target.checked)} />
+      {label}
+    </label>
+  );
+}

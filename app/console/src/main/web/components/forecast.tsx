@@ -1,0 +1,96 @@
+import { useMemo, useState } from 'react';
+import { useResource } from '../api/live.ts';
+import type { Forecast, Series } from '../api/model.ts';
+import { bytes, day } from '../format.ts';
+import { useMessages } from '../messages/index.ts';
+import { Chart } from './chart.tsx';
+import { Section } from './page.tsx';
+
+/** When each part of something is full, as far as that is foreseen: its data, its metadata, its file system. */
+export function ForecastCharts({ uuid }: { uuid: string }) {
+  const { t } = useMessages();
+  const all = useResource<Forecast[]>('/forecasts').data;
+  const forecasts = all?.filter((each) => each.uuid === uuid && each.growthBytesPerDay !== null) ?? [];
+  return (
+    forecasts.length > 0 && (
+      <Section title={t.forecast}>
+        {forecasts.map((each) => (
+          <div key={each.target} className="future">
+            {forecasts.length > 1 && <h3 className="target">{t.targets[each.target] ?? each.target}</h3>}
+            <p>
+              <WhenFull forecast={each} />
+            </p>
+            <ForecastChart of={each} />
+          </div>
+        ))}
+      </Section>
+    )
+  );
+}
+
+function WhenFull({ forecast }: { forecast: Forecast }) {
+  const { t, language } = useMessages();
+  const { fullAt, fullFrom, fullTo } = forecast;
+  const growth = forecast.growthBytesPerDay ?? 0;
+  const when =
+    fullAt === null
+      ? t.pools.notFull
+      : t.pools.fullAt(
+          day(fullAt, language),
+          fullFrom === null ? '?' : day(fullFrom, language),
+          fullTo === null ? '?' : day(fullTo, language),
+        );
+  const pace = growth > 0 ? t.pools.growsDaily(bytes(growth)) : growth < 0 ? t.pools.shrinksDaily(bytes(-growth)) : '';
+  return [when, pace, forecast.isAverted ? t.pools.averted : ''].filter(Boolean).join(' ');
+}
+
+const DAY_MILLIS = 86_400_000;
+const WEEK_DAYS = 7;
+const MOST_WEEKS = 26;
+
+/** So much of the past that what is shown ahead, which is half as long, reaches the day when it should be full. */
+export function since(forecast: Forecast, now: number): string {
+  const full = forecast.fullTo ?? forecast.fullAt;
+  const ahead = full === null ? WEEK_DAYS : (Date.parse(full) - now) / DAY_MILLIS;
+  const weeks = Math.min(MOST_WEEKS, Math.max(2, Math.ceil((2.2 * ahead) / WEEK_DAYS)));
+  return new Date((Math.floor(now / DAY_MILLIS) - weeks * WEEK_DAYS) * DAY_MILLIS).toISOString();
+}
+
+/** What it held, what it may come to hold, and where it is full. */
+export function ForecastChart({ of, height = 200 }: { of: Forecast; height?: number }) {
+  const [opened] = useState(Date.now);
+  const query = new URLSearchParams({
+    system: of.system,
+    object: of.uuid,
+    measure: measureOf(of),
+    from: since(of, opened),
+    points: '300',
+  });
+  const series = useResource<Series>(`/series?${query.toString()}`).data;
+  return series && series.points.length > 1 ? (
+    <FutureChart label={of.object} series={series} size={of.sizeBytes} height={height} />
+  ) : null;
+}
+
+/** What is measured of that which will be full. */
+function measureOf(forecast: Forecast): string {
+  return { metadata: 'metadata-used', 'file-system': 'file-system-used' }[forecast.target] ?? 'data-used';
+}
+
+interface FutureChartProps {
+  label: string;
+  series: Series;
+  size: number;
+  height: number;
+}
+
+function FutureChart({ label, series, size, height }: FutureChartProps) {
+  const { t } = useMessages();
+  const lines = useMemo(() => [{ label: t.used, points: series.points }], [t, series]);
+  const limit = useMemo(() => {
+    const highest = Math.max(...series.points.map(([, value]) => value), ...series.forecast.map((each) => each[3]));
+    // What is nearly empty would be a line on the ground.
+    return highest > size / 3 ? { label: t.size, value: size } : undefined;
+  }, [t, series, size]);
+  return <Chart label={label} lines={lines} forecast={series.forecast} limit={limit} height={height} />;
+}

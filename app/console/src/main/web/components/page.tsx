@@ -1,0 +1,170 @@
+import type { ReactNode } from 'react';
+import { Component, useEffect } from 'react';
+import type { Resource } from '../api/live.ts';
+import { Problem, Unreachable } from '../api/request.ts';
+import { Link } from '../router.tsx';
+import { translated } from '../problem-text.ts';
+import { useMessages } from '../messages/index.ts';
+
+interface PageProps {
+  title: string;
+  /** What this page is a part of. */
+  within?: { title: string; href: string };
+  about?: ReactNode;
+  actions?: ReactNode;
+  children: ReactNode;
+}
+
+export function Page({ title, within, about, actions, children }: PageProps) {
+  useEffect(() => {
+    document.title = `${title} · Lumeo`;
+  }, [title]);
+  return (
+    <>
+      <header className="page-head">
+        <div>
+          {within && (
+            <Link href={within.href} className="within">
+              {within.title}
+            </Link>
+          )}
+          <h1>{title}</h1>
+          {about && <p className="about">{about}</p>}
+        </div>
+        {actions && <div className="actions">{actions}</div>}
+      </header>
+      {children}
+    </>
+  );
+}
+
+interface SectionProps {
+  title: string;
+  about?: ReactNode;
+  actions?: ReactNode;
+  children: ReactNode;
+}
+
+export function Section({ title, about, actions, children }: SectionProps) {
+  return (
+    <section className="section" aria-label={title}>
+      <header className="section-head">
+        <h2>{title}</h2>
+        {about && <p>{about}</p>}
+        {actions && <div className="actions">{actions}</div>}
+      </header>
+      {children}
+    </section>
+  );
+}
+
+interface LoadedProps<T> {
+  of: Resource<T>;
+  /** Shown in place of an empty list. */
+  empty?: ReactNode;
+  children: (data: T) => ReactNode;
+}
+
+/** Shows what arrived; until then that it is on its way, and if it cannot come, why. */
+export function Loaded<T>({ of, empty, children }: LoadedProps<T>) {
+  const { t } = useMessages();
+  if (of.data !== undefined) {
+    return (
+      <>
+        {of.problem && <Failure problem={of.problem} retry={of.reload} isOld />}
+        {empty && Array.isArray(of.data) && of.data.length === 0 ? empty : children(of.data)}
+      </>
+    );
+  }
+  if (of.problem) {
+    return <Failure problem={of.problem} retry={of.reload} />;
+  }
+  return (
+    <p className="loading" role="status">
+      {t.loading}
+    </p>
+  );
+}
+
+/** A loaded list, with a `Line` for each item. */
+export function Lines<T>({ children, ...list }: Omit<LoadedProps<T[]>, 'children'> & { children: (item: T) => ReactNode }) {
+  return <Loaded {...list}>{(all) => <ul className="lines">{all.map(children)}</ul>}</Loaded>;
+}
+
+/** One item of a list, with its times and buttons as children. */
+export function Line({ title, about, children }: { title: ReactNode; about: ReactNode; children: ReactNode }) {
+  return (
+    <li>
+      <div>
+        <strong>{title}</strong>
+        <p>{about}</p>
+      </div>
+      {children}
+    </li>
+  );
+}
+
+interface FailureProps {
+  problem: Error;
+  retry?: () => unknown;
+  /** What is shown beside it is from before. */
+  isOld?: boolean;
+}
+
+export function Failure({ problem, retry, isOld = false }: FailureProps) {
+  const { t, language } = useMessages();
+  const [title, meaning] =
+    problem instanceof Unreachable
+      ? [t.failure.unreachable, t.failure.unreachableAbout]
+      : [problem instanceof Problem ? (translated(problem.code, 'title', {}, language) ?? problem.title) : t.failure.unexpected, problem.message];
+  return (
+    <div className="failure" role="alert">
+      <strong>{title}</strong>
+      <p>{meaning}</p>
+      {isOld && <p>{t.failure.old}</p>}
+      {retry && (
+        <button type="button" onClick={() => void retry()}>
+          {t.failure.retry}
+        </button>
+      )}
+    </div>
+  );
+}
+
+/** Nothing here yet, and what to do about it. */
+export function Empty({ title, about, action }: { title: string; about?: ReactNode; action?: ReactNode }) {
+  return (
+    <div className="empty">
+      <strong>{title}</strong>
+      {about && <p>{about}</p>}
+      {action && <div className="actions">{action}</div>}
+    </div>
+  );
+}
+
+interface BoundaryProps {
+  children: ReactNode;
+  /** Shown in place of what has failed; if it is not given, what went wrong. */
+  instead?: ReactNode;
+}
+
+/** An error in a page is shown on that page, and the rest of the console goes on. */
+export class Boundary extends Component<BoundaryProps, { error: Error | null }> {
+  override state: { error: Error | null } = { error: null };
+
+  static getDerivedStateFromError(error: Error): { error: Error } {
+    return { error };
+  }
+
+  override render(): ReactNode {
+    const { children, instead } = this.props;
+    if (!this.state.error) {
+      return children;
+    }
+    return instead === undefined ? (
+      <Failure problem={this.state.error} retry={() => this.setState({ error: null })} />
+    ) : (
+      instead
+    );
+  }
+}

@@ -1,0 +1,155 @@
+import type { ReactNode } from 'react';
+import { useEffect, useRef, useState } from 'react';
+import { usePreview } from '../api/preview.ts';
+import type { Change, Plan, RemedyResult, RunLine } from '../api/model.ts';
+import type { Method } from '../api/request.ts';
+import { change } from '../api/request.ts';
+import { actionName } from '../audit-actions.ts';
+import { useMessages } from '../messages/index.ts';
+import type { Closing } from './dialog.tsx';
+import { Dialog } from './dialog.tsx';
+import { Failure } from './page.tsx';
+import { changed, work } from './task.tsx';
+
+/** The one dialog for changes of storage: it shows the server's plan, and applies that plan or nothing. */
+
+export interface ChangeRequest {
+  method: Method;
+  /** Below /api/v1. */
+  path: string;
+  query?: Record<string, string>;
+  body?: unknown;
+}
+
+interface PlannedProps extends Closing {
+  title: string;
+  action: string;
+  /** Null while the input is incomplete. */
+  wish: ChangeRequest | null;
+  /** The name that has to be typed, for a change that cannot be undone. */
+  confirm?: string | undefined;
+  /** It may take minutes, so it goes on as a task. */
+  isLong?: boolean;
+  children?: ReactNode;
+  /** Called when it is done, with the uuid of what was made; or when its task is under way. */
+  leave?: (uuid: string) => void;
+}
+
+export function PlanDialog({ title, action, wish, confirm, isLong, children, onClose, leave }: PlannedProps) {
+  const { t } = useMessages();
+  // A change alters the lists that its wish is made from. That must not start another plan.
+  const [applied, setApplied] = useState<ChangeRequest | null>(null);
+  const { plan, runs, problem, askAgain } = useDryRun(applied ?? wish);
+  const isOpen = useRef(true);
+  useEffect(() => {
+    isOpen.current = true;
+    return () => void (isOpen.current = false);
+  }, []);
+  const apply = async (): Promise<void> => {
+    if (!wish) {
+      return;
+    }
+    setApplied(wish);
+    const page = location.pathname;
+    try {
+      const path = withQuery(wish, plan ? { sequence: String(plan.sequence) } : { dryRun: 'false' });
+      const done = await (isLong ? work(wish.method, path, wish.body, isOpen) : change<Partial<Change>>(wish.method, path, wish.body));
+      await changed();
+      if (location.pathname === page) {
+        leave?.(done?.created?.[0] ?? '');
+      }
+    } catch (failure) {
+      // The plan may be out of date, and would be refused for ever.
+      await changed();
+      setApplied(null);
+      askAgain();
+      throw failure;
+    }
+  };
+  return (
+    <Dialog
+      title={title}
+      action={action}
+      confirm={confirm}
+      isReady={plan ? plan.steps.length > 0 : runs !== undefined}
+      onDo={apply}
+      onClose={onClose}
+    >
+      {children}
+      {problem && <Failure problem={problem} retry={askAgain} />}
+      {plan && <Steps plan={plan} />}
+      {runs && <Runs runs={runs} />}
+      {wish && !(plan ?? runs ?? problem) && (
+        <p className="hint" role="status">
+          {t.plan.making}
+        </p>
+      )}
+    </Dialog>
+  );
+}
+
+function withQuery({ path, query }: ChangeRequest, more: Record<string, string>): string {
+  return `${path}?${new URLSearchParams({ ...query, ...more }).toString()}`;
+}
+
+type Answer = Change | RemedyResult | RunLine | RunLine[];
+
+function useDryRun(wish: ChangeRequest | null) {
+  const { answer, isCurrent, problem, askAgain } = usePreview<Answer>(wish?.method ?? 'POST', wish && withQuery(wish, { dryRun: 'true' }), wish?.body);
+  return { ...(answer && isCurrent && !problem ? dryRunOf(answer) : {}), problem, askAgain };
+}
+
+/** A change has a plan; a copy or the run of a policy has a line for each thing it does. */
+function dryRunOf(answer: Answer): { plan?: Plan; runs?: RunLine[] } {
+  if (Array.isArray(answer) || 'verb' in answer) {
+    return { runs: [answer].flat() };
+  }
+  return 'plan' in answer ? { plan: answer.plan } : dryRunOf(answer.change ?? answer.runs);
+}
+
+function Steps({ plan }: { plan: Plan }) {
+  const { t } = useMessages();
+  if (plan.steps.length === 0) {
+    return <p>{t.plan.nothing}</p>;
+  }
+  const lines = [...plan.expected, ...plan.notes, ...plan.warnings.map((warning) => `warning: ${warning}`)];
+  return (
+    <>
+      {plan.loss && <p className="error" lang="en">{plan.loss}</p>}
+      {lines.length > 0 && (
+        <ul className="preview" aria-label={t.plan.title}>
+          {lines.map((line) => (
+            <li key={line} lang="en">{line}</li>
+          ))}
+        </ul>
+      )}
+      <details>
+        <summary>{t.plan.commands}</summary>
+        <ol className="commands">
+          {plan.steps.map((step) => (
+            <li key={step.title} lang="en">
+              {step.title}
+              {step.arguments.length > 0 && <code>{step.arguments.join(' ')}</code>}
+            </li>
+          ))}
+        </ol>
+      </details>
+    </>
+  );
+}
+
+function Runs({ runs }: { runs: RunLine[] }) {
+  const { t } = useMessages();
+  return runs.length === 0 ? (
+    <p>{t.plan.nothing}</p>
+  ) : (
+    <ul className="preview" aria-label={t.plan.title}>
+      {runs.map((line) => (
+        <li key={`${line.host} ${line.verb} ${line.object}`} className={line.result === 'dry-run' ? '' : 'error'}>
+          <strong>{actionName(line.verb, t)}</strong> {[line.host, line.object].filter(Boolean).join(':')}
+          <p className="hint" lang="en">{line.reason ?? ''}</p>
+        </li>
+      ))}
+    </ul>
+  );
+}

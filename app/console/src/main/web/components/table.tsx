@@ -1,0 +1,220 @@
+import type { KeyboardEvent, ReactNode } from 'react';
+import { useMemo, useRef, useState } from 'react';
+import { count } from '../format.ts';
+import { Link } from '../router.tsx';
+import { useMessages } from '../messages/index.ts';
+
+export interface Column<T> {
+  key: string;
+  title: string;
+  show: (row: T) => ReactNode;
+  /** What it is sorted by; without it, it is not. */
+  by?: (row: T) => string | number;
+  isNumber?: boolean;
+  /** Left out where there is no space. */
+  isExtra?: boolean;
+}
+
+interface TableProps<T> {
+  label: string;
+  columns: Column<T>[];
+  rows: T[];
+  id: (row: T) => string;
+  /** Where a row leads, from its column `name`. */
+  href?: (row: T) => string;
+  sortedBy?: string;
+  isDescending?: boolean;
+  /** What is searched in; without it, nothing is. */
+  text?: (row: T) => string;
+  /** One of several on its page: it begins with a few rows. */
+  isPart?: boolean;
+}
+
+const ROW_PIXELS = 38;
+const SPARE_ROWS = 12;
+/** Fewer are all there, so that a browser finds words in them and prints them. */
+const ALL_AT_ONCE = 200;
+/** So many are seen at a glance: they need no search, and nothing to unfold them. */
+const FEW = 10;
+/** So many stand on the page as they are, and need no box to scroll in. */
+const NO_BOX = 20;
+
+/** A table that has only the rows that can be seen, however many there are. */
+export function Table<T>(props: TableProps<T>) {
+  const { text, rows, isPart } = props;
+  const { t, language } = useMessages();
+  const [wanted, setWanted] = useState('');
+  const [isUnfolded, setUnfolded] = useState(false);
+  const found = useMemo(() => (text ? matching(rows, text, wanted) : rows), [rows, text, wanted]);
+  const isShort = isPart && !isUnfolded && found.length > FEW;
+  return (
+    <>
+      {text && rows.length > FEW && (
+        <div className="filter">
+          <input
+            type="search"
+            aria-label={`${t.filter}: ${props.label}`}
+            placeholder={t.filter}
+            value={wanted}
+            onChange={(event) => setWanted(event.target.value)}
+          />
+          <span role="status">{t.found(count(found.length, language), count(rows.length, language))}</span>
+        </div>
+      )}
+      <Rows {...props} rows={found} most={isShort ? FEW : Infinity} />
+      {isShort && (
+        <button type="button" className="plain" onClick={() => setUnfolded(true)}>
+          {t.showAll(count(found.length, language))}
+        </button>
+      )}
+    </>
+  );
+}
+
+/** Those in whose text every word is found. */
+export function matching<T>(rows: T[], text: (row: T) => string, wanted: string): T[] {
+  const words = wanted.toLowerCase().split(/\s+/).filter(Boolean);
+  return words.length === 0
+    ? rows
+    : rows.filter((row) => {
+        const all = text(row).toLowerCase();
+        return words.every((word) => all.includes(word));
+      });
+}
+
+function Rows<T>(props: TableProps<T> & { most: number }) {
+  const { label, columns, rows, id, href, most } = props;
+  const [sort, setSort] = useState({
+    key: props.sortedBy ?? '',
+    isDescending: props.isDescending ?? false,
+  });
+  const sorted = useMemo(() => order(rows, columns, sort).slice(0, most), [rows, columns, sort, most]);
+  const box = useRef<HTMLDivElement>(null);
+  const { first, last, follow } = useWindow(box, sorted.length);
+  const isWhole = last - first === sorted.length;
+
+  return (
+    // A box that scrolls must be reachable for those who have no mouse.
+    // oxlint-disable-next-line jsx-a11y/no-noninteractive-tabindex
+    <div className={`table ${isWhole ? 'whole' : ''} ${sorted.length > NO_BOX ? '' : 'few'}`} ref={box} onScroll={follow} tabIndex={0} role="region" aria-label={label}>
+      <table aria-rowcount={sorted.length + 1}>
+        <thead>
+          <tr aria-rowindex={1}>
+            {columns.map((column) => (
+              <th
+                key={column.key}
+                className={style(column)}
+                aria-sort={
+                  column.key === sort.key ? (sort.isDescending ? 'descending' : 'ascending') : undefined
+                }
+              >
+                {column.by ? (
+                  <button
+                    type="button"
+                    onClick={() =>
+                      setSort({
+                        key: column.key,
+                        isDescending: column.key === sort.key && !sort.isDescending,
+                      })
+                    }
+                  >
+                    {column.title}
+                  </button>
+                ) : (
+                  column.title
+                )}
+              </th>
+            ))}
+          </tr>
+        </thead>
+        <tbody>
+          <Spacer rows={first} columns={columns.length} />
+          {sorted.slice(first, last).map((row, index) => (
+            <tr key={id(row)} aria-rowindex={first + index + 2}>
+              {columns.map((column) => (
+                <td key={column.key} className={style(column)}>
+                  {column.key === 'name' && href ? (
+                    <Link href={href(row)} className="row-link" onKeyDown={onKey}>
+                      {column.show(row)}
+                    </Link>
+                  ) : (
+                    column.show(row)
+                  )}
+                </td>
+              ))}
+            </tr>
+          ))}
+          <Spacer rows={sorted.length - last} columns={columns.length} />
+        </tbody>
+      </table>
+    </div>
+  );
+}
+
+/** Up and down go from row to row. */
+function onKey(event: KeyboardEvent<HTMLElement>): void {
+  const row = (event.target as Element).closest('tr');
+  const next =
+    event.key === 'ArrowDown'
+      ? row?.nextElementSibling
+      : event.key === 'ArrowUp'
+        ? row?.previousElementSibling
+        : null;
+  const link = next?.querySelector('a');
+  if (link) {
+    event.preventDefault();
+    link.focus();
+  }
+}
+
+function style<T>(column: Column<T>): string {
+  return [column.key === 'name' && 'name', column.isNumber && 'number', column.isExtra && 'extra'].filter(Boolean).join(' ');
+}
+
+function Spacer({ rows, columns }: { rows: number; columns: number }) {
+  return rows > 0 ? (
+    <tr aria-hidden="true" className="spacer">
+      <td colSpan={columns} style={{ height: rows * ROW_PIXELS }} />
+    </tr>
+  ) : null;
+}
+
+/** Sorts by what a column says; what is equal stays as it came. */
+export function order<T>(
+  rows: T[],
+  columns: Column<T>[],
+  sort: { key: string; isDescending: boolean },
+): T[] {
+  const by = columns.find((column) => column.key === sort.key)?.by;
+  if (!by) {
+    return rows;
+  }
+  const sign = sort.isDescending ? -1 : 1;
+  const names = new Intl.Collator(undefined, { numeric: true });
+  return rows.toSorted((a, b) => {
+    const [left, right] = [by(a), by(b)];
+    return (
+      sign *
+      (typeof left === 'number' && typeof right === 'number'
+        ? left - right
+        : names.compare(String(left), String(right)))
+    );
+  });
+}
+
+/** Which rows can be seen, and some more on both sides. */
+function useWindow(box: { current: HTMLDivElement | null }, rows: number) {
+  const [seen, setSeen] = useState({ top: 0, height: 1_200 });
+  const follow = (): void => {
+    const element = box.current;
+    if (element) {
+      setSeen({ top: element.scrollTop, height: element.clientHeight });
+    }
+  };
+  if (rows <= ALL_AT_ONCE) {
+    return { first: 0, last: rows, follow };
+  }
+  const last = Math.min(rows, Math.ceil((seen.top + seen.height) / ROW_PIXELS) + SPARE_ROWS);
+  const first = Math.min(last, Math.max(0, Math.floor(seen.top / ROW_PIXELS) - SPARE_ROWS));
+  return { first, last, follow };
+}

@@ -1,0 +1,114 @@
+import { useEffect } from 'react';
+import { refresh, useResource } from '../api/live.ts';
+import type { Task } from '../api/model.ts';
+import type { Method } from '../api/request.ts';
+import { begin, change, get, problemOf } from '../api/request.ts';
+import { titleOf } from '../audit-actions.ts';
+import { Link } from '../router.tsx';
+import { useSession } from '../session.tsx';
+import { store } from '../store.ts';
+import { useMessages } from '../messages/index.ts';
+import { Action } from './action.tsx';
+import { Failure } from './page.tsx';
+
+/** The ids of the tasks that were started on this page and go on in the background. */
+const begun = store<string[]>([]);
+
+const dismiss = (id: string): void => begun.set(begun.get().filter((each) => each !== id));
+
+const START_MILLIS = 150;
+
+/**
+ * Starts a change that may take long, and waits until it reports progress or ends. So a refusal, such as that of an
+ * outdated plan, is thrown to the dialog that can plan again, unless that has been closed.
+ */
+export async function work(method: Method, path: string, body: unknown, isOpen: { current: boolean }): Promise<null> {
+  let task = await begin(method, path, body);
+  while (isOpen.current && task?.state === 'running' && task.done === 0) {
+    await new Promise((resume) => window.setTimeout(resume, START_MILLIS));
+    task = await get<Task>(`/tasks/${task.id}`);
+  }
+  if (isOpen.current && task?.problem) {
+    throw problemOf(task.problem);
+  }
+  if (task) {
+    begun.set([...begun.get(), task.id]);
+  }
+  return null;
+}
+
+/** Loads everything again that a change of storage may touch. */
+export function changed(): Promise<void> {
+  return refresh('/systems', '/overview', '/alerts', '/policies', '/migrations', '/tasks');
+}
+
+export function StartedTask() {
+  const ids = begun.useValue();
+  return (
+    <div className="begun" role="status">
+      {ids.map((id) => (
+        <BegunTask key={id} id={id} />
+      ))}
+    </div>
+  );
+}
+
+const LOOK_MILLIS = 1_000;
+const GOODBYE_MILLIS = 4_000;
+
+function BegunTask({ id }: { id: string }) {
+  const { t } = useMessages();
+  const { data: task, reload } = useResource<Task>(`/tasks/${id}`);
+  const state = task?.state ?? 'running';
+  const hasNotes = task !== undefined && notesOf(task).length > 0;
+
+  useEffect(() => {
+    if (state === 'running') {
+      const looking = window.setInterval(() => void reload(), LOOK_MILLIS);
+      return () => window.clearInterval(looking);
+    }
+    void changed();
+    if (state === 'done' && !hasNotes) {
+      const leaving = window.setTimeout(() => dismiss(id), GOODBYE_MILLIS);
+      return () => window.clearTimeout(leaving);
+    }
+    return undefined;
+  }, [state, hasNotes, reload, id]);
+
+  if (!task) {
+    return null;
+  }
+  return (
+    <div className={`begun-task ${state}`}>
+      <Link href="/tasks">{titleOf(task, t)}</Link>
+      <span>{t.tasks.states[state]}</span>
+      <TaskProgress task={task} />
+      <StopTask task={task} />
+      {state !== 'running' && (
+        <button type="button" onClick={() => dismiss(id)}>
+          {t.close}
+        </button>
+      )}
+    </div>
+  );
+}
+
+/** What a cancelled migration leaves behind, which may be that the volume has moved. Nothing else tells it. */
+function notesOf({ verb, result }: Task): string[] {
+  return verb === 'migration.cancel' ? ((result as { notes: string[] } | null)?.notes ?? []) : [];
+}
+
+/** How far a task is, or why and how it has ended. */
+export function TaskProgress({ task }: { task: Task }) {
+  const { t } = useMessages();
+  if (task.state === 'running') {
+    return <progress aria-label={titleOf(task, t)} max={task.total || 1} value={task.total ? task.done : undefined} />;
+  }
+  return task.problem ? <Failure problem={problemOf(task.problem)} /> : notesOf(task).map((note) => <p key={note} lang="en">{note}</p>);
+}
+
+export function StopTask({ task }: { task: Task }) {
+  const { t } = useMessages();
+  const stop = (): Promise<void> => change('DELETE', `/tasks/${task.id}`).then(() => refresh('/tasks'));
+  return useSession().may('operator') && task.state === 'running' && <Action label={t.tasks.cancel} of={titleOf(task, t)} onDo={stop} />;
+}

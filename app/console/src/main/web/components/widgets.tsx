@@ -1,0 +1,177 @@
+import type { ReactNode } from 'react';
+import { useState } from 'react';
+import type { Severity, Status as Level, Thresholds } from '../api/model.ts';
+import { ago, bytes, moment, percent } from '../format.ts';
+import { levelOf } from '../storage.ts';
+import { useMessages } from '../messages/index.ts';
+
+/** A moment as people say it, with the exact one behind it; what `none` says when there is none. */
+export function Time({ at, none = '–' }: { at: string | null | undefined; none?: string }) {
+  const { language } = useMessages();
+  return at ? (
+    <time dateTime={at} title={moment(at, language)}>
+      {ago(at, language)}
+    </time>
+  ) : (
+    <>{none}</>
+  );
+}
+
+export type Tone = 'good' | 'warning' | 'critical' | 'quiet' | 'busy';
+
+/** A state in a word; its color only repeats what the word says. */
+export function State({ tone, children }: { tone: Tone; children: ReactNode }) {
+  return <span className={`state ${tone}`}>{children}</span>;
+}
+
+export const TONES: Record<Severity, Tone> = {
+  critical: 'critical',
+  warning: 'warning',
+  info: 'quiet',
+};
+
+/** The state of a system, pool or volume: as bad as its worst alert, and named after its health if that is the cause. */
+export function Status({ of: { status, health = 'ok', healthReason } }: { of: { status: Level; health?: string; healthReason?: string } }) {
+  const { t } = useMessages();
+  const isAlerted = status !== 'ok' && (health === 'ok' || health === 'unknown');
+  return (
+    <span title={healthReason}>
+      <State tone={status === 'ok' ? (health === 'ok' ? 'good' : 'quiet') : status}>
+        {isAlerted ? t.severities[status] : (t.healths[health] ?? health)}
+      </State>
+    </span>
+  );
+}
+
+/** Sorts the worst first. */
+export function byStatus({ status }: { status: Level }): number {
+  return ['critical', 'warning', 'ok'].indexOf(status);
+}
+
+export function Tags({ of, none = '' }: { of: string[]; none?: string }) {
+  return of.length === 0
+    ? none
+    : of.map((tag) => (
+        <span key={tag} className="tag">
+          {tag}
+        </span>
+      ));
+}
+
+export interface Share {
+  /** Names the style: used, exclusive, shared, reserved. */
+  kind: string;
+  label: string;
+  value: number;
+}
+
+/** Bytes out of bytes as a bar, with its parts named below unless it is small. */
+export function Bar({
+  shares,
+  whole,
+  label,
+  thresholds,
+  isSmall = false,
+}: {
+  shares: Share[];
+  whole: number;
+  label: string;
+  /** By which the first share changes its color. */
+  thresholds?: Thresholds | null | undefined;
+  isSmall?: boolean;
+}) {
+  const text = shares.map((share) => `${share.label} ${bytes(share.value)}`).join(', ');
+  const level = levelOf((shares[0]?.value ?? 0) / whole, thresholds);
+  return (
+    <div className={['bar', isSmall && 'small', level].filter(Boolean).join(' ')}>
+      <div className="track" role="img" aria-label={`${label}: ${text} / ${bytes(whole)}`}>
+        {shares.map((share) => (
+          <span
+            key={share.kind}
+            className={`share ${share.kind}`}
+            style={{ width: `${whole > 0 ? (100 * share.value) / whole : 0}%` }}
+          />
+        ))}
+      </div>
+      {!isSmall && (
+        <dl className="legend">
+          {shares.map((share) => (
+            <div key={share.kind}>
+              <dt className={share.kind}>{share.label}</dt>
+              <dd>
+                {bytes(share.value)} <small>{percent(share.value, whole)}</small>
+              </dd>
+            </div>
+          ))}
+        </dl>
+      )}
+    </div>
+  );
+}
+
+interface Fill {
+  used: number;
+  whole: number;
+  thresholds?: Thresholds | null;
+}
+
+/** How full something is, under a heading. */
+export function Filled({ title, used, whole, thresholds }: Fill & { title: string }) {
+  const { t } = useMessages();
+  const shares = [
+    { kind: 'used', label: t.used, value: used },
+    { kind: 'free', label: t.free, value: whole - used },
+  ];
+  return (
+    <div>
+      <h3 className="target">{title}</h3>
+      <Bar label={title} whole={whole} thresholds={thresholds} shares={shares} />
+    </div>
+  );
+}
+
+/** How full something is, in a cell of a table. */
+export function Usage({ label, used, whole, thresholds }: Fill & { label: string }) {
+  const { t } = useMessages();
+  return (
+    <span className="usage">
+      <Bar isSmall label={label} whole={whole} thresholds={thresholds} shares={[{ kind: 'used', label: t.used, value: used }]} />
+      <span>{percent(used, whole)}</span>
+    </span>
+  );
+}
+
+/** Something to be pasted elsewhere. */
+export function Command({ text }: { text: string }) {
+  const { t } = useMessages();
+  const [isCopied, setCopied] = useState(false);
+  const copy = async (): Promise<void> => {
+    await navigator.clipboard.writeText(text);
+    setCopied(true);
+    window.setTimeout(() => setCopied(false), 1500);
+  };
+  return (
+    <span className="command">
+      <code>{text}</code>
+      {/* Over plain HTTP to another machine a browser has no clipboard to write to. */}
+      {'clipboard' in navigator && (
+        <button type="button" onClick={() => void copy()} aria-label={`${t.copy}: ${text}`}>
+          {isCopied ? t.copied : t.copy}
+        </button>
+      )}
+    </span>
+  );
+}
+
+export function Facts({ children }: { children: ReactNode }) {
+  return <dl className="facts">{children}</dl>;
+}
+
+export function Fact({ name, children }: { name: string; children: ReactNode }) {
+  return (
+    <div>
+      <dt>{name}</dt>
+      <dd>{children}</dd>
+    </div>
+  );
+}
