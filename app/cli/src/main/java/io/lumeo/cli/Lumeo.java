@@ -46,15 +46,15 @@ import picocli.CommandLine.UnmatchedArgumentException;
 /// The root command `lumeo`, and its error reporting.
 @Command(
     name = "lumeo",
-    description = "Thin, snapshotting volumes in the Linux kernel's format.",
+    description = "Manage thin volumes, snapshots and backups on pools, LVM, Ceph and LumeoFS clusters.",
     versionProvider = Lumeo.VersionLine.class,
     synopsisSubcommandLabel = "COMMAND",
     footer = {
       "",
       "Sizes: 10G or 10GiB, 512MiB, 1.5T, 64K, plain bytes, 4096s for sectors; units are powers of"
           + " 1024.",
-      "Short for common commands: ls, df, status, create, rm, mount, umount.",
-      "Start with 'lumeo up'; then 'lumeo volume list'."
+      "Aliases: ls, df, status, create, rm, mount, umount.",
+      "Run 'lumeo help COMMAND' for options and examples, or 'lumeo help exit-codes'."
     })
 public final class Lumeo {
   private static final int USAGE_WIDTH = 100;
@@ -72,10 +72,9 @@ public final class Lumeo {
   @Option(
       names = DEBUG,
       scope = ScopeType.INHERIT,
-      description = "Show where in the program a failure came from.")
+      description = "Print stack traces on errors.")
   boolean debug;
 
-  /// Made by picocli when it is asked for.
   static final class VersionLine implements IVersionProvider {
     @Override
     public String[] getVersion() {
@@ -89,38 +88,36 @@ public final class Lumeo {
     this.console = console;
   }
 
-  /// What was typed, where `help volume create` asks for what `volume create --help` does, and
-  /// [shortcuts][Shortcuts] are spelled out.
+  /// Expands [aliases][Shortcuts], and turns `help volume create` into `volume create --help`.
   public static String[] words(String... typed) {
     if (typed.length > 0 && typed[0].equals(DEBUG)) {
       var rest = words(Arrays.copyOfRange(typed, 1, typed.length));
       return Stream.concat(Stream.of(DEBUG), Arrays.stream(rest)).toArray(String[]::new);
     }
-    if (typed.length > 0 && typed[0].equals("help")) {
+    if (typed.length > 0 && typed[0].equals("help") && !isHelpTopic(typed)) {
       var asked = Arrays.copyOfRange(typed, 1, typed.length);
       return Stream.concat(Arrays.stream(words(asked)), Stream.of("--help")).toArray(String[]::new);
     }
     return Shortcuts.expand(List.of(typed)).toArray(String[]::new);
   }
 
+private static boolean isHelpTopic(String... typed) { return typed.length > 1 && Set.of(HelpCommand.EXIT_CODES, "--help", "-h").contains(typed[1]); }
+
   /// Runs a command line and returns its exit code.
   ///
-  /// @param entries all commands but `completion`
+  /// @param entries all commands except `completion` and `help`
   public static int run(Console console, List<Entry> entries, String... words) {
     return commandLine(console, entries, words).execute(words);
   }
 
-  /// The command line for these arguments.
+  /// Builds the parser. Only the command that `arguments` name is instantiated.
   ///
-  /// @param console where to print and whom to ask
-  /// @param more all commands but `completion`
+  /// @param more all commands except `completion` and `help`
   public static CommandLine commandLine(Console console, List<Entry> more, String... arguments) {
     var lumeo = new Lumeo(console);
     var line = new CommandLine(lumeo);
     var entries =
-        Stream.concat(Stream.of(completion(console)), more.stream())
-            .sorted(Comparator.comparingInt(Lumeo::place))
-            .toList();
+        Stream.concat(more.stream(), builtIn(console)).toList();
     var called = called(entries, arguments);
     // With a command as the first word, nothing lists or suggests the others.
     boolean alone = !called.isEmpty() && !called.equals(COMPLETION) && called.equals(arguments[0]);
@@ -148,7 +145,7 @@ public final class Lumeo {
         .setUsageHelpWidth(USAGE_WIDTH)
         .setParameterExceptionHandler(lumeo.misused())
         .setExecutionExceptionHandler((e, _, _) -> lumeo.fail(e));
-    finish(line);
+    UsageLayout.applyTo(line);
     return line;
   }
 
@@ -160,14 +157,7 @@ public final class Lumeo {
     }
   }
 
-  /// The help lists first steps first, and one-time commands last.
-  private static int place(Entry entry) {
-    return switch (entry.name()) {
-      case "up", "cluster", "cluster up" -> 0;
-      case COMPLETION -> 2;
-      default -> 1;
-    };
-  }
+  
 
   private static CommandLine parent(CommandLine line, Entry entry) {
     return entry.parent().equals(entry.name())
@@ -183,42 +173,13 @@ public final class Lumeo {
         .orElse("");
   }
 
-  private static Entry completion(Console console) {
-    return new Entry(
+  private static Stream<Entry> builtIn(Console console) { return Stream.of(new Entry(
         COMPLETION,
-        "Prints a script that completes commands and options in bash, zsh or fish.",
-        () -> new CompletionCommand(console));
+        "Print a completion script for bash, zsh or fish.",
+        () -> new CompletionCommand(console)), new Entry("help", "Show the help of a command, or the exit codes.", () -> new HelpCommand(console)));
   }
 
-  /// Help on every level; the exit codes on the first.
-  private static void finish(CommandLine line) {
-    var spec = line.getCommandSpec();
-    // Not picocli's mixin of both: it counts on being first and would shift the arguments of our
-    // command methods.
-    spec.addOption(
-        OptionSpec.builder("-h", "--help").usageHelp(true).description("Show this help.").build());
-    spec.usageMessage().exitCodeListHeading("%nExit codes:%n").exitCodeList(exitCodes());
-    spec.usageMessage().optionListHeading("%nOptions:%n");
-    spec.usageMessage().parameterListHeading("%n");
-    spec.usageMessage().commandListHeading("%nCommands:%n");
-    spec.usageMessage().sortOptions(false);
-    spec.usageMessage().abbreviateSynopsis(true);
-    if (line.getParent() != null) {
-      line.setHelpSectionKeys(
-          line.getHelpSectionKeys().stream()
-              .filter(key -> !key.startsWith(UsageMessageSpec.SECTION_KEY_EXIT_CODE_LIST))
-              .toList());
-    }
-    line.getSubcommands().values().forEach(Lumeo::finish);
-  }
-
-  private static Map<String, String> exitCodes() {
-    var codes = new LinkedHashMap<String, String>();
-    for (var code : ExitCode.values()) {
-      codes.put(Integer.toString(code.code()), code.meaning());
-    }
-    return codes;
-  }
+  
 
   private IParameterExceptionHandler misused() {
     return (ParameterException e, String[] arguments) -> {
@@ -235,8 +196,7 @@ public final class Lumeo {
     };
   }
 
-  /// Whether all that was typed is right, and the command has others below it: which, is the
-  /// answer.
+  /// Whether the only error is a missing subcommand.
   private static boolean isOnlyAGroup(ParameterException failure) {
     return !failure.getCommandLine().getSubcommands().isEmpty()
         && !isAboutWords(failure)
@@ -246,7 +206,7 @@ public final class Lumeo {
   private static String misuse(ParameterException failure, String... arguments) {
     var negative = Arrays.stream(arguments).filter(word -> word.matches("-\\d.*")).findFirst();
     if (negative.isPresent() && isAboutWords(failure)) {
-      return "'%s' is taken for an option; if it is none, end the command with '-- %s'"
+      return "'%s' was read as an option; to pass it as a value, end the command with '-- %s'"
           .formatted(negative.get(), negative.get());
     }
     if (failure instanceof UnmatchedArgumentException unmatched) {
@@ -263,11 +223,11 @@ public final class Lumeo {
     if (failure.isUnknownOption()) {
       var meant = word.equals("--path") && options(failure).contains("--file") ? "--file" : word;
       return commands.isEmpty()
-          ? "there is no option '%s'%s".formatted(word, guess(meant, options(failure)))
-          : "'%s' is no option here; those of a command come after it".formatted(word);
+          ? "unknown option '%s'%s".formatted(word, guess(meant, options(failure)))
+          : "unknown option '%s'; put a command's options after the command".formatted(word);
     }
     if (commands.isEmpty()) {
-      return "'%s' is one word too many%s".formatted(word, forgottenOption(failure, word));
+      return "unexpected argument '%s'%s".formatted(word, forgottenOption(failure, word));
     }
     var parent = failure.getCommandLine().getCommandSpec().qualifiedName(" ");
     var meant = Shortcuts.hint(parent, word).map(" (%s)"::formatted).orElse(guess(word, commands));
@@ -276,7 +236,7 @@ public final class Lumeo {
           " (if it is a volume, take a snapshot with: lumeo snapshot create %s)"
               .formatted(Words.quoted(word));
     }
-    return "there is no command '%s'%s".formatted(word, meant);
+    return "unknown command '%s'%s".formatted(word, meant);
   }
 
   private static String forgottenOption(UnmatchedArgumentException failure, String word) {
@@ -302,7 +262,7 @@ public final class Lumeo {
         .orElse("");
   }
 
-  /// Picocli says at which index a value stands, and lists choices as a program has them.
+  /// Removes the argument index from picocli's message, and lists the choices in lower case.
   private static String wrongValue(ArgSpec about, String said) {
     var name = about instanceof OptionSpec option ? option.longestName() : about.paramLabel();
     var why = said.replaceFirst("^Invalid value for [^:]*: ", name + ": ");
@@ -319,7 +279,7 @@ public final class Lumeo {
         || failure instanceof UnmatchedArgumentException;
   }
 
-  /// Tells why a command has failed; returns its exit code.
+  /// Prints the error and returns the exit code.
   int fail(Exception e) {
     if (e instanceof Declined declined) {
       console.warn(String.valueOf(declined.getMessage()));
@@ -339,19 +299,19 @@ public final class Lumeo {
     console.err().flush();
   }
 
-  /// The JDK's file failures are a bare path; say what happened to it.
+  /// Describes an error. The JDK's file exceptions have only a path as their message.
   private String explain(Exception failure) {
     return switch (failure) {
       case StorageException e -> oneLine(e);
-      case NoSuchFileException e -> "there is no " + e.getFile();
+      case NoSuchFileException e -> e.getFile() + " does not exist";
       case AccessDeniedException e -> oneLine(StorageException.Denied.to(Path.of(e.getFile())));
       case IOException e when e.getCause() instanceof AccessDeniedException denied ->
           explain(denied);
-      case FileAlreadyExistsException e -> e.getFile() + " exists already; name another";
+      case FileAlreadyExistsException e -> e.getFile() + " already exists; choose another name";
       case FileSystemException e when ExitCode.isNotADirectory(e) ->
-          Path.of(e.getFile()).getParent() + " is not a directory; name that of a pool";
+          Path.of(e.getFile()).getParent() + " is not a directory; specify a pool's directory";
       case FileSystemException e when e.getReason() != null -> oneLine(e);
-      case InterruptedIOException _ -> "interrupted; nothing is lost, start it again to go on";
+      case InterruptedIOException _ -> "interrupted; no data was lost; run the command again to continue";
       case IOException e -> oneLine(e);
       case StorageFailure e -> oneLine(e);
       default ->
@@ -359,7 +319,7 @@ public final class Lumeo {
               + failure.getClass().getSimpleName()
               + ": "
               + oneLine(failure)
-              + (debug ? "" : "; --debug shows more");
+              + (debug ? "" : "; use --debug for a stack trace");
     };
   }
 

@@ -1,5 +1,8 @@
 package io.lumeo.server;
 
+import io.lumeo.cli.ExitCode;
+import io.lumeo.cli.UsageLayout;
+
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -37,12 +40,12 @@ final class ManPage {
   /// The page about the configuration, of its JSON Schema.
   static String configuration(Map<?, ?> schema) {
     var page = new ManPage();
-    page.begin("lumeo.yaml", 5, "what lumeo's agent is told");
+    page.begin("lumeo.yaml", 5, "configuration of the Lumeo server and agent");
     page.head("DESCRIPTION");
     page.paragraph(
-        "One file of YAML, and those of conf.d beside it by name. Lists of several files are one"
-            + " after the other, blocks are merged, and the same key in two files is a mistake, as"
-            + " is a key that is not named here. lumeo config check finds every mistake at once.");
+        "The configuration consists of lumeo.yaml and the files in conf.d, in name order. Lists"
++ " are concatenated and blocks are merged. Duplicate and unknown keys are errors."
++ " lumeo config check reports all errors.");
     page.head("KEYS");
     page.keys(schema);
     page.head("BLOCKS");
@@ -53,7 +56,7 @@ final class ManPage {
           page.keys((Map<?, ?>) block);
         });
     page.head("FILES");
-    page.item("/etc/lumeo/lumeo.yaml, /etc/lumeo/conf.d/*.yaml", "Where it is looked for.");
+    page.item("/etc/lumeo/lumeo.yaml, /etc/lumeo/conf.d/*.yaml", "The default locations.");
     page.head("SEE ALSO");
     page.raw(".BR lumeo\\-config (1),\n.BR lumeo\\-agent (8)\n");
     return page.text.toString();
@@ -93,7 +96,7 @@ final class ManPage {
 
   private static String first(CommandLine lumeo) {
     var page = new ManPage();
-    page.begin("lumeo", 1, "thin, snapshotting volumes, and LVM hosts looked after");
+    page.begin("lumeo", 1, "manage thin volumes, snapshots and backups");
     page.synopsis(lumeo);
     page.head("DESCRIPTION");
     for (var line : lumeo.getCommandSpec().usageMessage().footer()) {
@@ -105,7 +108,9 @@ final class ManPage {
         .forEach((name, command) ->
             page.item("lumeo " + name, String.join(" ", lines(command.getCommandSpec()))));
     page.options(lumeo.getCommandSpec());
-    page.exitStatus(lumeo);
+    page.head("EXAMPLES");
+page.examples(lumeo.getCommandSpec());
+page.exitStatus();
     page.files();
     page.end(lumeo.getSubcommands().keySet().stream().map(name -> "lumeo-" + name).toList());
     return page.text.toString();
@@ -125,7 +130,9 @@ final class ManPage {
     for (var line : spec.usageMessage().footer()) {
       page.paragraph(line);
     }
-    page.head("EXIT STATUS");
+    page.head("EXAMPLES");
+page.examples(spec);
+page.head("EXIT STATUS");
     page.raw("See\n.BR lumeo (1).\n");
     page.end(List.of("lumeo"));
     return page.text.toString();
@@ -146,7 +153,7 @@ final class ManPage {
   // --- sections
 
   private void begin(String name, int section, String about) {
-    raw(".\\\" Made from the commands' own definitions; see ManPagesTest.\n");
+    raw(".\\\" Generated from the command definitions; see ManPagesTest.\n");
     raw(".TH %s %d\n".formatted(name.toUpperCase(Locale.ROOT), section));
     head("NAME");
     raw(escaped(name) + " \\- " + escaped(about) + "\n");
@@ -185,9 +192,11 @@ final class ManPage {
     raw(".PP\n.nf\n%s\n.fi\n".formatted(usage(command)));
     spec.positionalParameters().forEach(parameter -> item(parameter.paramLabel(), parameter));
     spec.options().stream()
-        .filter(ManPage::isItsOwn)
-        .forEach(option -> item(names(option), option));
-  }
+        .filter(ManPage::isItsOwn).forEach(option -> item(names(option), option));
+Arrays.stream(spec.usageMessage().footer()).forEach(this::paragraph);
+paragraph("Examples:"); examples(spec); }
+
+private void examples(CommandSpec spec) { raw(".RS\n.nf\n%s\n.fi\n.RE\n".formatted(escaped(String.join("\n", UsageLayout.examples(spec))))); }
 
   private void arguments(CommandSpec spec) {
     if (!spec.positionalParameters().isEmpty()) {
@@ -239,21 +248,21 @@ final class ManPage {
     }
   }
 
-  private void exitStatus(CommandLine lumeo) {
+  private void exitStatus() {
     head("EXIT STATUS");
-    lumeo.getCommandSpec().usageMessage().exitCodeList().forEach(this::item);
+    for (var code : ExitCode.values()) { item(Integer.toString(code.code()), code.meaning()); }
   }
 
   private void files() {
     head("FILES");
-    item("/etc/lumeo/lumeo.yaml, /etc/lumeo/conf.d/*.yaml", "What operations are told.");
-    item("/var/lib/lumeo", "Where operations remember, and backups of LVM's metadata.");
-    item("/var/log/lumeo/audit.jsonl", "What was decided and done.");
+    item("/etc/lumeo/lumeo.yaml, /etc/lumeo/conf.d/*.yaml", "The configuration.");
+    item("/var/lib/lumeo", "The state database, and backups of LVM's metadata.");
+    item("/var/log/lumeo/audit.jsonl", "The audit log.");
     head("ENVIRONMENT");
     item("LUMEO_DIR", "The pool's directory.");
     item("LUMEO_CONFIG", "The configuration.");
     item("LUMEO_JAVA_OPTIONS", "Options for the JVM, separated by spaces.");
-    item("LUMEO_STATE", "Where plans and locks are kept.");
+    item("LUMEO_STATE", "The directory for plans and locks.");
   }
 
   private void end(List<String> others) {

@@ -85,8 +85,7 @@ class EveryCommandIsDocumentedIT {
     var path = new ArrayList<String>();
     for (var word : call.group(1).strip().split(" ", -1)) {
       var subcommands = commands.getOrDefault(String.join(" ", path), Set.of());
-      if (subcommands.isEmpty()) {
-        break; // What follows are its arguments.
+      if (subcommands.isEmpty() || path.equals(List.of("help"))) { break; // What follows are its arguments.
       }
       assertThat(subcommands).as(call.group()).contains(word);
       path.add(word);
@@ -135,15 +134,15 @@ class EveryCommandIsDocumentedIT {
 
   private static Set<String> listed(String... arguments) {
     var help = help(arguments);
-    var begin = help.indexOf("\nCommands:\n");
+    var begin = Math.max(help.indexOf("\nCommands:\n"), help.indexOf("\nVolumes:\n"));
     var names = new TreeSet<String>();
     if (begin >= 0) {
-      var matcher = LISTED.matcher(help.substring(begin));
+      var matcher = LISTED.matcher(help.substring(begin, help.indexOf("\nExamples:\n")));
       while (matcher.find()) {
         names.add(matcher.group(1));
       }
     }
-    names.remove("help");
+    
     return names;
   }
 

@@ -1,0 +1,54 @@
+package io.lumeo.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
+import io.lumeo.cli.Console;
+import io.lumeo.cli.Lumeo;
+import io.lumeo.common.json.Json;
+import io.lumeo.service.local.ProcessEnvironment;
+import io.lumeo.cli.UsageLayout;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import picocli.CommandLine;
+
+/// Checks the `--help` output of every command.
+class CommandHelpTest {
+  /// Completion instantiates all commands.
+  private final CommandLine root = commandLine("completion");
+
+  @Test
+  void theRootHelpListsEveryCommandUnderATopic() {
+    var help = root.getUsageMessage();
+
+    assertThat(help).containsSubsequence("Volumes:", "Protection:", "Monitoring:", "Cluster:", "Administration:");
+    assertThat(root.getSubcommands().keySet()).allSatisfy(name -> assertThat(help).containsOnlyOnce("\n  " + name + "  "));
+  }
+
+  @Test
+  void summariesAreImperativeAndFitOnOneLine() {
+    assertThat(withSubcommands(root).map(command -> command.getCommandSpec().usageMessage().description()[0]))
+        .allSatisfy(summary -> assertThat(summary).hasSizeLessThanOrEqualTo(84).doesNotMatch("\\w+s\\b.*"));
+  }
+
+  @Test
+  void everyHelpEndsWithExamplesThatParse() {
+    for (var command : withSubcommands(root).toList()) {
+      var examples = UsageLayout.examples(command.getCommandSpec());
+      assertThat(examples).as(command.getCommandSpec().qualifiedName()).isNotEmpty();
+      assertThat(command.getUsageMessage()).endsWith(examples.getLast() + "\n");
+      for (var example : examples) {
+        var arguments = Lumeo.words(example.substring("lumeo ".length()).split(" "));
+        assertThatCode(() -> commandLine(arguments).parseArgs(arguments)).as(example).doesNotThrowAnyException();
+      }
+    }
+  }
+
+  private static CommandLine commandLine(String... arguments) {
+    var console = Console.system();
+    return Lumeo.commandLine(console, Main.entries(ProcessEnvironment.real(), console, new Shutdown()), arguments);
+  }
+
+  private static Stream<CommandLine> withSubcommands(CommandLine command) {
+    return Stream.concat(Stream.of(command), command.getSubcommands().values().stream().flatMap(CommandHelpTest::withSubcommands));
+  }
+}
