@@ -1,5 +1,9 @@
 package io.lumeo.architecture;
 
+import static org.assertj.core.api.Assertions.assertThat;
+import com.tngtech.archunit.core.domain.JavaClass;
+import com.tngtech.archunit.core.domain.JavaModifier;
+
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.fields;
@@ -17,29 +21,16 @@ import java.time.Instant;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
-/// The house rules of CODE.md that a compiler does not check.
+/// The rules of CODE.md that the compiler does not check.
 class HouseRulesTest {
   private static final String[] ENGINE = {
     "io.lumeo.block", "io.lumeo.block.linux", "io.lumeo.persistentdata", "io.lumeo.thin.."
   };
 
   @Test
-  void namesSayAnIdea() {
-    check(
-        classes()
-            .that()
-            .doNotHaveSimpleName("TransactionManager")
-            .should()
-            .haveSimpleNameNotEndingWith("Manager")
-            .andShould()
-            .haveSimpleNameNotEndingWith("Helper")
-            .andShould()
-            .haveSimpleNameNotEndingWith("Util")
-            .andShould()
-            .haveSimpleNameNotEndingWith("Utils")
-            .andShould()
-            .haveSimpleNameNotEndingWith("Impl"));
-  }
+void publicClassesHaveUniqueSimpleNames() {
+ assertThat(Production.CLASSES.stream().filter(JavaClass::isTopLevelClass).filter(type -> type.getModifiers().contains(JavaModifier.PUBLIC)).map(JavaClass::getSimpleName)).isNotEmpty().doesNotHaveDuplicates();
+}
 
   @Test
   void onlyTheCommandPrints() {

@@ -10,8 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
 
-/// What the rules look at: the compiled main classes of every module, and the sources they came
-/// from.
+/// The compiled main classes of every module, and their sources.
 final class Production {
   /// The top-level directories, lowest first.
   static final List<String> LAYERS =

@@ -13,7 +13,7 @@ import java.util.TreeSet;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
-/// What every file of the repository owes its readers.
+/// Checks that apply to every file of the repository.
 class RepositoryTest {
   /// A URL of a place that serves packages: where they come from is the machine's business, not the
   /// project's. The one host of this form that is allowed names Maven's XML schemas.
