@@ -10,7 +10,7 @@
     <relativePath>../..</relativePath>
   </parent>
   <artifactId>commands</artifactId>
-  <description>Runs programs here or on another host: an argument vector, a deadline, never a shell.</description>
+  <description>Runs programs locally or over SSH, with an argument vector and a timeout.</description>
   <properties>
     <coverage.minimum>0.85</coverage.minimum>
   </properties>

@@ -10,7 +10,7 @@
     <relativePath>../..</relativePath>
   </parent>
   <artifactId>common</artifactId>
-  <description>JSON, YAML, units and text for people.</description>
+  <description>JSON, YAML, units and text formatting.</description>
   <properties>
     <coverage.minimum>0.85</coverage.minimum>
   </properties>

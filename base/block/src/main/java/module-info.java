@@ -1,8 +1,8 @@
 import org.jspecify.annotations.NullMarked;
 
-/// Everything that holds bytes is a [io.lumeo.block.BlockDevice]: files, memory, slices of others.
+/// The [io.lumeo.block.BlockDevice] abstraction and its file, memory and slice implementations.
 @NullMarked
-@SuppressWarnings("module") // those that it exports to are compiled later
+@SuppressWarnings("module") // the targets of the qualified export are compiled later
 module io.lumeo.block {
   requires transitive io.lumeo.problem;
   requires static transitive org.jspecify;

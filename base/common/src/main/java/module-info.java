@@ -1,6 +1,6 @@
 import org.jspecify.annotations.NullMarked;
 
-/// JSON, YAML, units and text for people.
+/// JSON, YAML, units and human-readable formatting.
 @NullMarked
 module io.lumeo.common {
   requires org.snakeyaml.engine;

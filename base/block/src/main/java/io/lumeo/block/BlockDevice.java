@@ -4,23 +4,23 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 
-/// Bytes at offsets: the one interface in the middle. A file, memory, a thin device, a cluster
-/// volume and the crashing disk of the tests are all one, and the NBD server serves any of them.
+/// A random-access block device, addressed in bytes. Files, memory, thin devices, cluster volumes
+/// and the tests' crash-simulating disk implement it, and the NBD server can export any of them.
 ///
-/// **Contract.** Offsets and lengths are bytes; `0 ≤ offset` and `offset + length ≤ sizeBytes()`,
-/// otherwise [StorageException.OutOfRange] is thrown and nothing is changed. Any alignment is
-/// accepted. A length of zero does nothing. A device behaves as a disk with a volatile write cache:
-/// what was written before a [#flush()] that returned survives any later crash, what was written
-/// after it may be lost, torn or reordered. Writes need not be atomic.
+/// **Contract.** Offsets and lengths are in bytes; `0 ≤ offset` and `offset + length ≤
+/// sizeBytes()`, otherwise [StorageException.OutOfRange] is thrown and nothing is changed. Any
+/// alignment is accepted. A length of zero does nothing. A device behaves like a disk with a
+/// volatile write cache: writes that precede a completed [#flush()] survive any later crash; later
+/// writes may be lost, torn or reordered. Writes need not be atomic.
 ///
-/// **Threads.** All methods may be called by many threads at once. Overlapping concurrent writes
-/// leave the bytes of one or the other, per byte. A call may block; none holds a lock that makes
-/// unrelated calls wait for its I/O.
+/// **Thread safety.** All methods may be called concurrently. After overlapping concurrent writes,
+/// each byte comes from one of them. A call may block, but never holds a lock that makes unrelated
+/// calls wait for its I/O.
 public interface BlockDevice extends Closeable {
-  /// What a disk writes whole or not at all, and the unit of sizes in the kernel's formats.
+  /// The unit that a disk writes atomically, and the unit of sizes in the kernel's formats.
   int SECTOR_BYTES = 512;
 
-  /// The size now, in bytes. Devices that grow report the new size from the moment growth is
+  /// The current size in bytes. A device that grows reports the new size once the growth is
   /// durable.
   long sizeBytes();
 
@@ -29,76 +29,94 @@ public interface BlockDevice extends Closeable {
     return false;
   }
 
-  /// Whether each write waits for another machine, so that several should be under way at once.
+  /// Whether each write costs a network round trip, so that callers should keep several in flight.
   default boolean isRemote() {
     return false;
   }
 
-  /// The size and alignment of I/O that suits the device best, in bytes; a power of two is not
-  /// promised.
+  /// The optimal I/O size and alignment in bytes; not necessarily a power of two.
   default long preferredBlockBytes() {
     return 4096;
   }
 
-  /// Fills `target` with the bytes from `offset` on.
+  /// Fills `target` with the bytes starting at `offset`.
+  ///
+  /// @throws IOException if the range is outside the device or cannot be read
   void read(long offset, MemorySegment target) throws IOException;
 
   /// Writes all of `source` at `offset`.
+  ///
+  /// @throws StorageException.ReadOnly if the device is read-only
+  /// @throws StorageException.OutOfSpace if no space can be allocated for the range
+  /// @throws IOException if the range is outside the device or cannot be written
   void write(long offset, MemorySegment source) throws IOException;
 
-  /// As [#write], and durable on return (NBD's and the kernel's FUA). Other writes need not be.
+  /// Like [#write], but the data is durable on return (FUA in NBD and the kernel). Other writes
+  /// need not become durable.
+  ///
+  /// @throws IOException if the data cannot be written or made durable
   default void writeThrough(long offset, MemorySegment source) throws IOException {
     write(offset, source);
     flush();
   }
 
   /// Makes every write, discard and write-zeroes that returned before this call durable.
+  ///
+  /// @throws IOException if the flush fails; those changes may then be lost
   void flush() throws IOException;
 
-  /// Tells that the content of the range is no longer needed. Later reads of it return zeroes or
-  /// the old bytes, as the device says in its own documentation. Who wants zeroes asks for them
-  /// with [#writeZeroes].
+  /// Declares that the content of the range is no longer needed. Later reads return zeroes or the
+  /// old data, as documented by each device. Use [#writeZeroes] to guarantee zeroes.
+  ///
+  /// @throws IOException if the device is read-only, the range is outside it, or I/O fails
   void discard(long offset, long lengthBytes) throws IOException;
 
-  /// Makes the range read as zeroes. With [ZeroMode#MAY_PUNCH] space may be given back; with
-  /// [ZeroMode#KEEP_ALLOCATED] the range is allocated afterwards, so that a later write there
-  /// cannot run out of space.
+  /// Zeroes the range. With [ZeroMode#MAY_PUNCH] its space may be freed; with
+  /// [ZeroMode#KEEP_ALLOCATED] it is allocated afterwards, so that a later write there cannot run
+  /// out of space.
+  ///
+  /// @throws IOException if the device is read-only or full, the range is outside it, or I/O fails
   void writeZeroes(long offset, long lengthBytes, ZeroMode mode) throws IOException;
 
-  /// Whether [ZeroMode#MAY_PUNCH] would zero the range by giving space back, and not by writing so
-  /// many zeroes.
+  /// Whether [ZeroMode#MAY_PUNCH] would punch a hole in the range instead of writing zeroes.
   default boolean zeroesByPunching(long offset, long lengthBytes) {
     return true;
   }
 
-  /// Tells `visitor` the states of the range in ascending order, without gaps, from `offset` until
-  /// the range ends or the visitor asks to stop. Neighboring extents may have the same state. The
-  /// answer is a snapshot only as far as nobody writes meanwhile.
+  /// Passes the extents of the range to `visitor` in ascending order and without gaps, until the
+  /// range ends or the visitor stops. Adjacent extents may have the same state. The result is
+  /// consistent only if there are no concurrent writes.
+  ///
+  /// @throws IOException if the range is outside the device, its allocation cannot be read, or the
+  ///     visitor throws
   void extents(long offset, long lengthBytes, ExtentVisitor visitor) throws IOException;
 
-  /// As [#read], but only if it can be done at once: bytes and metadata in memory, no lock held by
-  /// another, no space to wait for. Returns false when it cannot; the content of `target` is then
-  /// undefined.
+  /// Like [#read], but only if it can complete without waiting for the disk, a lock or free space.
+  ///
+  /// @return false if it would block; the content of `target` is then undefined
+  /// @throws IOException if the range is outside the device or the device has failed
   default boolean tryRead(long offset, MemorySegment target) throws IOException {
     return false;
   }
 
-  /// Makes sure that a later write in the range cannot run out of the space underneath; what is
-  /// read stays the same. Does nothing where space cannot run out, or cannot be reserved.
+  /// Preallocates the range, so that a later write there cannot run out of space. The content does
+  /// not change. Does nothing if the device cannot run out of space or cannot reserve it.
+  ///
+  /// @throws StorageException.OutOfSpace if there is not enough free space
+  /// @throws IOException if the allocation fails for another reason
   default void allocate(long offset, long lengthBytes) throws IOException {}
 
   /// Grows the device to `newSizeBytes`; the new part reads as zeroes. The growth is durable on
-  /// return. A size that it has already changes nothing.
+  /// return. Does nothing if the device already has that size.
   ///
-  /// @throws StorageException.InvalidArgument if the device is larger already
-  /// @throws StorageException.Unsupported if devices of this kind cannot grow
+  /// @throws StorageException.InvalidArgument if the device is already larger
+  /// @throws StorageException.Unsupported if this type of device cannot grow
   default void extend(long newSizeBytes) throws IOException {
     throw new StorageException.Unsupported(
-        "a %s cannot grow; make a larger device".formatted(getClass().getSimpleName()));
+        "a %s cannot grow; create a larger device".formatted(getClass().getSimpleName()));
   }
 
-  /// Releases what the device holds. Closing twice is allowed; other calls after it fail. Does not
-  /// flush.
+  /// Releases the device's resources without flushing. Idempotent; all other calls fail afterwards.
   @Override
   void close() throws IOException;
 

@@ -13,17 +13,17 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongSupplier;
 
-/// An open file of the host, as a number that stays ours until nobody can use it any more.
+/// A file descriptor that is safe to close while other threads use it.
 ///
-/// The number of a closed file is given to the next file that is opened, and a read that is still
-/// on its way would then read the wrong file. So [#close()] swaps the file behind the number, in
-/// one step, for one on which all I/O fails with `EBADF`: that drops the lock and the file at once.
-/// The number itself is given back by whoever leaves last, the closer or a call in flight; or by a
-/// [Cleaner], when nobody closed it.
+/// The kernel reuses the number of a closed descriptor, so a read still in flight could hit the
+/// wrong file. [#close()] therefore atomically replaces the file behind the descriptor with one on
+/// which all I/O fails with `EBADF`, which releases the file and its lock immediately. The number
+/// itself is released by the last call to finish, or by a [Cleaner] if the handle is never closed.
 class Descriptor {
   private static final Cleaner CLEANER = Cleaner.create();
 
-  /// What a closed number stands for; open for good, so that closing never needs a new number.
+  /// The file that closed handles refer to. It stays open, so that closing never needs a new
+  /// descriptor.
   private static final int DEAD_FILE = Linux.open("/", Linux.O_PATH | Linux.O_CLOEXEC, 0);
 
   private final int number;
@@ -32,18 +32,18 @@ class Descriptor {
   private final AtomicBoolean closed = new AtomicBoolean();
   private volatile boolean locked;
 
-  /// How many calls began and how many ended. Two counts, each spread over the processors, cost a
-  /// call a few nanoseconds where one that all threads change would make them wait for each other.
+  /// Counts of started and finished calls. Two striped counters cost a few nanoseconds per call; a
+  /// single shared one would be contended.
   private final LongAdder begun = new LongAdder();
 
   private final LongAdder ended = new LongAdder();
 
-  /// Opens `path` with the `O_` flags of [Linux]; a file made by it is for its owner alone.
+  /// Opens `path` with the `O_` flags of [Linux]. A new file gets mode 0600.
   Descriptor(Path path, int flags) throws IOException {
     this(path, path, flags);
   }
 
-  /// Opens `way`, and calls it `path`.
+  /// Opens `openPath`, but uses `path` in messages.
   private Descriptor(Path path, Path way, int flags) throws IOException {
     int opened =
         (int) uninterrupted(() -> Linux.open(way.toString(), flags | Linux.O_CLOEXEC, 0600));
@@ -55,7 +55,7 @@ class Descriptor {
     this.numberHeld = CLEANER.register(this, () -> Linux.close(opened));
   }
 
-  /// What goes wrong on the way to a better answer leaves the plain one.
+  /// Names the device's user if possible, and otherwise falls back to a generic message.
   private static StorageException busy(Path path) {
     try {
       return new StorageException.Busy(new DeviceUse().describe(path, DeviceNumber.at(path)));
@@ -73,10 +73,10 @@ class Descriptor {
               "cannot open %s: no such file; check the path".formatted(path));
       case Errno.ENAMETOOLONG ->
           new StorageException.InvalidArgument(
-              "cannot open a file of that name: it is longer than a path can be");
+              "cannot open the file: its path is too long");
       case Errno.EEXIST ->
           new StorageException.AlreadyExists(
-              "cannot create %s: it exists already; choose another path".formatted(path));
+              "cannot create %s: it already exists; choose another path".formatted(path));
       case Errno.EISDIR -> directory(path);
       case Errno.EROFS ->
           new StorageException.ReadOnly(
@@ -93,7 +93,7 @@ class Descriptor {
 
   static StorageException directory(Path path) {
     return new StorageException.InvalidArgument(
-        "%s is a directory; name a file or a block device".formatted(path));
+        "%s is a directory; specify a file or a block device".formatted(path));
   }
 
   Path path() {
@@ -104,8 +104,8 @@ class Descriptor {
     return closed.get();
   }
 
-  /// Keeps the number ours until [#end()], which must follow whatever this answers. False if it is
-  /// closed: then it may stand for another file already.
+  /// Pins the descriptor until [#end()], which must be called regardless of the result. Returns
+  /// false if the handle is closed; the number may then already refer to another file.
   private boolean begin() {
     begun.increment();
     return !closed.get();
@@ -122,15 +122,16 @@ class Descriptor {
     }
   }
 
-  /// Asked once it is closed, when no further call can use the number. Those that ended are counted
-  /// first: one that ends in between makes it look used, and then asks here itself.
+  /// Called after closing, when no new call can use the descriptor. Finished calls are counted
+  /// first: a call that finishes in between makes the descriptor appear used, and then repeats this
+  /// check itself.
   private boolean isUnused() {
     long over = ended.sum();
     return over == begun.sum();
   }
 
-  // The calls below answer as the kernel does: 0 or more, or -errno; EBADF once it is closed. Only
-  // those that can answer EINTR are repeated.
+  // These calls follow the kernel's convention: 0 or more, or -errno; -EBADF after closing. Only
+  // those that can fail with EINTR are retried.
 
   long read(MemorySegment target, long offset) {
     try {
@@ -215,9 +216,9 @@ class Descriptor {
     return result;
   }
 
-  // What follows is for whoever opens it, before another can close it.
+  // The following methods are safe only before the handle is shared with other threads.
 
-  /// The file behind the number under a name of its own, whatever became of its path.
+  /// A path to the open file that stays valid if the file is renamed or deleted.
   private Path self() {
     return Path.of("/proc/self/fd/" + number);
   }
@@ -236,12 +237,12 @@ class Descriptor {
     return ((Number) Files.getAttribute(self(), "unix:mode")).intValue();
   }
 
-  /// Which device it is; 0:0 for a regular file.
+  /// The device number, `st_rdev`; 0:0 for a regular file.
   DeviceNumber deviceNumber() throws IOException {
     return DeviceNumber.at(self());
   }
 
-  /// The number of the file in its file system.
+  /// The inode number, `st_ino`.
   long inode() throws IOException {
     return ((Number) Files.getAttribute(self(), "unix:ino")).longValue();
   }
@@ -251,12 +252,12 @@ class Descriptor {
     return ((Number) Files.getAttribute(self(), "unix:dev")).longValue();
   }
 
-  /// Lets go of the file and of its lock; twice does nothing.
+  /// Releases the file and its lock. Idempotent.
   ///
-  /// The lock is dropped by name: a program that this process is starting at this moment has the
-  /// file open too until it begins to run, and would hold the lock that long.
+  /// The lock is released explicitly: a child process that is being started shares the open file
+  /// until its `exec`, and would hold the lock until then.
   void close() throws IOException {
-    begun.increment(); // the number is ours until the file behind it is swapped
+    begun.increment(); // pins the descriptor until its file is replaced
     try {
       if (closed.compareAndSet(false, true)) {
         swap();

@@ -11,21 +11,20 @@ import java.nio.file.Path;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// An exclusive lock on a file or block device, held until it is closed or the process ends.
+/// An exclusive lock on a file or block device, held until it is closed or the process exits.
 ///
-/// It is a `flock(2)`: it belongs to the open file, so that a second opening conflicts in the same
-/// process too, and nothing another part of the process closes can drop it, as it would a POSIX
-/// lock. It is advisory: it keeps out those who ask, which every Lumeo process does.
+/// It uses `flock(2)`, which belongs to the open file: a second open conflicts even within one
+/// process, and unlike a POSIX lock it is not dropped when another descriptor is closed. The lock
+/// is advisory; every Lumeo process takes it.
 ///
-/// The lock of a loop device is also one of the file that it shows, and the lock of a file claims
-/// the loop devices that show it: who opens the other, the kernel among them, would write the same
-/// bytes.
+/// Locking a loop device also locks its backing file, and locking a file claims the loop devices
+/// that it backs, because both give access to the same data.
 final class DeviceLock implements Closeable {
   private static final Path KERNEL_LOCKS = Path.of("/proc/locks");
 
   private final Descriptor descriptor;
 
-  /// What is locked with it, and let go of with it.
+  /// A lock that is acquired and released together with this one.
   private final @Nullable DeviceLock other;
 
   private DeviceLock(Descriptor descriptor, @Nullable DeviceLock other) {
@@ -33,14 +32,14 @@ final class DeviceLock implements Closeable {
     this.other = other;
   }
 
-  /// Locks the file at `path`, which must exist, for this opener alone.
+  /// Exclusively locks the existing file at `path`.
   ///
-  /// @throws StorageException.Busy if another holds it; the message names the holder
+  /// @throws StorageException.Busy if it is already locked; the message names the holder
   static DeviceLock acquire(Path path) throws IOException {
     return acquire(path, null);
   }
 
-  /// @param ours a loop device of that file that we have already
+  /// @param ours a loop device backed by that file that the caller has already opened
   private static DeviceLock acquire(Path path, @Nullable DeviceNumber ours) throws IOException {
     var descriptor = new Descriptor(path, Linux.O_RDONLY);
     try {
@@ -51,14 +50,14 @@ final class DeviceLock implements Closeable {
     }
   }
 
-  /// Locks what `descriptor` has open, until it is closed. Returns the lock of what shows the same
-  /// bytes, to be held as long, or null when there is nothing.
+  /// Locks the file of `descriptor` until it is closed. Returns the lock on its backing file or
+  /// loop devices, which must be held equally long, or null if there are none.
   static @Nullable DeviceLock lock(Descriptor descriptor) throws IOException {
     return lock(descriptor, null);
   }
 
-  /// As [#lock(Descriptor)], of a block device that was opened without claiming it: the kernel
-  /// would go on changing what is read.
+  /// Like [#lock(Descriptor)], but also claims a block device that was opened without `O_EXCL`, so
+  /// that the kernel cannot modify it while it is read.
   static @Nullable DeviceLock lockAndClaim(Descriptor descriptor) throws IOException {
     var other = lock(descriptor);
     try {
@@ -88,10 +87,10 @@ final class DeviceLock implements Closeable {
         : claimLoopDevices(descriptor.path(), ours);
   }
 
-  /// Keeps the kernel from using `file` through a loop device meanwhile: a thin pool that is active
-  /// there would change the same metadata.
+  /// Prevents the kernel from using `file` through a loop device, where an active thin pool would
+  /// modify the same metadata.
   ///
-  /// @throws StorageException.Busy if it does already
+  /// @throws StorageException.Busy if such a loop device is already in use
   private static @Nullable DeviceLock claimLoopDevices(Path file, @Nullable DeviceNumber ours)
       throws IOException {
     DeviceLock claimed = null;
@@ -121,7 +120,7 @@ final class DeviceLock implements Closeable {
     }
   }
 
-  /// Who may not open the device can still be told whether the kernel uses it.
+  /// Claims a device. Without permission to open it, only checks that the kernel does not use it.
   private static @Nullable DeviceLock claim(
       Path device, DeviceNumber number, @Nullable DeviceLock others) throws IOException {
     try {
@@ -140,9 +139,9 @@ final class DeviceLock implements Closeable {
     try {
       return acquire(backing, number);
     } catch (StorageException.Busy e) {
-      throw new StorageException.Busy("%s shows a file: %s".formatted(loopDevice, e.getMessage()));
+      throw new StorageException.Busy("%s is backed by a locked file: %s".formatted(loopDevice, e.getMessage()));
     } catch (StorageException.NotFound _) {
-      return null; // deleted, or out of this process's sight: nobody here opens it by name either
+      return null; // deleted or not visible here, so it cannot be opened by name
     }
   }
 
@@ -151,18 +150,17 @@ final class DeviceLock implements Closeable {
     return pid <= 0 ? "another process" : process(pid);
   }
 
-  /// A process, as people know it: by its number and its command line.
+  /// Describes a process by its id and command line.
   static String process(long pid) throws IOException {
     return pid == ProcessHandle.current().pid()
-        ? "this process (%d), which has it open already".formatted(pid)
+        ? "this process (%d), which already has it open".formatted(pid)
         : "process %d%s".formatted(pid, commandLine(pid));
   }
 
-  /// Finds who holds the `flock` of a file in the lines of `/proc/locks`, such as `1: FLOCK
-  /// ADVISORY WRITE 4711 08:01:131204 0 EOF`; lines with `->` only wait for it. Some file systems
-  /// (overlay, btrfs) show another device there than to `stat`: then the inode alone decides, if
-  /// only one holder has it. Answers 0 if nobody is found, or if the holder is of another process
-  /// namespace.
+  /// Finds the holder of a file's `flock` in the lines of `/proc/locks`, such as `1: FLOCK ADVISORY
+  /// WRITE 4711 08:01:131204 0 EOF`; lines with `->` are waiters. Some file systems (overlay,
+  /// btrfs) report a different device there than to `stat`; the inode alone then decides, if it is
+  /// unambiguous. Returns 0 if no holder is found or it is in another PID namespace.
   static long holderPid(List<String> kernelLocks, long device, long inode) {
     var number = DeviceNumber.of(device);
     String exact = "%02x:%02x:%d".formatted(number.major(), number.minor(), inode);
@@ -195,7 +193,7 @@ final class DeviceLock implements Closeable {
     }
   }
 
-  /// A Java process has a long command line whose ends say most.
+  /// Keeps the start and the end, which are the informative parts of a long Java command line.
   static String abbreviated(String commandLine) {
     if (commandLine.length() <= 100) {
       return commandLine;

@@ -12,10 +12,9 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/// Who has a block device, as far as the kernel tells: a mount, swap space, a device that is made
-/// of it, or a process.
+/// Finds the holder of a busy block device: a mount, swap space, a stacked device or a process.
 final class DeviceUse {
-  /// Blanks and the like in the paths of `/proc/self/mountinfo`.
+  /// Octal escapes, such as those for spaces, in the paths of `/proc/self/mountinfo`.
   private static final Pattern OCTAL = Pattern.compile("\\\\([0-7]{3})");
 
   private final Path proc;
@@ -31,7 +30,7 @@ final class DeviceUse {
     this.sys = root.resolve("sys");
   }
 
-  /// One line: that the device is in use, by whom, and what to do.
+  /// A one-line message that names the device's holder and says how to release it.
   String describe(Path path, DeviceNumber number) throws IOException {
     var kernel = byKernel(path, number);
     if (kernel.isPresent()) {
@@ -45,7 +44,7 @@ final class DeviceUse {
     return byAnybody(path);
   }
 
-  /// The same if it is the kernel itself that uses the device, which every user may know.
+  /// Like [#describe], but only for holders in the kernel, which any user can see.
   Optional<String> byKernel(Path path, DeviceNumber number) throws IOException {
     var mountPoint = mountPoint(number);
     if (mountPoint.isPresent()) {
@@ -54,7 +53,7 @@ final class DeviceUse {
     }
     if (isSwap(path)) {
       return Optional.of(
-          "%s is in use: it is swap space; turn that off with 'swapoff %s'".formatted(path, path));
+          "%s is in use: it is swap space; disable it with 'swapoff %s'".formatted(path, path));
     }
     var holders = holders(number);
     return holders.isEmpty()
@@ -64,7 +63,7 @@ final class DeviceUse {
                 .formatted(path, String.join(" and ", holders)));
   }
 
-  /// The same where nothing can be told of who has it.
+  /// The message for a device whose holder is unknown.
   static String byAnybody(Path path) {
     return "%s is in use: mounted, part of an active volume, or open elsewhere; unmount or deactivate it"
         .formatted(path);
@@ -84,7 +83,7 @@ final class DeviceUse {
         .findFirst();
   }
 
-  /// The kernel lists swap space by the device's own name: `/dev/dm-1`, not `/dev/vg/swap`.
+  /// The kernel lists swap space by its canonical path: `/dev/dm-1`, not `/dev/vg/swap`.
   private boolean isSwap(Path path) throws IOException {
     var swaps = proc.resolve("swaps");
     var device = path.toRealPath();
@@ -92,7 +91,7 @@ final class DeviceUse {
         && Files.readAllLines(swaps).stream().anyMatch(line -> line.startsWith(device + " "));
   }
 
-  /// The devices that are made of this one, by the names their makers gave them where they did.
+  /// The devices stacked on this one, with their device-mapper names if they have any.
   private List<String> holders(DeviceNumber number) throws IOException {
     var directory = sys.resolve("dev/block").resolve(number.toString()).resolve("holders");
     var found = new ArrayList<String>();
@@ -106,8 +105,8 @@ final class DeviceUse {
     return found;
   }
 
-  /// A process that has the device open. Which one claimed it is not told; with Lumeo it is the
-  /// only one.
+  /// Finds a process that has the device open. The kernel does not report which one claimed it, but
+  /// Lumeo's devices have only one.
   private Optional<Long> process(Path path) throws IOException {
     var target = path.toRealPath();
     for (var process : list(proc)) {
@@ -132,11 +131,11 @@ final class DeviceUse {
     try {
       return Files.readSymbolicLink(file).equals(target);
     } catch (NoSuchFileException | AccessDeniedException _) {
-      return false; // closed meanwhile, or not ours to look at
+      return false; // already closed, or not accessible
     }
   }
 
-  /// What is in a directory; nothing if it is not there any more, or another user's.
+  /// Lists a directory; empty if it no longer exists or is not accessible.
   private static List<Path> list(Path directory) throws IOException {
     try (var entries = Files.newDirectoryStream(directory)) {
       var found = new ArrayList<Path>();

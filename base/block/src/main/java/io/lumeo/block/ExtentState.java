@@ -1,14 +1,14 @@
 package io.lumeo.block;
 
-/// What is behind a run of bytes of a [BlockDevice].
+/// The allocation state of a byte range of a [BlockDevice].
 public enum ExtentState {
   /// Nothing is allocated; reads as zeroes; a write there needs space.
   HOLE,
   /// Allocated and known to read as zeroes.
   ZERO,
-  /// Allocated for this device alone; a write there needs no space.
+  /// Allocated exclusively to this device; a write there needs no space.
   DATA,
-  /// Holds data that another device refers to as well; a write there needs space for a copy.
+  /// Shared with another device; a write there needs space for a copy.
   SHARED;
 
   /// Whether a write in the extent may need space that is not yet allocated.

@@ -11,25 +11,25 @@ import java.nio.file.attribute.PosixFileAttributes;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
-/// A regular file or a block device of the host.
+/// A [BlockDevice] backed by a regular file or a block device of the host.
 ///
-/// **Buffers.** Native segments go to the kernel as they are; heap segments are copied through a
-/// native one and are slower.
+/// **Buffers.** Native segments are passed directly to the kernel; heap segments are copied through
+/// a bounce buffer and are slower.
 ///
-/// **Discard** gives the space of a file back, and the range reads as zeroes afterwards. Where the
-/// host cannot (an old file system, a device without discard), it does nothing and the old bytes
-/// stay; on block devices the edges that are not whole 4 KiB pieces stay as well.
+/// **Discard** punches a hole, and the range then reads as zeroes. Where that is unsupported (an
+/// old file system, a device without discard), it does nothing. On block devices, partial 4 KiB
+/// blocks at the edges keep their data.
 ///
 /// **Failed flushes.** After a failed `fdatasync` Linux marks the lost pages clean, and the next
-/// one succeeds without them. So a device whose flush failed once refuses every later flush with
-/// [StorageException.Failed]: nothing written since the last good flush may be believed durable.
+/// call succeeds without them. So after one failure every later flush throws
+/// [StorageException.Failed]: nothing written since the last successful flush can be assumed
+/// durable.
 ///
-/// **Threads.** Flushes, writes through and growth are made one after the other: of two at the same
-/// time Linux would tell only one that writes were lost. No other method takes a lock. A call keeps
-/// the carrier of a virtual thread while the kernel sleeps; [#tryRead] does not sleep. Thread
-/// interruption has no effect.
+/// **Thread safety.** Flushes, write-through writes and growth are serialized, because Linux would
+/// report lost writes to only one of two concurrent calls. No other method takes a lock. A blocking
+/// call pins the carrier of a virtual thread; [#tryRead] does not block. Interrupts have no effect.
 public final class FileDevice implements BlockDevice {
-  /// What the device is opened for.
+  /// The mode in which the device is opened.
   public enum Access {
     READ_ONLY,
     READ_WRITE
@@ -37,7 +37,7 @@ public final class FileDevice implements BlockDevice {
 
   private static final long BOUNCE_BYTES = 256 << 10;
 
-  /// The alignment that block devices are asked to zero or discard in: no logical block is larger.
+  /// The alignment of zero and discard requests to block devices; no logical block is larger.
   private static final long DEVICE_ALIGNMENT_BYTES = 4096;
 
   private static final int TYPE_MASK = 0170000;
@@ -50,16 +50,16 @@ public final class FileDevice implements BlockDevice {
   private final boolean regular;
   private volatile long sizeBytes;
 
-  /// What is locked with it, from [#lockExclusively] on.
+  /// The lock on the backing file or loop devices, set by [#lockExclusively].
   private volatile @Nullable DeviceLock lockBelow;
 
-  /// Held from before the kernel is asked to make something durable until its answer is noted.
+  /// Held during each sync call, until its result is recorded.
   private final ReentrantLock flushing = new ReentrantLock();
 
-  /// The flush that failed, if one has; guarded by [#flushing].
+  /// The error of a failed flush, if any; guarded by [#flushing].
   private @Nullable IOException lostWrites;
 
-  // What the host turned out not to support is not asked for again.
+  // Cleared once the host reports an operation as unsupported, so that it is not tried again.
   private volatile boolean punches = true;
   private volatile boolean allocates = true;
   private volatile boolean zeroesRanges = true;
@@ -73,20 +73,19 @@ public final class FileDevice implements BlockDevice {
     this.sizeBytes = sizeBytes;
   }
 
-  /// Opens an existing regular file or block device. A block device that is to be written is
-  /// claimed, as file systems and the device mapper claim theirs: nobody mounts it or puts it in
-  /// use meanwhile.
+  /// Opens an existing regular file or block device. A block device opened for writing is claimed
+  /// with `O_EXCL`, so that it cannot be mounted or activated meanwhile.
   ///
-  /// @throws StorageException.NotFound if there is none
+  /// @throws StorageException.NotFound if the path does not exist
   /// @throws StorageException.Busy if it is a block device that is mounted, part of an active
-  ///   volume, or claimed by another opener
-  /// @throws StorageException.InvalidArgument if it is something else, such as a directory
+  ///     volume, or already claimed
+  /// @throws StorageException.InvalidArgument if it is another type of file, such as a directory
   public static FileDevice open(Path path, Access access) throws IOException {
     return of(new Descriptor(path, flags(access)), access);
   }
 
-  /// Opens `path` if it still leads to the file that was `checked`. What else it may lead to is
-  /// never opened: `O_PATH` only names it.
+  /// Opens `path` if it still refers to the `checked` file. Any other file is only referenced with
+  /// `O_PATH`, never opened.
   static FileDevice openSame(Path path, PosixFileAttributes checked, Access access)
       throws IOException {
     var named = new Descriptor(path, Linux.O_PATH);
@@ -103,14 +102,15 @@ public final class FileDevice implements BlockDevice {
     return access == Access.READ_ONLY ? Linux.O_RDONLY : Linux.O_RDWR | Linux.O_EXCL;
   }
 
-  /// Makes a file of `sizeBytes`, all a hole, readable by its owner alone, and opens it. Its name
-  /// is durable on return.
+  /// Creates and opens a sparse file of `sizeBytes` with mode 0600. Its directory entry is durable
+  /// on return.
   ///
-  /// @throws StorageException.AlreadyExists if there is something at `path`
+  /// @throws StorageException.AlreadyExists if `path` exists
+  /// @throws StorageException.InvalidArgument if the size is negative
   public static FileDevice create(Path path, long sizeBytes) throws IOException {
     if (sizeBytes < 0) {
       throw new StorageException.InvalidArgument(
-          "a file of %d bytes cannot be made; give a size of 0 or more".formatted(sizeBytes));
+          "cannot create a file of %d bytes; the size must be 0 or more".formatted(sizeBytes));
     }
     var device =
         of(new Descriptor(path, Linux.O_RDWR | Linux.O_CREAT | Linux.O_EXCL), Access.READ_WRITE);
@@ -141,7 +141,7 @@ public final class FileDevice implements BlockDevice {
     }
   }
 
-  /// What `descriptor` has open; closes it if that is no device.
+  /// Wraps `descriptor`; closes it if it is neither a regular file nor a block device.
   static FileDevice of(Descriptor descriptor, Access access) throws IOException {
     try {
       int type = descriptor.mode() & TYPE_MASK;
@@ -150,7 +150,7 @@ public final class FileDevice implements BlockDevice {
       }
       if (type != REGULAR_FILE && type != BLOCK_DEVICE) {
         throw new StorageException.InvalidArgument(
-            "%s is neither a regular file nor a block device; name one of these"
+            "%s is neither a regular file nor a block device"
                 .formatted(descriptor.path()));
       }
       return new FileDevice(
@@ -165,7 +165,7 @@ public final class FileDevice implements BlockDevice {
     long end = descriptor.seek(0, Linux.SEEK_END);
     if (end < 0) {
       throw new IOException(
-          "cannot find the size of %s: %s"
+          "cannot determine the size of %s: %s"
               .formatted(descriptor.path(), Errno.describe((int) -end)));
     }
     return end;
@@ -176,12 +176,11 @@ public final class FileDevice implements BlockDevice {
     return descriptor.path();
   }
 
-  /// Keeps every other opener that asks out, in this process and in others, until this device is
-  /// closed; see [DeviceLock]. A block device that is only read is claimed now, as one that is
-  /// written was when it was opened.
+  /// Takes an exclusive advisory lock, effective within and across processes, until this device is
+  /// closed; see [DeviceLock]. Also claims a read-only block device; a writable one was claimed
+  /// when it was opened.
   ///
-  /// @throws StorageException.Busy if another has it locked or uses it; the message names the
-  ///   holder
+  /// @throws StorageException.Busy if it is locked or in use; the message names the holder
   public void lockExclusively() throws IOException {
     if (lockBelow == null) {
       boolean claimed = regular || !readOnly;
@@ -212,7 +211,7 @@ public final class FileDevice implements BlockDevice {
     }
   }
 
-  /// Goes on after a first read that answered `count`: an error, or fewer bytes than asked.
+  /// Handles a first read that returned `count`: an error or a short read.
   private void readRest(long offset, MemorySegment target, long count) throws IOException {
     long done = 0;
     while (true) {
@@ -232,7 +231,7 @@ public final class FileDevice implements BlockDevice {
 
   private IOException endsEarly(long offset) {
     return new IOException(
-        "%s ends at %d although it had %d bytes when it was opened; something has cut it short"
+        "%s was truncated: it ends at %d, but had %d bytes when it was opened"
             .formatted(path(), offset, sizeBytes));
   }
 
@@ -274,7 +273,7 @@ public final class FileDevice implements BlockDevice {
     }
   }
 
-  /// Goes on after a first write that answered `count`: an error, or fewer bytes than asked.
+  /// Handles a first write that returned `count`: an error or a short write.
   private void writeRest(long offset, MemorySegment source, long count) throws IOException {
     long done = 0;
     while (true) {
@@ -320,7 +319,7 @@ public final class FileDevice implements BlockDevice {
     }
   }
 
-  /// False if the kernel cannot, or has not written all of it.
+  /// Returns false if the kernel lacks `RWF_DSYNC` or the write was short.
   private boolean writeDurably(long offset, MemorySegment source) throws IOException {
     flushing.lock();
     try {
@@ -355,13 +354,13 @@ public final class FileDevice implements BlockDevice {
     var lost = lostWrites;
     if (lost != null) {
       throw new StorageException.Failed(
-          "%s lost writes when a flush failed earlier; check the disk and open it again"
+          "%s lost writes in an earlier failed flush; check the disk and reopen it"
               .formatted(path()),
           lost);
     }
   }
 
-  /// Remembers that a flush failed. A closed device has lost nothing by refusing one.
+  /// Records a failed flush, unless it failed only because the device is closed.
   private IOException lost(IOException failure) {
     if (!descriptor.isClosed()) {
       lostWrites = failure;
@@ -399,8 +398,7 @@ public final class FileDevice implements BlockDevice {
     writeZeroBytes(end, offset + lengthBytes - end);
   }
 
-  /// Reserves space of the file system for what is a hole in the range. A block device has its
-  /// space.
+  /// Preallocates the holes in the range. Does nothing on a block device.
   @Override
   public void allocate(long offset, long lengthBytes) throws IOException {
     checkWritable();
@@ -416,13 +414,13 @@ public final class FileDevice implements BlockDevice {
     return offset & -DEVICE_ALIGNMENT_BYTES;
   }
 
-  /// Gives the space of the range back; false if the host cannot.
+  /// Punches a hole; returns false if the host does not support it.
   private boolean punch(long offset, long lengthBytes) throws IOException {
     punches = punches && fallocate(Linux.FALLOC_FL_PUNCH_HOLE, "discard", offset, lengthBytes);
     return punches;
   }
 
-  /// Makes the range zeroes that have space; false if the host cannot.
+  /// Zeroes the range and keeps it allocated; returns false if the host does not support it.
   private boolean zeroRange(long offset, long lengthBytes) throws IOException {
     zeroesRanges =
         zeroesRanges && fallocate(Linux.FALLOC_FL_ZERO_RANGE, "zero", offset, lengthBytes);
@@ -476,14 +474,16 @@ public final class FileDevice implements BlockDevice {
     }
   }
 
-  /// Whether nothing is allocated for the range, so that it reads as zeroes; quicker than reading
-  /// it. Always false on block devices, which do not tell.
+  /// Whether the range is unallocated and therefore reads as zeroes; faster than reading it. Always
+  /// false on block devices, which do not report holes.
+  ///
+  /// @throws IOException if the range is outside the device or `lseek` fails
   public boolean isHole(long offset, long lengthBytes) throws IOException {
     checkRange(offset, lengthBytes);
     return lengthBytes > 0 && seekData(offset) >= offset + lengthBytes;
   }
 
-  /// Where the next data begins at or after `offset`; the end of the file if there is none.
+  /// The offset of the next data at or after `offset`; the end of the file if there is none.
   private long seekData(long offset) throws IOException {
     return regular ? seek(offset, Linux.SEEK_DATA) : offset;
   }
@@ -503,12 +503,12 @@ public final class FileDevice implements BlockDevice {
     return found;
   }
 
-  /// Grows a regular file by a hole. A block device cannot be made to grow from here, but one that
-  /// has grown meanwhile is accepted at its new size.
+  /// Extends a regular file sparsely. A block device cannot be extended here, but its new size is
+  /// accepted if it has been extended externally.
   @Override
   public void extend(long newSizeBytes) throws IOException {
     checkWritable();
-    flushing.lock(); // and so that the smaller of two sizes does not cut the file short again
+    flushing.lock(); // also keeps a concurrent, smaller size from truncating the file
     try {
       extendLocked(newSizeBytes);
     } finally {
@@ -519,7 +519,7 @@ public final class FileDevice implements BlockDevice {
   private void extendLocked(long newSizeBytes) throws IOException {
     if (newSizeBytes < sizeBytes) {
       throw new StorageException.InvalidArgument(
-          "%s has %d bytes and cannot shrink to %d; give a larger size"
+          "%s has %d bytes and cannot shrink to %d; specify a larger size"
               .formatted(path(), sizeBytes, newSizeBytes));
     }
     if (newSizeBytes == sizeBytes) {
@@ -533,7 +533,7 @@ public final class FileDevice implements BlockDevice {
       flush();
     } else if (endOf(descriptor) < newSizeBytes) {
       throw new StorageException.Unsupported(
-          "%s is a block device of %d bytes; grow it with the tool that made it first"
+          "%s is a block device of %d bytes; first extend it with the tool that created it"
               .formatted(path(), endOf(descriptor)));
     }
     sizeBytes = newSizeBytes;
@@ -568,12 +568,12 @@ public final class FileDevice implements BlockDevice {
     };
   }
 
-  /// Its mount point and device after a comma, such as `, /srv (/dev/sdb1)`; or nothing.
+  /// The mount point and device as a message suffix, such as `, /srv (/dev/sdb1)`; may be empty.
   private String fileSystem() {
     try {
       return regular ? ", " + Files.getFileStore(path()) : "";
     } catch (IOException _) {
-      return ""; // the file was moved, or the mounts cannot be read: its path has to do
+      return ""; // the file was moved, or the mount table is unreadable
     }
   }
 }

@@ -8,15 +8,15 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/// What loop devices show, as the kernel tells it under `/sys/dev/block`.
+/// Looks up loop devices and their backing files in sysfs.
 final class LoopDevice {
   private static final Path BLOCK_DEVICES = Path.of("/sys/dev/block");
   private static final Path DISKS = Path.of("/sys/block");
 
   private LoopDevice() {}
 
-  /// The file that is shown from its beginning to its end by a loop device; empty for every other
-  /// device, and for a loop device that shows a part of a file, where others may have the rest.
+  /// The backing file of a loop device that maps an entire file. Empty for other devices, including
+  /// a loop device that maps only part of a file, whose remainder others may use.
   static Optional<Path> wholeFile(DeviceNumber number) throws IOException {
     return wholeFile(BLOCK_DEVICES, number);
   }
@@ -28,11 +28,11 @@ final class LoopDevice {
           ? Optional.of(Path.of(line(loop.resolve("backing_file"))))
           : Optional.empty();
     } catch (NoSuchFileException _) {
-      return Optional.empty(); // no loop device, or one that shows nothing
+      return Optional.empty(); // not a loop device, or not attached
     }
   }
 
-  /// The loop devices that show `file` or a part of it, such as `/dev/loop0`.
+  /// The loop devices backed by all or part of `file`, such as `/dev/loop0`.
   static List<Path> showing(Path file) throws IOException {
     return showing(DISKS, file);
   }
@@ -47,7 +47,7 @@ final class LoopDevice {
         }
       }
     } catch (NoSuchFileException _) {
-      return List.of(); // this process is not shown any devices
+      return List.of(); // no devices are visible to this process
     }
     return found;
   }
@@ -56,12 +56,12 @@ final class LoopDevice {
     try {
       return Optional.of(line(device.resolve("loop/backing_file")));
     } catch (IOException _) {
-      // It shows nothing, is being detached (ENODEV), or its file has a name that ours cannot have.
+      // The device is unattached or being detached (ENODEV), or its file name cannot be decoded.
       return Optional.empty();
     }
   }
 
-  /// Without the newline that the kernel adds; a name may end in whitespace of its own.
+  /// Strips only the kernel's newline, because a file name may end in whitespace.
   private static String line(Path attribute) throws IOException {
     var text = Files.readString(attribute);
     return text.endsWith("\n") ? text.substring(0, text.length() - 1) : text;

@@ -4,11 +4,10 @@ import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.util.concurrent.ConcurrentHashMap;
 
-/// Bytes in memory, in pages that exist from their first write on; for tests and for what need not
-/// last.
+/// An in-memory [BlockDevice] for tests and temporary data. Pages are allocated on first write.
 ///
-/// A discarded range reads as zeroes, and whole pages of it are given back. A flush has nothing to
-/// do: what is written is as durable as the process.
+/// A discarded range reads as zeroes, and its whole pages are freed. A flush does nothing: the data
+/// lives only as long as the process.
 public final class MemoryDevice implements BlockDevice {
   private static final int PAGE_BYTES = 4096;
 
@@ -16,7 +15,9 @@ public final class MemoryDevice implements BlockDevice {
   private volatile long sizeBytes;
   private volatile boolean closed;
 
-  /// A device of `sizeBytes`, all a hole.
+  /// Creates an empty device.
+  ///
+  /// @throws IllegalArgumentException if the size is negative
   public MemoryDevice(long sizeBytes) {
     if (sizeBytes < 0) {
       throw new IllegalArgumentException("size " + sizeBytes + " is negative");
@@ -96,8 +97,8 @@ public final class MemoryDevice implements BlockDevice {
     return pages.computeIfAbsent(index, _ -> MemorySegment.ofArray(new byte[PAGE_BYTES]));
   }
 
-  /// Joins pages of one state to one extent. On a large empty device this walks every page number,
-  /// so ask for the range that matters.
+  /// Merges adjacent pages with the same state into one extent. The cost is linear in the length of
+  /// the range, even on an empty device.
   @Override
   public void extents(long offset, long lengthBytes, ExtentVisitor visitor) throws IOException {
     check(offset, lengthBytes);
@@ -122,14 +123,14 @@ public final class MemoryDevice implements BlockDevice {
     synchronized (this) {
       if (newSizeBytes < sizeBytes) {
         throw new StorageException.InvalidArgument(
-            "a device of %d bytes cannot shrink to %d; give a larger size"
+            "a device of %d bytes cannot shrink to %d; specify a larger size"
                 .formatted(sizeBytes, newSizeBytes));
       }
       sizeBytes = newSizeBytes;
     }
   }
 
-  /// Gives all pages back.
+  /// Frees all pages.
   @Override
   public void close() {
     closed = true;
@@ -138,7 +139,7 @@ public final class MemoryDevice implements BlockDevice {
 
   private void check(long offset, long lengthBytes) throws StorageException {
     if (closed) {
-      throw new StorageException.Failed("the memory device is closed; make another");
+      throw new StorageException.Failed("the memory device is closed");
     }
     checkRange(offset, lengthBytes);
   }

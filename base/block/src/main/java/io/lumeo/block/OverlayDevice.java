@@ -7,11 +7,11 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
-/// A copy-on-write overlay: it reads as its base, and what is written goes to a scratch device.
+/// A copy-on-write overlay that reads from a base device and redirects writes to a scratch device.
 ///
-/// It is for a look at a disk that needs a few writes, such as the replay of a log. Nothing is
-/// durable, as only this object knows where each page is. Writes take turns. A discarded range
-/// reads as zeroes, and takes scratch space as a write does.
+/// It allows inspections that need a few writes, such as a journal replay. Nothing is durable,
+/// because the page map is only in memory. Writes are serialized. A discarded range reads as zeroes
+/// and uses scratch space like a write.
 public final class OverlayDevice implements BlockDevice {
   private static final int PAGE_BYTES = 4096;
   private static final MemorySegment ZEROES = MemorySegment.ofArray(new byte[1 << 16]);
@@ -20,7 +20,7 @@ public final class OverlayDevice implements BlockDevice {
   private final BlockDevice scratch;
   private final long sizeBytes;
 
-  /// The number of each page that was written → its offset in `scratch`.
+  /// Maps the index of each written page to its offset in `scratch`.
   private final ConcurrentHashMap<Long, Long> pages = new ConcurrentHashMap<>();
 
   private final ReentrantLock writing = new ReentrantLock();
@@ -38,14 +38,13 @@ public final class OverlayDevice implements BlockDevice {
     this.sizeBytes = base.sizeBytes();
   }
 
-  /// Why the scratch device failed or had no room, if it did. What the user of the overlay then
-  /// made of the disk says nothing about the base.
+  /// The error if the scratch device failed or ran out of space. Any inspection result is then
+  /// inconclusive for the base.
   public Optional<IOException> scratchFailure() {
     return Optional.ofNullable(scratchFailure);
   }
 
-  /// Why the base could no longer be reached, if that happened. A block that it could not read does
-  /// not count.
+  /// The error if the base became unreachable. An unreadable block does not count.
   public Optional<StorageException.Failed> baseFailure() {
     return Optional.ofNullable(baseFailure);
   }
@@ -141,7 +140,7 @@ public final class OverlayDevice implements BlockDevice {
     long place = pages.mappingCount() * PAGE_BYTES;
     if (place + PAGE_BYTES > scratch.sizeBytes()) {
       throw new StorageException.OutOfSpace(
-          "the overlay has no room for more than %d bytes".formatted(place));
+          "the overlay is full: it holds at most %d bytes".formatted(place));
     }
     return place;
   }
@@ -169,7 +168,7 @@ public final class OverlayDevice implements BlockDevice {
     return false;
   }
 
-  /// All of it is data: holes are not told apart.
+  /// Reports the whole range as data; holes are not tracked.
   @Override
   public void extents(long offset, long lengthBytes, ExtentVisitor visitor) throws IOException {
     check(offset, lengthBytes);

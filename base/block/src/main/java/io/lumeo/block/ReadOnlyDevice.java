@@ -3,12 +3,12 @@ package io.lumeo.block;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 
-/// Another device that takes no writes through this view. Closing the view closes the other.
+/// A read-only view of another device. Closing the view closes the underlying device.
 public final class ReadOnlyDevice implements BlockDevice {
   private final BlockDevice device;
   private final String name;
 
-  /// A view of `device`; `name` is what the refusals call it.
+  /// Creates a view of `device`; `name` identifies it in error messages.
   public ReadOnlyDevice(BlockDevice device, String name) {
     this.device = device;
     this.name = name;
@@ -49,7 +49,7 @@ public final class ReadOnlyDevice implements BlockDevice {
     throw refusal();
   }
 
-  /// Does nothing: no write came this way.
+  /// Does nothing, because this view never writes.
   @Override
   public void flush() {}
 

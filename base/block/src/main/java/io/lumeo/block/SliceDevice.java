@@ -3,16 +3,16 @@ package io.lumeo.block;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 
-/// A window of another device. A flush of the window flushes the whole; closing the window leaves
-/// the other open.
+/// A view of a byte range of another device. A flush flushes the entire parent; closing the slice
+/// leaves the parent open.
 public final class SliceDevice implements BlockDevice {
   private final BlockDevice whole;
   private final long startBytes;
   private final long sizeBytes;
 
-  /// The `sizeBytes` bytes of `whole` from `startBytes` on.
+  /// Creates a slice of `sizeBytes` bytes that starts at `startBytes`.
   ///
-  /// @throws StorageException.OutOfRange if they are not all inside `whole`
+  /// @throws StorageException.OutOfRange if the range is not inside the parent
   public SliceDevice(BlockDevice whole, long startBytes, long sizeBytes) throws StorageException {
     whole.checkRange(startBytes, sizeBytes);
     this.whole = whole;
@@ -90,7 +90,7 @@ public final class SliceDevice implements BlockDevice {
 
   @Override
   public void close() {
-    // The whole belongs to another.
+    // The caller owns the parent.
   }
 
   private long inWhole(long offset, long lengthBytes) throws StorageException {

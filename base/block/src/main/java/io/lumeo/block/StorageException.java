@@ -13,9 +13,9 @@ import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// A failure that a caller can meet, each with its own type. The message is one line and says what
-/// happened, to what, why, and what to do. What is not a `StorageException` but an [IOException]
-/// came from the machine underneath.
+/// An expected failure of a device or pool, with one subclass per cause. The message is one line
+/// that gives the failure, its subject, the reason and a fix. Any other [IOException] comes from
+/// the operating system.
 public abstract sealed class StorageException extends IOException implements ProblemSource {
   private static final long serialVersionUID = 1;
   private final transient Problem problem;
@@ -44,7 +44,7 @@ public abstract sealed class StorageException extends IOException implements Pro
           Problem.of(
               ProblemCode.OUT_OF_RANGE,
               "",
-              "range %d+%d is outside the device of %d bytes; ask for a range inside it"
+              "range %d+%d is outside the device of %d bytes"
                   .formatted(offset, lengthBytes, sizeBytes)));
     }
   }
@@ -57,14 +57,14 @@ public abstract sealed class StorageException extends IOException implements Pro
       super(Problem.of(ProblemCode.OUT_OF_SPACE, "", message, remedies));
     }
 
-    /// Whether `failure` is one of these, or was caused by one.
+    /// Whether `failure` or any of its causes has this type.
     public static boolean isCauseOf(Throwable failure) {
       return Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
           .anyMatch(OutOfSpace.class::isInstance);
     }
   }
 
-  /// The device or pool takes no writes.
+  /// The device or pool is read-only.
   public static final class ReadOnly extends StorageException {
     private static final long serialVersionUID = 1;
 
@@ -73,7 +73,7 @@ public abstract sealed class StorageException extends IOException implements Pro
     }
   }
 
-  /// An argument (a name, a size, an option) is not acceptable.
+  /// An argument, such as a name, size or option, is invalid.
   public static final class InvalidArgument extends StorageException {
     private static final long serialVersionUID = 1;
 
@@ -82,7 +82,7 @@ public abstract sealed class StorageException extends IOException implements Pro
     }
   }
 
-  /// What was named does not exist.
+  /// The named object does not exist.
   public static final class NotFound extends StorageException {
     private static final long serialVersionUID = 1;
 
@@ -91,7 +91,7 @@ public abstract sealed class StorageException extends IOException implements Pro
     }
   }
 
-  /// What was to be made exists already.
+  /// The object to create already exists.
   public static final class AlreadyExists extends StorageException {
     private static final long serialVersionUID = 1;
 
@@ -100,7 +100,7 @@ public abstract sealed class StorageException extends IOException implements Pro
     }
   }
 
-  /// It is in use: by another process, an open device, another operation.
+  /// The object is in use by another process, an open device or another operation.
   public static final class Busy extends StorageException {
     private static final long serialVersionUID = 1;
 
@@ -109,7 +109,7 @@ public abstract sealed class StorageException extends IOException implements Pro
     }
   }
 
-  /// Whoever asks may not: the files are somebody else's, or the secret is not the right one.
+  /// Permission is denied: the files belong to another user, or the credentials are wrong.
   public static final class Denied extends StorageException {
     private static final long serialVersionUID = 1;
     private static final String ROOT = "root";
@@ -118,14 +118,15 @@ public abstract sealed class StorageException extends IOException implements Pro
       super(Problem.of(ProblemCode.DENIED, "", message, remedies));
     }
 
-    /// That a file may not be used, with whose it is: or whose the directory is that hides it.
+    /// Creates the error for an inaccessible file. It names the owner of the file, or of the
+    /// nearest visible parent directory.
     public static Denied to(Path file) {
       for (var at = file.toAbsolutePath(); at != null; at = at.getParent()) {
         var found = attributes(at);
         if (found != null) {
           var owner = found.owner().getName();
           return new Denied(
-              "no permission for %s: %s belongs to %s (%s); run this as %s"
+              "permission denied for %s: %s belongs to %s (%s); run this as %s"
                   .formatted(
                       file,
                       at.endsWith(file) ? "it" : at,
@@ -134,19 +135,19 @@ public abstract sealed class StorageException extends IOException implements Pro
                       owner.equals(ROOT) ? ROOT : owner + " or as root"));
         }
       }
-      return new Denied("no permission for %s; run this as its owner or as root".formatted(file));
+      return new Denied("permission denied for %s; run this as its owner or as root".formatted(file));
     }
 
     private static @Nullable PosixFileAttributes attributes(Path file) {
       try {
         return Files.readAttributes(file, PosixFileAttributes.class);
       } catch (IOException _) {
-        return null; // hidden, or not there: the directory around it says more
+        return null; // inaccessible or missing; the caller tries the parent
       }
     }
   }
 
-  /// What was read is not what was written, or is not ours to read.
+  /// The data is corrupt or in an unrecognized format.
   public static final class Damaged extends StorageException {
     private static final long serialVersionUID = 1;
 
@@ -159,7 +160,7 @@ public abstract sealed class StorageException extends IOException implements Pro
     }
   }
 
-  /// The operation is not possible in this mode or for this kind of device.
+  /// The operation is not supported in this mode or by this type of device.
   public static final class Unsupported extends StorageException {
     private static final long serialVersionUID = 1;
 
@@ -168,7 +169,7 @@ public abstract sealed class StorageException extends IOException implements Pro
     }
   }
 
-  /// The device or pool has failed or is closed, and answers no more I/O.
+  /// The device or pool has failed or is closed, and accepts no more I/O.
   public static final class Failed extends StorageException {
     private static final long serialVersionUID = 1;
 

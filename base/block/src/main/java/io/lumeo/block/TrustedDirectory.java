@@ -31,15 +31,16 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 
-/// The way to the files in a pool's directory, which may be another user's.
+/// Symlink-safe access to the files of a directory that may belong to another user, such as a
+/// pool's.
 ///
-/// A file is used only if it is a regular file, no link, and belongs to the directory's owner, the
-/// caller or root. A symbolic link on the way to the directory must belong to one of these too. A
-/// lock may also be of a group that can write the directory. Anything else is refused with
-/// [StorageException.Denied]; what is missing, with [NoSuchFileException].
+/// A file is trusted only if it is a regular file, not a link, and is owned by the directory's
+/// owner, the caller or root. Symbolic links in the directory's path must have one of these owners
+/// too. A lock file may also belong to a group that can write the directory. Untrusted files cause
+/// [StorageException.Denied], missing ones [NoSuchFileException].
 ///
-/// The directory is held open and its files are reached through it, with `O_NOFOLLOW`: putting a
-/// link in the place of either after the check gains nothing. Safe for use by several threads.
+/// The directory stays open and files are opened relative to it with `O_NOFOLLOW`, so swapping
+/// either for a link after the check has no effect. Thread-safe.
 public final class TrustedDirectory implements Closeable {
   /// The permissions of a secret.
   public static final String PRIVATE = "rw-------";
@@ -49,7 +50,7 @@ public final class TrustedDirectory implements Closeable {
 
   private static final int STICKY = 01000;
 
-  /// As many as Linux follows in one path.
+  /// The maximum number of links that Linux follows in one path.
   private static final int MAX_LINKS = 40;
 
   private static final List<UserPrincipal> CALLER_AND_ROOT = callerAndRoot();
@@ -58,7 +59,7 @@ public final class TrustedDirectory implements Closeable {
   private final SecureDirectoryStream<Path> directory;
   private final PosixFileAttributes attributes;
 
-  /// Whether nobody but the caller and root may be able to write its files.
+  /// Whether its files must be writable only by the caller and root.
   private final boolean exclusive;
 
   private TrustedDirectory(Path path, SecureDirectoryStream<Path> directory, boolean exclusive)
@@ -69,29 +70,40 @@ public final class TrustedDirectory implements Closeable {
     this.exclusive = exclusive;
   }
 
-  /// Opens a directory, whoever owns it.
+  /// Opens a directory, regardless of its owner.
+  ///
+  /// @throws StorageException.InvalidArgument if the path is not a directory
+  /// @throws StorageException.Denied if the path contains an untrusted link or is replaced
+  ///     concurrently
+  /// @throws IOException if it is missing or cannot be opened
   public static TrustedDirectory open(Path path) throws IOException {
     var named = Files.readAttributes(path, PosixFileAttributes.class);
     if (!named.isDirectory()) {
-      throw new StorageException.InvalidArgument(path + " is not a directory; name that of a pool");
+      throw new StorageException.InvalidArgument(path + " is not a directory; specify a pool's directory");
     }
     var real = resolve(path.toAbsolutePath(), named.owner(), new ArrayList<>());
     return of(path, descend(real), named, false);
   }
 
-  /// Opens the directory that `file` is in.
+  /// Opens the directory that contains `file`.
+  ///
+  /// @throws IOException if it is missing, untrusted or cannot be opened
   public static TrustedDirectory around(Path file) throws IOException {
     return open(file.resolveSibling(""));
   }
 
-  /// Opens a directory, which is made with its parents if it is missing.
+  /// Opens a directory, creating it and its parents if necessary.
+  ///
+  /// @throws IOException if it is untrusted or cannot be created or opened
   public static TrustedDirectory make(Path path) throws IOException {
     Files.createDirectories(path, mode("rwxrwxr-x"));
     return open(path);
   }
 
-  /// The same for a directory that root shares with a service: each missing one is given to the
-  /// owner of the directory it is in, who could not use it otherwise.
+  /// Like [#make], for a directory that root shares with a service: each new directory gets the
+  /// owner of its parent, who could not use it otherwise.
+  ///
+  /// @throws IOException if it is untrusted or cannot be created or opened
   public static TrustedDirectory makeForOwner(Path path) throws IOException {
     var absolute = path.toAbsolutePath();
     var parent = absolute.getParent();
@@ -105,7 +117,10 @@ public final class TrustedDirectory implements Closeable {
     return open(path);
   }
 
-  /// Opens a directory in this one that only the caller and root can write, as each of its files.
+  /// Opens a subdirectory that, like each of its files, must be writable only by the caller and
+  /// root.
+  ///
+  /// @throws IOException if it is missing, untrusted or cannot be opened
   public TrustedDirectory openExclusive(String name) throws IOException {
     var found = requireOwn(name);
     if (!found.isDirectory()) {
@@ -116,14 +131,15 @@ public final class TrustedDirectory implements Closeable {
     return of(path.resolve(name), opened, found, true);
   }
 
-  /// Makes a directory in this one, unless the name is taken.
+  /// Creates a subdirectory, unless the name already exists.
   ///
-  /// @param permissions as `ls` writes them, before the umask
+  /// @param permissions in `ls` notation, before the umask
+  /// @throws IOException if it cannot be created
   public void makeDirectory(String name, String permissions) throws IOException {
     try {
       Files.createDirectory(path.resolve(name), mode(permissions));
     } catch (FileAlreadyExistsException _) {
-      return; // what it is is checked when it is used
+      return; // the existing entry is checked when it is used
     }
   }
 
@@ -144,31 +160,36 @@ public final class TrustedDirectory implements Closeable {
         .map(UserPrincipal::getName);
   }
 
-  /// Whether users besides the caller and root can put files into it.
+  /// Whether users other than the caller and root can create files in it.
   public boolean isShared() {
     return foreignOwner().isPresent() || othersCanWrite(attributes);
   }
 
-  /// Refuses a directory in which another user can replace the caller's files. Its group is left to
-  /// the owner's judgment.
+  /// Checks that no other user can replace the caller's files. Group permissions are not checked.
+  ///
+  /// @throws StorageException.Denied if another user owns the directory, or it is world-writable
+  ///     without the sticky bit
   public void requireOwn() throws IOException {
     var owner = foreignOwner();
     if (owner.isPresent()) {
       throw new StorageException.Denied(
-          "%s belongs to user %s, who can replace every file in it; run this as that user, or take the directory over with 'chown -R'"
+          ("%s belongs to user %s, who can replace every file in it; run this as that user,"
+              + " or take ownership with 'chown -R'")
               .formatted(path, owner.get()));
     }
     if (attributes.permissions().contains(OTHERS_WRITE)
         && ((int) Files.getAttribute(path, "unix:mode") & STICKY) == 0) {
       throw new StorageException.Denied(
-          "every user can replace the files in %1$s; forbid it with 'chmod o-w %1$s'"
+          "any user can replace the files in %1$s; fix this with 'chmod o-w %1$s'"
               .formatted(path));
     }
   }
 
-  /// Checks a file or directory that others will open by its path, such as SQLite: it is the
-  /// caller's or root's, and no link. That stays true only in a directory that passes
-  /// [#requireOwn()].
+  /// Checks a file or directory that other code, such as SQLite, will open by path. The result
+  /// stays valid only in a directory that passes [#requireOwn()].
+  ///
+  /// @throws StorageException.Denied if it is a link or is owned by neither the caller nor root
+  /// @throws NoSuchFileException if it does not exist
   public PosixFileAttributes requireOwn(String name) throws IOException {
     var found = checkEntry(name);
     if (!CALLER_AND_ROOT.contains(found.owner())) {
@@ -177,7 +198,9 @@ public final class TrustedDirectory implements Closeable {
     return found;
   }
 
-  /// Whether there is something of that name. A link, or a stranger's file, is refused.
+  /// Whether an entry with this name exists.
+  ///
+  /// @throws StorageException.Denied if it is a link or has an untrusted owner
   public boolean has(String name) throws IOException {
     try {
       checkEntry(name);
@@ -188,6 +211,9 @@ public final class TrustedDirectory implements Closeable {
   }
 
   /// Checks a file, and returns its attributes.
+  ///
+  /// @throws StorageException.Denied if it is untrusted
+  /// @throws NoSuchFileException if it does not exist
   public PosixFileAttributes check(String name) throws IOException {
     return requireFile(name, checkEntry(name));
   }
@@ -211,14 +237,18 @@ public final class TrustedDirectory implements Closeable {
     return readChecked(name, maxBytes);
   }
 
-  /// The same for a file that may also be of a group that can write the directory.
+  /// Like [#read], but the file may also belong to a group that can write the directory.
+  ///
+  /// @throws IOException if it is missing, untrusted, too large or unreadable
   public byte[] readShared(String name, int maxBytes) throws IOException {
     checkShared(name);
     return readChecked(name, maxBytes);
   }
 
-  /// The same for a file that says what the caller will do: nobody but the caller and root can have
-  /// written it, and what is read is the very file that was checked.
+  /// Like [#read], for a file that controls the caller's actions. It must be writable only by the
+  /// caller and root, and the file that is read is guaranteed to be the one that was checked.
+  ///
+  /// @throws IOException if it is missing, untrusted, too large or unreadable
   public byte[] readOwn(String name, int maxBytes) throws IOException {
     var found = requireFile(name, requireOwn(name));
     requireUnshared(name, found);
@@ -240,13 +270,15 @@ public final class TrustedDirectory implements Closeable {
   private int atMost(int maxBytes, String name, long sizeBytes) throws StorageException {
     if (sizeBytes > maxBytes) {
       throw new StorageException.InvalidArgument(
-          "%s has more than %d bytes, so Lumeo has not written it; move it away"
+          "%s is larger than %d bytes, so Lumeo did not write it; move it away"
               .formatted(path.resolve(name), maxBytes));
     }
     return (int) sizeBytes;
   }
 
-  /// The names of all that is in it, sorted. Nothing of it is checked.
+  /// Lists the names of all entries, sorted, without checking them.
+  ///
+  /// @throws IOException if the directory cannot be read
   public List<String> names() throws IOException {
     try (var entries = at(".", directory::newDirectoryStream)) {
       var names = new ArrayList<String>();
@@ -257,17 +289,20 @@ public final class TrustedDirectory implements Closeable {
     }
   }
 
-  /// Returns when its names are on the disk. Until then a power cut may undo a renaming.
+  /// Syncs the directory. Until then, a power failure may undo a rename.
+  ///
+  /// @throws IOException if the sync fails
   public void flush() throws IOException {
     try (var itself = openChecked(".", StandardOpenOption.READ)) {
       run(".", _ -> itself.force(true));
     }
   }
 
-  /// Replaces a file in one step, by way of `<name>.new`. A power cut leaves the old content or the
-  /// new.
+  /// Atomically replaces a file through `<name>.new`. A power failure leaves either the old or the
+  /// new content.
   ///
-  /// @param permissions as `ls` writes them, before the umask
+  /// @param permissions in `ls` notation, before the umask
+  /// @throws IOException if the file cannot be written or renamed
   public void write(String name, byte[] content, String permissions) throws IOException {
     var scratch = name + ".new";
     try (var file = create(scratch, permissions);
@@ -278,7 +313,9 @@ public final class TrustedDirectory implements Closeable {
     }
   }
 
-  /// Opens an existing file, to `READ` or to `WRITE`.
+  /// Opens an existing file for `READ` or `WRITE`.
+  ///
+  /// @throws IOException if it is missing, untrusted or cannot be opened
   public FileChannel openFile(String name, StandardOpenOption access) throws IOException {
     check(name);
     return openChecked(name, access);
@@ -289,8 +326,10 @@ public final class TrustedDirectory implements Closeable {
         name, file -> (FileChannel) directory.newByteChannel(file, Set.of(access, NOFOLLOW_LINKS)));
   }
 
-  /// Opens a file that is to be locked, for reading and writing. One that is missing is made, and
-  /// given to the directory's owner. It may be of a group that can write the directory.
+  /// Opens a lock file for reading and writing. A missing one is created with the directory's
+  /// owner. It may belong to a group that can write the directory.
+  ///
+  /// @throws IOException if it is untrusted or cannot be created or opened
   public FileChannel openLock(String name) throws IOException {
     try {
       checkShared(name);
@@ -304,7 +343,7 @@ public final class TrustedDirectory implements Closeable {
     return at(name, file -> (FileChannel) directory.newByteChannel(file, options));
   }
 
-  /// Only root can.
+  /// Does nothing unless the caller is root.
   private void giveToOwner(String name) throws IOException {
     if (callerIsRoot() && foreignOwner().isPresent()) {
       checkEntry(name);
@@ -318,13 +357,16 @@ public final class TrustedDirectory implements Closeable {
   }
 
   /// Opens an existing file as a device.
+  ///
+  /// @throws IOException if it is missing, untrusted or cannot be opened
   public FileDevice openDevice(String name, FileDevice.Access access) throws IOException {
     return FileDevice.openSame(path.resolve(name), check(name), access);
   }
 
-  /// Makes an empty file and opens it for writing. A file or link of that name is deleted first.
+  /// Creates an empty file and opens it for writing. An existing file or link is deleted first.
   ///
-  /// @param permissions as `ls` writes them, before the umask
+  /// @param permissions in `ls` notation, before the umask
+  /// @throws IOException if the file cannot be created
   public FileChannel create(String name, String permissions) throws IOException {
     delete(name);
     var options = Set.of(StandardOpenOption.WRITE, StandardOpenOption.CREATE_NEW);
@@ -332,22 +374,28 @@ public final class TrustedDirectory implements Closeable {
         name, file -> (FileChannel) directory.newByteChannel(file, options, mode(permissions)));
   }
 
-  /// Renames a file in one step, over whatever has the new name.
+  /// Atomically renames a file, replacing any existing target.
+  ///
+  /// @throws IOException if it is missing or cannot be renamed
   public void rename(String name, String newName) throws IOException {
     run(newName, file -> directory.move(Path.of(name), directory, file));
   }
 
-  /// Moves a file in one step to another directory, over whatever has its name there.
+  /// Atomically moves a file to another directory, replacing any existing target.
+  ///
+  /// @throws IOException if it is missing or cannot be moved
   public void move(String name, TrustedDirectory to) throws IOException {
     run(name, file -> directory.move(file, to.directory, file));
   }
 
-  /// Deletes a file or link, if there is one.
+  /// Deletes a file or link if it exists.
+  ///
+  /// @throws IOException if it cannot be deleted
   public void delete(String name) throws IOException {
     try {
       run(name, directory::deleteFile);
     } catch (NoSuchFileException _) {
-      return; // as wanted
+      return; // already gone
     }
   }
 
@@ -356,9 +404,9 @@ public final class TrustedDirectory implements Closeable {
     directory.close();
   }
 
-  // The way to the directory
+  // Path resolution
 
-  /// The path without symbolic links. One of another user's may lead only to that user's directory.
+  /// Resolves symbolic links. Another user's link may lead only to that user's directory.
   private static Path resolve(Path absolute, UserPrincipal owner, List<Path> followed)
       throws IOException {
     var real = Objects.requireNonNull(absolute.getRoot());
@@ -368,7 +416,8 @@ public final class TrustedDirectory implements Closeable {
       if (found.isSymbolicLink()) {
         if (!isTrusted(found, owner)) {
           throw new StorageException.Denied(
-              "%s is a link of user %s to a directory of user %s, so it is not followed; name the directory itself"
+              ("refusing to follow %s: it is a link owned by user %s to a directory owned"
+                  + " by user %s; specify the directory itself")
                   .formatted(real, found.owner().getName(), owner.getName()));
         }
         followed.add(real);
@@ -381,7 +430,7 @@ public final class TrustedDirectory implements Closeable {
     return real;
   }
 
-  /// Opens a path name by name, following no link.
+  /// Opens a path one component at a time, without following links.
   @SuppressWarnings("StreamResourceLeak") // the caller closes it
   private static SecureDirectoryStream<Path> descend(Path real) throws IOException {
     var parent = real.getParent();
@@ -389,14 +438,15 @@ public final class TrustedDirectory implements Closeable {
       try (var above = descend(parent)) {
         return above.newDirectoryStream(real.getFileName(), NOFOLLOW_LINKS);
       } catch (AccessDeniedException _) {
-        // A directory that may be passed and not read, as many homes. Root never gets here.
+        // The parent is searchable but not readable, like many home directories. Root never gets
+        // here.
       }
     }
     // On Linux every directory stream is a secure one.
     return (SecureDirectoryStream<Path>) Files.newDirectoryStream(real);
   }
 
-  /// Takes over what was opened, if it is what was checked.
+  /// Takes ownership of the opened directory if it is the one that was checked.
   private static TrustedDirectory of(
       Path path, SecureDirectoryStream<Path> opened, PosixFileAttributes checked, boolean exclusive)
       throws IOException {
@@ -410,7 +460,7 @@ public final class TrustedDirectory implements Closeable {
     }
   }
 
-  /// The owner is compared too, since the number of a deleted inode is used again.
+  /// Also compares the owner, because inode numbers are reused.
   static void requireSame(Path path, PosixFileAttributes checked, PosixFileAttributes opened)
       throws StorageException {
     if (!Objects.equals(checked.fileKey(), opened.fileKey())
@@ -421,10 +471,10 @@ public final class TrustedDirectory implements Closeable {
 
   private static StorageException replaced(Path path) {
     return new StorageException.Denied(
-        path + " was replaced while it was being opened; see who else can write there");
+        path + " was replaced while it was being opened; check who else has write access there");
   }
 
-  // Its files
+  // File checks
 
   private void checkShared(String name) throws IOException {
     requireFile(name, checkEntry(name, attributes.permissions().contains(GROUP_WRITE)));
@@ -434,7 +484,7 @@ public final class TrustedDirectory implements Closeable {
     return checkEntry(name, false);
   }
 
-  /// @param trustsGroup whether any owner will do for a file of the directory's group
+  /// @param trustsGroup whether a file of the directory's group is trusted regardless of its owner
   private PosixFileAttributes checkEntry(String name, boolean trustsGroup) throws IOException {
     var found =
         at(
@@ -464,7 +514,7 @@ public final class TrustedDirectory implements Closeable {
 
   private void requireUnshared(String name, PosixFileAttributes found) throws StorageException {
     if (othersCanWrite(found)) {
-      throw refusal(name, "can be written by others");
+      throw refusal(name, "is writable by other users");
     }
   }
 
@@ -495,8 +545,8 @@ public final class TrustedDirectory implements Closeable {
         });
   }
 
-  /// Makes a call whose failure names the whole path. An interrupted thread can make it too, as one
-  /// that tidies up must.
+  /// Runs a file operation and adds the full path to its errors. Also works on an interrupted
+  /// thread, as cleanup requires.
   private <T> T at(String name, Call<T> call) throws IOException {
     if (name.contains("/")) {
       throw new IllegalArgumentException("'%s' is a path, not a name".formatted(name));
@@ -532,7 +582,7 @@ public final class TrustedDirectory implements Closeable {
       var root = proc.getFileSystem().getUserPrincipalLookupService().lookupPrincipalByName("0");
       return List.of(Files.getOwner(proc.resolve("self")), root);
     } catch (IOException e) {
-      throw new UncheckedIOException("who runs this process is not known; mount /proc", e);
+      throw new UncheckedIOException("cannot determine the user of this process; mount /proc", e);
     }
   }
 }

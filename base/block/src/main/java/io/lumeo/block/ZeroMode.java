@@ -1,8 +1,8 @@
 package io.lumeo.block;
 
-/// What [BlockDevice#writeZeroes] may do with the space behind the range.
+/// Controls whether [BlockDevice#writeZeroes] may deallocate the range.
 public enum ZeroMode {
-  /// Space may be given back; the range may become a hole.
+  /// Space may be freed; the range may become a hole.
   MAY_PUNCH,
   /// The range stays or becomes allocated (NBD's `NO_HOLE`).
   KEEP_ALLOCATED

@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
-/// What every writable [BlockDevice] must do, whatever is behind it.
+/// The contract tests for every writable [BlockDevice].
 abstract class BlockDeviceContract {
   static final int SIZE = 1 << 20;
 

@@ -23,7 +23,8 @@ class DeviceLockTest {
       assertThatThrownBy(() -> DeviceLock.acquire(path))
           .isInstanceOf(StorageException.Busy.class)
           .hasMessage(
-              "pool.meta is in use by this process (%d), which has it open already; stop it or use another pool",
+              "pool.meta is in use by this process (%d), which already has it open; stop"
+                  + " it or use another pool",
               ProcessHandle.current().pid());
     }
     DeviceLock.acquire(path).close();
@@ -40,7 +41,7 @@ class DeviceLockTest {
     }
   }
 
-  /// A program that is being started has all files of this process open for a moment.
+  /// A starting child process briefly shares all open files of this process.
   @Test
   void aLockEndsWithItsHolderWhileProgramsAreBeingStarted() throws Exception {
     var path = Files.createFile(directory.resolve("pool.meta"));

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// What the kernel would tell, played by files. Real devices are in `FileDeviceOnRealDevicesIT`.
+/// Uses fake procfs and sysfs files. `FileDeviceOnRealDevicesIT` uses real devices.
 class DeviceUseTest {
   private static final DeviceNumber NUMBER = new DeviceNumber(8, 17);
 
@@ -55,7 +55,7 @@ class DeviceUseTest {
     write("proc/swaps", "Filename Type Size Used Priority\n" + device + " partition 1 0 -2\n");
     var name = Files.createSymbolicLink(root.resolve("vg-swap"), device);
     assertThat(new DeviceUse(root).describe(name, NUMBER))
-        .isEqualTo("%s is in use: it is swap space; turn that off with 'swapoff %s'", name, name);
+        .isEqualTo("%s is in use: it is swap space; disable it with 'swapoff %s'", name, name);
   }
 
   @Test
@@ -63,7 +63,7 @@ class DeviceUseTest {
     write("proc/swaps", "Filename Type Size Used Priority\n" + device + " partition 1 0 -2\n");
     assertThat(use())
         .isEqualTo(
-            "%s is in use: it is swap space; turn that off with 'swapoff %s'", device, device);
+            "%s is in use: it is swap space; disable it with 'swapoff %s'", device, device);
   }
 
   @Test
@@ -81,8 +81,8 @@ class DeviceUseTest {
     Files.createSymbolicLink(root.resolve("proc/" + self + "/fd/7"), device);
     assertThat(use())
         .isEqualTo(
-            "%s is in use by this process (%d), which has it open already; stop it or use another"
-                + " device",
+            "%s is in use by this process (%d), which already has it open; stop it or use"
+                + " another device",
             device, self);
   }
 

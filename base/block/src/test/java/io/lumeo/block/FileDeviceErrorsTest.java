@@ -22,7 +22,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// What a file device makes of the kernel's less welcome answers.
+/// Tests how a file device handles kernel errors.
 class FileDeviceErrorsTest {
   private static final int SIZE = 1 << 20;
 
@@ -77,7 +77,7 @@ class FileDeviceErrorsTest {
     kernel.syncAnswer = 0;
     assertThatThrownBy(device::flush)
         .isInstanceOf(StorageException.Failed.class)
-        .hasMessageContaining("lost writes when a flush failed earlier")
+        .hasMessageContaining("lost writes in an earlier failed flush")
         .hasRootCauseMessage("cannot flush %s at 0+%d: input/output error (EIO)", path, SIZE);
     assertThatThrownBy(() -> device.writeThrough(0, bytes(10)))
         .isInstanceOf(StorageException.Failed.class);
@@ -91,8 +91,8 @@ class FileDeviceErrorsTest {
     assertThatThrownBy(device::flush).isInstanceOf(StorageException.Failed.class);
   }
 
-  /// Linux tells each open file once that writes were lost: of two flushes at the same time the one
-  /// fails, and the other, whose writes are lost as well, is told that all is well.
+  /// Linux reports lost writes once per open file: of two concurrent flushes one fails, and the
+  /// other succeeds although its writes are lost too.
   @Test
   void ofTwoFlushesAtOnceBothFailWhenWritesWereLost() throws Exception {
     var second = call(device::flush);
@@ -103,7 +103,7 @@ class FileDeviceErrorsTest {
           return -Errno.EIO;
         };
     assertThatThrownBy(device::flush).hasMessageContaining("EIO");
-    assertThatThrownBy(second::get).hasMessageContaining("lost writes when a flush failed");
+    assertThatThrownBy(second::get).hasMessageContaining("lost writes in an earlier failed flush");
   }
 
   @Test
@@ -131,7 +131,7 @@ class FileDeviceErrorsTest {
     });
   }
 
-  /// Runs it on a thread of its own until it ends or has to wait.
+  /// Runs the action on a new thread until it finishes or blocks.
   private static void runAsFarAsItGets(FutureTask<Void> task) {
     var thread = Thread.ofPlatform().daemon().start(task);
     while (thread.getState() != State.WAITING && thread.getState() != State.TERMINATED) {
@@ -206,7 +206,7 @@ class FileDeviceErrorsTest {
     assertThat(Descriptor.refusal(path, Errno.EACCES))
         .isInstanceOf(StorageException.Denied.class)
         .hasMessageStartingWith(
-            "no permission for %s: it belongs to %s (rw-------); run this as %s"
+            "permission denied for %s: it belongs to %s (rw-------); run this as %s"
                 .formatted(path, owner, owner));
     assertThat(Descriptor.refusal(path.resolveSibling("hidden/file"), Errno.EACCES))
         .hasMessageContaining("hidden/file: %s belongs to %s".formatted(path.getParent(), owner));
@@ -235,7 +235,7 @@ class FileDeviceErrorsTest {
     return arena.allocate(length).fill((byte) 1);
   }
 
-  /// Answers what the test says instead of asking the kernel; 1 stands for asking.
+  /// Returns scripted results instead of calling the kernel; 1 passes the call through.
   private static final class ContraryKernel extends Descriptor {
     long readAnswer = 1;
     long readNoWaitAnswer = 1;
@@ -250,7 +250,7 @@ class FileDeviceErrorsTest {
     int lockAnswer = 1;
     long atMostBytes = Long.MAX_VALUE;
 
-    /// How often something was asked that was refused as not supported before.
+    /// The number of calls to an operation that was already reported as unsupported.
     int calls;
 
     ContraryKernel(Path path) throws IOException {

@@ -204,7 +204,7 @@ class FileDeviceTest extends BlockDeviceContract {
     }
   }
 
-  /// The next file that is opened gets the number of the last one closed.
+  /// The kernel reuses the most recently closed descriptor.
   @Test
   void aReadOnItsWayWhileTheDeviceIsClosedNeverSeesAnotherFile() throws Exception {
     var mine = filledWith("mine", 1);
@@ -233,7 +233,8 @@ class FileDeviceTest extends BlockDeviceContract {
     return Files.write(directory.resolve(name), bytes);
   }
 
-  /// Returns the last byte seen before the device was closed, or another's at once; 0 if none was.
+  /// Returns the last byte read before the device was closed, or the first foreign byte; 0 if none
+  /// was read.
   private static int readUntilClosed(FileDevice device) {
     int seen = 0;
     while (seen <= 1) {

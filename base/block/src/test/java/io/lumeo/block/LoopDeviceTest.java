@@ -8,7 +8,7 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Loop devices as a directory shows them that stands for `/sys/block`.
+/// Tests loop device lookup against a fake `/sys/block`.
 class LoopDeviceTest {
   @TempDir Path disks;
 

@@ -16,7 +16,7 @@ class OverlayDeviceTest extends BlockDeviceContract {
 
   @Test
   void writesCoverTheBaseAndNeverReachIt() throws IOException {
-    int size = 100_001; // its last page is a part of one
+    int size = 100_001; // its last page is partial
     byte[] model = randomBytes(1, size);
     var base = new MemoryDevice(size);
     base.write(0, MemorySegment.ofArray(model));

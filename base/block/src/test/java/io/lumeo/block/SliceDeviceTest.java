@@ -8,7 +8,7 @@ import java.lang.foreign.MemorySegment;
 import org.junit.jupiter.api.Test;
 
 class SliceDeviceTest extends BlockDeviceContract {
-  /// Closes the whole with the window, as the contract's tests want.
+  /// Closes the parent with the slice, as the contract tests expect.
   @Override
   BlockDevice device() throws IOException {
     return new SliceDevice(new MemoryDevice(3 * SIZE), SIZE + 100, SIZE);
@@ -35,7 +35,7 @@ class SliceDeviceTest extends BlockDeviceContract {
           .isInstanceOf(StorageException.OutOfRange.class);
       assertThatThrownBy(() -> window.extend(100))
           .isInstanceOf(StorageException.Unsupported.class)
-          .hasMessage("a SliceDevice cannot grow; make a larger device");
+          .hasMessage("a SliceDevice cannot grow; create a larger device");
     }
   }
 }

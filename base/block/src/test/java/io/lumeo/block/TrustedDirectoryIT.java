@@ -21,7 +21,7 @@ class TrustedDirectoryIT extends TrustedDirectoryTestBase {
       directory.write("file", "text".getBytes(UTF_8), TrustedDirectory.PRIVATE);
       assertThat(directory.readOwn("file", 4)).asString(UTF_8).isEqualTo("text");
       assertThatThrownBy(() -> directory.readOwn("file", 3))
-          .hasMessageContaining("more than 3 bytes");
+          .hasMessageContaining("larger than 3 bytes");
       Files.setAttribute(file, "unix:uid", STRANGER);
       assertThatThrownBy(() -> directory.readOwn("file", 4)).isInstanceOf(StorageException.class);
     }
@@ -59,7 +59,7 @@ class TrustedDirectoryIT extends TrustedDirectoryTestBase {
     TrustedDirectory.open(named).close();
 
     give(link, OWNER);
-    assertDenied(() -> TrustedDirectory.open(named), "link is a link of user " + OWNER);
+    assertDenied(() -> TrustedDirectory.open(named), "link: it is a link owned by user " + OWNER);
 
     give(pool, OWNER);
     TrustedDirectory.open(named).close();
@@ -79,7 +79,7 @@ class TrustedDirectoryIT extends TrustedDirectoryTestBase {
           .allSatisfy(one -> assertThat(Files.getAttribute(one, "unix:uid")).isEqualTo(OWNER));
     }
     assertThatThrownBy(() -> TrustedDirectory.makeForOwner(pool.resolve("plans/host")))
-        .hasMessageContaining("is a link of user " + OWNER);
+        .hasMessageContaining("is a link owned by user " + OWNER);
     assertThat(scratch.resolve("other/host")).doesNotExist();
   }
 

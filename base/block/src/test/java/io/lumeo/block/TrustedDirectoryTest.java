@@ -11,7 +11,7 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import org.junit.jupiter.api.Test;
 
-/// Giving files to other users takes root.
+/// Tests without other users, since changing a file's owner requires root.
 class TrustedDirectoryTest extends TrustedDirectoryTestBase {
 
   @Test
@@ -20,7 +20,7 @@ class TrustedDirectoryTest extends TrustedDirectoryTestBase {
       directory.write("file", "text".getBytes(UTF_8), TrustedDirectory.PRIVATE);
 
       assertThat(directory.read("file", 4)).asString(UTF_8).isEqualTo("text");
-      assertThatThrownBy(() -> directory.read("file", 3)).hasMessageContaining("more than 3 bytes");
+      assertThatThrownBy(() -> directory.read("file", 3)).hasMessageContaining("larger than 3 bytes");
       try (var device = directory.openDevice("file", READ_WRITE)) {
         assertThat(device.sizeBytes()).isEqualTo(4);
         assertThat(device.path()).isEqualTo(file);
@@ -90,7 +90,7 @@ class TrustedDirectoryTest extends TrustedDirectoryTestBase {
     try (var directory = TrustedDirectory.open(pool)) {
       directory.requireOwn();
       Files.setAttribute(pool, "unix:mode", 0777);
-      assertDenied(directory::requireOwn, "every user can replace the files in " + pool);
+      assertDenied(directory::requireOwn, "any user can replace the files in " + pool);
     }
   }
 
@@ -101,7 +101,7 @@ class TrustedDirectoryTest extends TrustedDirectoryTestBase {
       directory.makeDirectory("inner", "rwxrwxrwx");
       var record = Files.setAttribute(Files.createFile(pool.resolve("inner/r")), "unix:mode", 0664);
       try (var inner = directory.openExclusive("inner")) {
-        assertDenied(() -> inner.read("r", 0), record + " can be written by others");
+        assertDenied(() -> inner.read("r", 0), record + " is writable by other users");
       }
       Files.createFile(file);
       assertDenied(() -> directory.openExclusive("file"), file + " is not a directory");

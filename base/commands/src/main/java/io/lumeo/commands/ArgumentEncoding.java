@@ -19,7 +19,7 @@ final class ArgumentEncoding {
     for (var argument : arguments) {
       if (!charset.newEncoder().canEncode(argument)) {
         throw new CommandFailure.NotStarted(
-            "%s was not run: its argument %s has no form in %s; start Lumeo with LC_ALL=C.UTF-8"
+            "cannot run %s: argument %s cannot be encoded in %s; start Lumeo with LC_ALL=C.UTF-8"
                 .formatted(arguments.getFirst(), ShellQuoting.readable(argument), charset.name()));
       }
     }

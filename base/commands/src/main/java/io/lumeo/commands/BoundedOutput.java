@@ -7,14 +7,14 @@ import java.time.Duration;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
-/// Captures one output of a process up to a limit. The excess is read and dropped, so that a full
-/// pipe cannot block the process in the middle of a change.
+/// Captures one output stream of a process up to a limit. The excess is read and dropped, so that a
+/// full pipe cannot block the process in the middle of a change.
 ///
-/// The output ends with what the pipe holds when the process has exited: its children may keep the
-/// pipe open for ever. A reader that waits for them cannot be told from one that is only late, so
-/// this one never blocks. It reads what is there, and can be waited for without a timeout.
+/// Capturing ends with the pipe's content at process exit, because child processes may keep the
+/// pipe open indefinitely. A blocked reader is indistinguishable from a slow one, so this reader
+/// polls instead of blocking and can be joined without a timeout.
 final class BoundedOutput {
-  /// The pause doubles while nothing comes. It delays only a process that has filled the pipe.
+  /// The pause doubles while no data arrives. It delays only a process that has filled the pipe.
   private static final long SHORTEST_PAUSE_NANOS = Duration.ofMillis(1).toNanos() / 10;
 
   private static final long LONGEST_PAUSE_NANOS = Duration.ofMillis(25).toNanos();
@@ -30,13 +30,13 @@ final class BoundedOutput {
     this.reader =
         Thread.ofPlatform()
             .daemon()
-            .name("output of a command")
+            .name("command output")
             .unstarted(() -> drain(output, isAlive));
   }
 
-  /// Begins to read.
+  /// Starts capturing.
   ///
-  /// @param isAlive whether the process has yet to exit
+  /// @param isAlive whether the process is still running
   static BoundedOutput of(InputStream output, int limitBytes, BooleanSupplier isAlive) {
     var bounded = new BoundedOutput(output, limitBytes, isAlive);
     bounded.reader.start();
@@ -57,7 +57,7 @@ final class BoundedOutput {
       keepAvailable(output);
       complete = true;
     } catch (IOException unreadable) {
-      // The result tells it, as truncated.
+      // The output is reported as truncated.
       return;
     }
   }
@@ -71,18 +71,18 @@ final class BoundedOutput {
     return count;
   }
 
-  /// Waits until all that the process wrote has been read. It must have exited.
+  /// Waits until all output has been read. The process must have exited.
   void awaitEnd() throws InterruptedException {
     LockSupport.unpark(reader);
     reader.join();
   }
 
-  /// What was kept, after [#awaitEnd].
+  /// The captured bytes; valid after [#awaitEnd].
   byte[] bytes() {
     return kept.toByteArray();
   }
 
-  /// Whether anything is missing from that.
+  /// Whether any output was dropped or could not be read.
   boolean isTruncated() {
     return overflowed || !complete;
   }

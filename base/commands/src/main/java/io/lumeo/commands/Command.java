@@ -16,15 +16,15 @@ import org.jspecify.annotations.Nullable;
 /// A program invocation with its limits. It is never parsed by a shell.
 ///
 /// ```
-/// Command.of("lvm", "lvs", "--reportformat", "json").within(Duration.ofSeconds(30))
+/// HostCommand.of("lvm", "lvs", "--reportformat", "json").withTimeout(Duration.ofSeconds(30))
 /// ```
 ///
-/// @param arguments the program and its arguments, at least one; none holds a NUL character
-/// @param deadline how long it may run; it is killed after that
-/// @param outputLimitBytes how much of each of its outputs is kept; the rest is read and dropped
-/// @param input what it reads, or null for nothing: its input is closed then
-/// @param environment variables beside those that every command gets, see [Commands]
-/// @param binary whether it writes bytes rather than text
+/// @param arguments the program and its arguments; not empty, and without NUL characters
+/// @param deadline the positive time after which it is killed
+/// @param outputLimitBytes the capture limit for each of stdout and stderr; the excess is dropped
+/// @param input the content of stdin, or null to close stdin
+/// @param environment variables in addition to the defaults of [Commands]
+/// @param binary whether stdout is binary rather than text
 /// @param streams channels for large input or output
 public record Command(
     List<String> arguments,
@@ -37,11 +37,11 @@ public record Command(
 
   /// Channels for large data.
   ///
-  /// @param source what the command reads, to its end, in place of an input; or null
-  /// @param sink receives stdout as it comes, instead of a buffer; or null. If it fails, the
-  ///   command's pipe is closed. The sink itself is not closed
+  /// @param source streamed to stdin instead of a fixed input; may be null
+  /// @param sink receives stdout instead of a buffer; may be null. If it fails, the command's pipe
+  ///     is closed. The sink itself is never closed
   public record Streams(@Nullable ReadableByteChannel source, @Nullable WritableByteChannel sink) {
-    /// All is kept.
+    /// No streaming; the output is buffered.
     public static final Streams NONE = new Streams(null, null);
   }
 
@@ -54,10 +54,10 @@ public record Command(
           "TZ", "UTC",
           "LVM_SUPPRESS_FD_WARNINGS", "1");
 
-  /// How long a command may run unless it says otherwise.
+  /// The default time limit of a command.
   public static final Duration DEFAULT_DEADLINE = Duration.ofMinutes(1);
 
-  /// How much output is kept of a command that says nothing else: a report of 20,000 volumes fits.
+  /// The default output limit, enough for a report of 20,000 volumes.
   public static final int DEFAULT_OUTPUT_LIMIT_BYTES = 64 << 20;
 
   public Command {
@@ -65,18 +65,18 @@ public record Command(
     environment = Map.copyOf(environment);
     input = input == null ? null : input.asReadOnlyBuffer();
     if (arguments.isEmpty()) {
-      throw new IllegalArgumentException("a command names at least its program");
+      throw new IllegalArgumentException("a command must name a program");
     }
     if (arguments.stream().anyMatch(Command::holdsNul)
         || environment.values().stream().anyMatch(Command::holdsNul)) {
-      throw new IllegalArgumentException("an argument cannot hold a NUL: " + quoted(arguments));
+      throw new IllegalArgumentException("an argument must not contain NUL: " + quoted(arguments));
     }
     if (!environment.keySet().stream().allMatch(name -> name.matches("[A-Za-z_][A-Za-z0-9_]*"))) {
-      throw new IllegalArgumentException("not names of variables: " + environment.keySet());
+      throw new IllegalArgumentException("invalid environment variable names: " + environment.keySet());
     }
     if (deadline.isNegative() || deadline.isZero() || outputLimitBytes < 0) {
       throw new IllegalArgumentException(
-          "deadline %s, output %d".formatted(deadline, outputLimitBytes));
+          "invalid timeout %s or output limit %d".formatted(deadline, outputLimitBytes));
     }
   }
 
@@ -100,46 +100,46 @@ public record Command(
     return of(all);
   }
 
-  /// The same, with another deadline.
+  /// A copy with another timeout.
   public Command within(Duration newDeadline) {
     return new Command(
         arguments, newDeadline, outputLimitBytes, input, environment, binary, streams);
   }
 
-  /// The same, keeping so much of each output.
+  /// A copy with another limit for each output stream.
   public Command keeping(int newOutputLimitBytes) {
     return new Command(
         arguments, deadline, newOutputLimitBytes, input, environment, binary, streams);
   }
 
-  /// The same, reading `text` in UTF-8.
+  /// A copy that gets `text` on stdin, in UTF-8.
   public Command reading(String text) {
     return reading(ByteBuffer.wrap(text.getBytes(UTF_8)));
   }
 
-  /// The same, reading these bytes, which must not change meanwhile.
+  /// A copy that gets these bytes on stdin. The caller must not modify them afterwards.
   public Command reading(ByteBuffer bytes) {
     return new Command(arguments, deadline, outputLimitBytes, bytes, environment, binary, streams);
   }
 
-  /// The same, with one more environment variable.
+  /// A copy with an additional environment variable.
   public Command with(String variable, String value) {
     var more = new TreeMap<>(environment);
     more.put(variable, value);
     return new Command(arguments, deadline, outputLimitBytes, input, more, binary, streams);
   }
 
-  /// The same, which writes bytes: each character of its output is one, U+0000 to U+00FF.
+  /// A copy with binary output: each byte becomes one character, U+0000 to U+00FF.
   public Command writingBytes() {
     return new Command(arguments, deadline, outputLimitBytes, input, environment, true, streams);
   }
 
-  /// The same, which reads what comes from `source`, to its end.
+  /// A copy that streams all of `source` to stdin.
   public Command from(ReadableByteChannel source) {
     return with(new Streams(source, streams.sink()));
   }
 
-  /// The same, which writes to `sink`.
+  /// A copy that streams stdout to `sink`.
   public Command to(WritableByteChannel sink) {
     return with(new Streams(streams.source(), sink));
   }
@@ -149,7 +149,7 @@ public record Command(
         arguments, deadline, outputLimitBytes, input, environment, binary, newStreams);
   }
 
-  /// All the variables that it is run with: those that every command gets, and its own.
+  /// The complete environment: the defaults and the command's own variables.
   public Map<String, String> wholeEnvironment() {
     var variables = new TreeMap<>(FOR_ALL);
     variables.putAll(environment);
@@ -161,7 +161,7 @@ public record Command(
     return arguments.getFirst();
   }
 
-  /// As one would type it: for messages and for people, never to be run.
+  /// The command line for display; never execute it.
   @Override
   public String toString() {
     return quoted(arguments);

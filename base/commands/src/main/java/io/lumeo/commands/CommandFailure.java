@@ -1,6 +1,7 @@
 package io.lumeo.commands;
 
-/// Why a command has no exit status. The message is one line: what, where, why, what to do.
+/// Thrown when a command produces no exit status. The message is one line that gives the command,
+/// the host, the reason and a fix.
 public abstract sealed class CommandFailure extends Exception {
   private static final long serialVersionUID = 1;
 
@@ -12,7 +13,7 @@ public abstract sealed class CommandFailure extends Exception {
     super(message, cause);
   }
 
-  /// The program could not be started: it did nothing.
+  /// The program could not be started, so it had no effect.
   public static final class NotStarted extends CommandFailure {
     private static final long serialVersionUID = 1;
 
@@ -25,7 +26,7 @@ public abstract sealed class CommandFailure extends Exception {
     }
   }
 
-  /// It did not end in time and was killed. What it did until then is not known.
+  /// The command timed out and was killed. Its effects are unknown.
   public static final class TimedOut extends CommandFailure {
     private static final long serialVersionUID = 1;
 
@@ -34,8 +35,9 @@ public abstract sealed class CommandFailure extends Exception {
     }
   }
 
-  /// It timed out and cannot be killed: it is blocked in the kernel, as on a suspended or missing
-  /// device. It may resume at any time, so the host should get no changes until it is checked.
+  /// The command timed out and cannot be killed because it is blocked in the kernel, for example on
+  /// a suspended or missing device. It may resume at any time, so the host should not be changed
+  /// until it is checked.
   public static final class Stuck extends CommandFailure {
     private static final long serialVersionUID = 1;
 
@@ -44,8 +46,8 @@ public abstract sealed class CommandFailure extends Exception {
     }
   }
 
-  /// The host could not be reached, or the connection was lost. In the second case what the command
-  /// did is not known.
+  /// The host was unreachable or the connection was lost. In the latter case, the command's effects
+  /// are unknown.
   public static final class Unreachable extends CommandFailure {
     private static final long serialVersionUID = 1;
 

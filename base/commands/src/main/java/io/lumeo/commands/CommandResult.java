@@ -2,19 +2,19 @@ package io.lumeo.commands;
 
 import java.time.Duration;
 
-/// A command's result.
+/// The exit status and output of a command.
 ///
-/// @param exit its status, 0 to 255; 128 + n when signal n ended it
-/// @param stdout what it wrote, as UTF-8; malformed bytes are U+FFFD. Of a binary command a
-///   character for each byte
-/// @param stderr the same of its errors
-/// @param duration from before it was started until its end was seen
-/// @param truncated whether one of the outputs is cut: it was longer than allowed or could not be
-///   read, or its sink had not taken it all a deadline after the exit
+/// @param exit 0 to 255; 128 + n if it was killed by signal n
+/// @param stdout decoded as UTF-8, with U+FFFD for malformed bytes; one character per byte for a
+///     binary command
+/// @param stderr decoded as UTF-8
+/// @param duration the elapsed time, including process startup
+/// @param truncated whether an output is incomplete: it exceeded the limit, could not be read, or
+///     was not consumed by its sink within one timeout after the exit
 public record CommandResult(
     int exit, String stdout, String stderr, Duration duration, boolean truncated) {
 
-  /// Whether it ended with status 0.
+  /// Whether the exit status is 0.
   public boolean succeeded() {
     return exit == 0;
   }

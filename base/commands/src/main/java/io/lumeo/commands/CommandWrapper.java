@@ -23,7 +23,7 @@ record CommandWrapper(Command command, boolean sudo) {
 
   CommandWrapper {
     if (command.program().contains("=") || command.program().startsWith("-")) {
-      throw new IllegalArgumentException("not the name of a program: " + command.program());
+      throw new IllegalArgumentException("invalid program name: " + command.program());
     }
   }
 
@@ -40,7 +40,7 @@ record CommandWrapper(Command command, boolean sudo) {
     return all;
   }
 
-  /// Whole seconds, rounded up: older `timeout`s know no others.
+  /// The timeout in whole seconds, rounded up; older versions of `timeout` accept no fractions.
   private long seconds() {
     return command.deadline().plusNanos(999_999_999).toSeconds();
   }
@@ -57,8 +57,8 @@ record CommandWrapper(Command command, boolean sudo) {
       return run.run(builder);
     } catch (CommandFailure.TimedOut stillThere) {
       throw new CommandFailure.Stuck(
-          ("%s on %s was not ended by its deadline of %d s and cannot be killed; look for a"
-                  + " suspended or missing device, and change nothing there until then")
+          ("%s on %s timed out after %d s and cannot be killed; check for a suspended or"
+              + " missing device before changing anything on that host")
               .formatted(command.inShort(), run.host(), seconds()));
     }
   }
@@ -68,7 +68,7 @@ record CommandWrapper(Command command, boolean sudo) {
     boolean overdue = result.duration().compareTo(Duration.ofSeconds(seconds())) >= 0;
     if (overdue && (result.exit() == TIMED_OUT || result.exit() == KILLED)) {
       throw new CommandFailure.TimedOut(
-          "%s on %s was ended after %d s; look what it did before trying again"
+          "%s on %s timed out after %d s; check its effects before retrying"
               .formatted(command.inShort(), host, seconds()));
     }
     if (isNotStarted(result)) {

@@ -6,10 +6,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/// Runs programs on this host. A command that does not end in time is ended with all that it
-/// started: asked first, then killed.
+/// Runs programs on the local host. A command that times out is terminated with all its
+/// descendants: first with SIGTERM, then with SIGKILL.
 ///
-/// Safe for use by several threads.
+/// Thread-safe.
 public final class LocalCommands implements Commands {
   private final boolean sudo;
 
@@ -17,13 +17,13 @@ public final class LocalCommands implements Commands {
     this.sudo = sudo;
   }
 
-  /// With the rights of this process.
+  /// A runner with the privileges of this process.
   public static LocalCommands direct() {
     return new LocalCommands(false);
   }
 
-  /// With root's rights, through `sudo -n`: the rule must allow `env`, with any arguments and
-  /// without a password.
+  /// A runner with root privileges through `sudo -n`. The sudoers rule must allow `env` with any
+  /// arguments and without a password.
   public static LocalCommands throughSudo() {
     return new LocalCommands(true);
   }
@@ -39,7 +39,7 @@ public final class LocalCommands implements Commands {
     return sudo ? runWrapped(command) : runDirectly(command);
   }
 
-  /// By one `sudo`.
+  /// Runs the batch under a single `sudo`.
   @Override
   public Commands ahead(List<Command> commands) throws CommandFailure, InterruptedException {
     return sudo ? PrefetchedCommands.prefetch(this, true, commands, this::runAsRoot) : this;
@@ -60,11 +60,11 @@ public final class LocalCommands implements Commands {
     return onPath(command)
         .orElseThrow(() ->
             new CommandFailure.NotStarted(
-                "there is no program '%s' on %s; install what it comes with"
+                "program '%s' was not found on %s; install the package that provides it"
                     .formatted(command.program(), host())));
   }
 
-  /// Whether this host has a program where commands are looked for.
+  /// Whether the program is on the `PATH` that commands use.
   public static boolean isInstalled(String program) {
     return onPath(Command.of(program)).isPresent();
   }

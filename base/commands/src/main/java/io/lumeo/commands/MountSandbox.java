@@ -44,10 +44,10 @@ public final class MountSandbox {
   private MountSandbox() {}
 
   /// The arguments that run `program` in a new mount namespace, with the root of a file system as
-  /// its working directory. What the host unmounts meanwhile is unmounted there too.
+  /// its working directory. Unmounts on the host propagate into the namespace.
   ///
-  /// @param options as `mount -o` takes them
-  /// @param mountPoint an existing directory, which stays empty for everybody else
+  /// @param options as for `mount -o`
+  /// @param mountPoint an existing directory, which stays empty for other processes
   public static List<String> inMount(
       String type, String options, String device, Path mountPoint, List<String> program) {
     var all = new ArrayList<>(List.of("unshare", "--mount", "--propagation", "slave"));

@@ -11,7 +11,7 @@ import java.util.concurrent.ConcurrentHashMap;
 /// Serves the results of commands that were run as one batch. Each result is served once; a
 /// repeated command runs afresh.
 final class PrefetchedCommands implements Commands {
-  /// With 126 and 127 a shell says that it could not start a program.
+  /// The exit statuses of a shell that could not start a program.
   private static final Set<Integer> NOT_STARTED = Set.of(126, 127);
 
   private final Commands host;
@@ -25,17 +25,17 @@ final class PrefetchedCommands implements Commands {
   /// Runs a wrapped command on the host.
   @FunctionalInterface
   interface Transport {
-    /// Runs it to its end.
+    /// Runs the command to completion.
     ///
-    /// @param summary supplies the text for messages and the deadline
+    /// @param summary supplies the text for messages and the timeout
     /// @param arguments the wrapped command line
     CommandResult run(CommandWrapper summary, List<String> arguments)
         throws CommandFailure, InterruptedException;
   }
 
   /// Runs the commands under one `env`, one `timeout` and at most one `sudo`, with the longest of
-  /// their deadlines. Those unanswered by then run alone on demand, so one that hangs blocks no
-  /// other.
+  /// their timeouts. Commands that have not finished by then run individually on demand, so one
+  /// that hangs does not block the others.
   static Commands prefetch(Commands host, boolean sudo, List<Command> commands, Transport transport)
       throws CommandFailure, InterruptedException {
     var plain = commands.stream().filter(PrefetchedCommands::isBatchable).toList();
@@ -54,7 +54,6 @@ final class PrefetchedCommands implements Commands {
     return new PrefetchedCommands(host, results(plain, result, mark));
   }
 
-  /// Whether it can be batched.
   private static boolean isBatchable(Command command) {
     return command.environment().isEmpty()
         && command.input() == null
@@ -69,7 +68,7 @@ final class PrefetchedCommands implements Commands {
     var stderr = new Parts(result.stderr(), mark);
     for (var command : commands) {
       if (!stdout.next() || !stderr.next()) {
-        break; // It was cut or ended here: the others are asked when somebody wants to know.
+        break; // The batch was truncated or killed; the rest run on demand.
       }
       if (!NOT_STARTED.contains(stdout.exit)) {
         results.put(

@@ -14,13 +14,13 @@ import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.Set;
 
-/// Runs one process to its end.
+/// Runs one process to completion.
 ///
-/// @param deadline after which it is killed: the command's own, or longer if a wrapper enforces
-///   that
+/// @param deadline the time after which it is killed: the command's timeout, or longer if a wrapper
+///     enforces that
 record ProcessRun(Command command, String host, Duration deadline, Terminator terminator) {
 
-  /// How long a process may take to heed a signal.
+  /// The time that a process has to exit after a signal.
   private static final Duration GRACE = Duration.ofSeconds(2);
 
   CommandResult run(ProcessBuilder builder) throws CommandFailure, InterruptedException {
@@ -28,7 +28,7 @@ record ProcessRun(Command command, String host, Duration deadline, Terminator te
     return finish(start(builder), began);
   }
 
-  /// The same for a process that has been started. Its deadline runs from now.
+  /// Waits for a started process. The timeout counts from this call.
   CommandResult finish(Process process, long beganNanos)
       throws CommandFailure, InterruptedException {
     var sink = command.streams().sink();
@@ -126,11 +126,12 @@ record ProcessRun(Command command, String host, Duration deadline, Terminator te
   private CommandFailure overdue(Process process) {
     return end(process)
         ? new CommandFailure.TimedOut(
-            "%s on %s was ended after %s; look what it did before trying again"
+            "%s on %s timed out after %s; check its effects before retrying"
                 .formatted(command.inShort(), host, inWords(deadline)))
         : new CommandFailure.Stuck(
-            ("%s on %s did not end in %s and cannot be killed (process %d waits in the kernel); "
-                    + "look for a suspended or missing device, and change nothing there until then")
+            ("%s on %s timed out after %s and cannot be killed (process %d is blocked in"
+                + " the kernel); check for a suspended or missing device before changing"
+                + " anything on that host")
                 .formatted(command.inShort(), host, inWords(deadline), process.pid()));
   }
 
@@ -140,13 +141,13 @@ record ProcessRun(Command command, String host, Duration deadline, Terminator te
         : duration.toSeconds() + " s";
   }
 
-  /// Ends a process and all that it started, and says whether that succeeded.
+  /// Terminates a process and its descendants, and returns whether all have exited.
   private boolean end(Process process) {
     var tree = new LinkedHashSet<ProcessHandle>();
     gather(process, tree);
     tree.forEach(terminator::terminate);
     if (!areGone(tree)) {
-      // Those that are left may have started more, and their children may have lost their parents.
+      // Survivors may have forked again, and their children may have been reparented.
       gather(process, tree);
       tree.forEach(terminator::kill);
     }
@@ -160,7 +161,7 @@ record ProcessRun(Command command, String host, Duration deadline, Terminator te
     }
   }
 
-  /// Waits for a while. A second interruption ends the waiting, not the process' end.
+  /// Waits for the grace period. A second interrupt cancels the wait, but not the termination.
   private static boolean areGone(Set<ProcessHandle> tree) {
     long end = System.nanoTime() + GRACE.toNanos();
     for (var process : tree) {

@@ -25,7 +25,7 @@ final class ProcessStarter {
             10,
             TimeUnit.SECONDS,
             new LinkedBlockingQueue<>(),
-            Thread.ofPlatform().daemon().name("start of a command").factory());
+            Thread.ofPlatform().daemon().name("command starter").factory());
     threads.allowCoreThreadTimeOut(true);
     return threads;
   }

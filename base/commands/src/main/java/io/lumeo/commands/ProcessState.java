@@ -12,7 +12,7 @@ import java.util.concurrent.TimeoutException;
 final class ProcessState {
   private ProcessState() {}
 
-  /// Waits until it does not, at most so long.
+  /// Waits up to the timeout, and returns whether the process has exited.
   static boolean awaitGone(ProcessHandle process, Duration atMost) {
     boolean interrupted = Thread.interrupted();
     try {
@@ -30,12 +30,12 @@ final class ProcessState {
     }
   }
 
-  /// A zombie counts as gone.
+  /// A zombie counts as exited.
   private static boolean isGone(ProcessHandle process) {
     return !process.isAlive() || isZombie(process.pid());
   }
 
-  /// From proc(5): the state follows the name, which is in parentheses and may hold any of them.
+  /// See proc(5): the state follows the parenthesized name, which may itself contain parentheses.
   private static boolean isZombie(long pid) {
     try {
       var stat = Files.readString(Path.of("/proc", String.valueOf(pid), "stat"));

@@ -11,8 +11,8 @@ final class ShellQuoting {
 
   private ShellQuoting() {}
 
-  /// The line. Between single quotes a shell changes nothing, and all but a single quote may stand
-  /// there; it is put between double ones.
+  /// Builds a command line. Each argument is single-quoted; an embedded single quote is
+  /// double-quoted.
   static String line(List<String> arguments) {
     return arguments.stream().map(ShellQuoting::word).collect(Collectors.joining(" "));
   }
@@ -34,7 +34,7 @@ final class ShellQuoting {
     return "'" + argument.replace("'", "'\"'\"'") + "'";
   }
 
-  /// Like [#line] for one word, but quotes only if needed.
+  /// Quotes one argument only if necessary.
   static String readable(String argument) {
     return PLAIN.matcher(argument).matches() ? argument : word(argument);
   }

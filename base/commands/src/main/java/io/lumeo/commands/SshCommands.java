@@ -11,31 +11,30 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 
-/// Runs programs on another host, through the user's own `ssh`: with their `ssh_config`, keys,
-/// agent and jump hosts, as if they had typed it. One connection serves all commands for a while.
+/// Runs programs on a remote host through the system's `ssh`, with the user's `ssh_config`, keys,
+/// agent and jump hosts. Commands share one multiplexed connection.
 ///
-/// `ssh` never asks anything here: a host whose key is not known yet, or a key with a pass phrase
-/// and no agent, is [CommandFailure.Unreachable] with what `ssh` says. The remote user's shell must
-/// be a POSIX one, and the host must have `env` and `timeout`.
+/// `ssh` never prompts: an unknown host key, or a passphrase-protected key without an agent, causes
+/// [CommandFailure.Unreachable] with the message from `ssh`. The remote user needs a POSIX shell,
+/// and the host needs `env` and `timeout`.
 ///
-/// An interrupt ends the local side at once; the remote command runs on, at most until its
-/// deadline.
+/// An interrupt terminates the local process immediately; the remote command continues at most
+/// until its timeout.
 ///
-/// Safe for use by several threads.
+/// Thread-safe.
 public final class SshCommands implements Commands, AutoCloseable {
 
-  /// The remote side marks a command's own status 255, so that it is not taken for `ssh`'s.
+  /// Printed when the remote command exits with 255, to distinguish that from a failure of `ssh`.
   private static final String OWN_STATUS_255 = "lumeo: the command itself ended with 255";
 
-  /// `$0` is the mark above. It is a shell's script because no program does this; what varies comes
-  /// in as arguments.
+  /// `$0` is the marker above. The script is constant; all variable parts are arguments.
   private static final String REMOTE_SCRIPT =
       "\"$@\"; s=$?; [ $s -ne 255 ] || printf '%s' \"$0\" >&2; exit $s";
 
   private static final int SSH_FAILED = 255;
   private static final int LONGEST_SOCKET_PATH = 107;
 
-  /// `ssh` adds a dot and sixteen letters while it makes the socket of 40 letters and a slash.
+  /// A slash, the 40-character socket name, and the temporary 17-character suffix that `ssh` adds.
   private static final int SOCKET_NAME_LENGTH = 1 + 40 + 17;
 
   private final String destination;
@@ -50,27 +49,27 @@ public final class SshCommands implements Commands, AutoCloseable {
     this.sudo = sudo;
   }
 
-  /// For the host that `ssh` knows by this name: `host`, `user@host`, `ssh://user@host:port`, or a
-  /// `Host` of its configuration.
+  /// Creates a runner for an `ssh` destination: `host`, `user@host`, `ssh://user@host:port`, or a
+  /// `Host` from its configuration.
   ///
-  /// @param runtimeDirectory where the connection's socket is to lie; made, for its owner only,
-  ///   when it is not there
-  /// @throws IllegalArgumentException if the name is not one, or the directory's is too long
+  /// @param runtimeDirectory the directory of the control socket; created with mode 0700 if missing
+  /// @throws IllegalArgumentException if the destination is invalid, or the directory's path is too
+  ///     long or contains a double quote
   public static SshCommands to(String destination, Path runtimeDirectory) {
     if (destination.isBlank() || destination.startsWith("-")) {
-      throw new IllegalArgumentException("not a destination for ssh: '" + destination + "'");
+      throw new IllegalArgumentException("invalid ssh destination '" + destination + "'");
     }
     var directory = runtimeDirectory.toAbsolutePath();
     if (directory.toString().length() + SOCKET_NAME_LENGTH > LONGEST_SOCKET_PATH
         || directory.toString().contains("\"")) {
       throw new IllegalArgumentException(
-          "ssh can have no socket in %s; choose a directory with a shorter name of plain letters"
+          "cannot create an ssh control socket in %s; choose a shorter path without quotes"
               .formatted(directory));
     }
     return new SshCommands(destination, directory, List.of(), false);
   }
 
-  /// The runtime directory of this user, which only its owner can put anything in.
+  /// The current user's runtime directory, which only its owner can write.
   ///
   /// @param environment the variables of this process
   public static Path usualDirectory(Function<String, Optional<String>> environment) {
@@ -84,13 +83,13 @@ public final class SshCommands implements Commands, AutoCloseable {
         .orElseGet(() -> Path.of(System.getProperty("user.home"), ".cache", "lumeo"));
   }
 
-  /// The same, with more options for `ssh`, such as `-F` and a file or `-p` and a port.
+  /// A copy with these `ssh` options, such as `-F FILE` or `-p PORT`.
   public SshCommands withOptions(List<String> newOptions) {
     return new SshCommands(destination, directory, List.copyOf(newOptions), sudo);
   }
 
-  /// The same, with root's rights through `sudo -n`: the rule there must allow `env`, with any
-  /// arguments and without a password.
+  /// A copy that runs commands as root through `sudo -n`. The remote sudoers rule must allow `env`
+  /// with any arguments and without a password.
   public SshCommands throughSudo() {
     return new SshCommands(destination, directory, options, true);
   }
@@ -106,7 +105,7 @@ public final class SshCommands implements Commands, AutoCloseable {
     return wrapper.interpret(reach(wrapper, remote(wrapper.arguments())), host());
   }
 
-  /// One process here, one session there.
+  /// Runs the batch in a single `ssh` session.
   @Override
   public Commands ahead(List<Command> commands) throws CommandFailure, InterruptedException {
     return PrefetchedCommands.prefetch(this, sudo, commands, this::reach);
@@ -128,8 +127,8 @@ public final class SshCommands implements Commands, AutoCloseable {
     return all;
   }
 
-  /// `ssh` with all but the remote command. What is set here wins over the user's configuration, so
-  /// it is only what this class depends on.
+  /// The `ssh` command line without the remote command. These options override the user's
+  /// configuration, so only essential ones are set.
   private List<String> sshLine() {
     makeDirectory();
     var line = new ArrayList<>(List.of("ssh", "-T", "-x"));
@@ -159,7 +158,7 @@ public final class SshCommands implements Commands, AutoCloseable {
           directory,
           PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
     } catch (IOException e) {
-      throw new UncheckedIOException("cannot make " + directory + " for ssh's connections", e);
+      throw new UncheckedIOException("cannot create " + directory + " for ssh control sockets", e);
     }
   }
 
@@ -168,11 +167,11 @@ public final class SshCommands implements Commands, AutoCloseable {
       return result;
     }
     if (result.truncated()) {
-      return result; // So much is said by no ssh: it is the command's own.
+      return result; // Only the command, not ssh, can have printed this much.
     }
     if (!result.stderr().endsWith(OWN_STATUS_255)) {
       throw new CommandFailure.Unreachable(
-          "%s cannot be reached, or the connection was lost: %s; it was asked for '%s'"
+          "%s cannot be reached, or the connection was lost: %s; the command was '%s'"
               .formatted(destination, result.complaint(), command.inShort()));
     }
     var said = result.stderr();
@@ -184,7 +183,7 @@ public final class SshCommands implements Commands, AutoCloseable {
         result.truncated());
   }
 
-  /// Ends the connection, if there is one. Commands still work afterwards and make a new one.
+  /// Closes the shared connection, if any. A later command opens a new one.
   @Override
   public void close() {
     var line = sshLine();
@@ -192,11 +191,11 @@ public final class SshCommands implements Commands, AutoCloseable {
     line.add(line.indexOf("--"), "exit");
     var goodbye = Command.of(line).within(Duration.ofSeconds(10)).keeping(4096);
     try {
-      // Without a connection it fails, which is as good.
+      // Fails harmlessly if there is no connection.
       new ProcessRun(goodbye, host(), goodbye.deadline(), Terminator.BY_SIGNALS)
           .run(new ProcessBuilder(line));
     } catch (CommandFailure notEnded) {
-      // It ends by itself when nobody has used it for two minutes.
+      // The connection closes automatically after two idle minutes.
       return;
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();

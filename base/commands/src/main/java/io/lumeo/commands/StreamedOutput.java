@@ -8,7 +8,7 @@ import java.time.Duration;
 
 /// Streams one output of a process to a sink. If the sink fails, the output is closed.
 final class StreamedOutput {
-  /// As much as a pipe holds.
+  /// The capacity of a pipe.
   static final int AT_ONCE_BYTES = 64 << 10;
 
   private final Thread reader;
@@ -17,11 +17,11 @@ final class StreamedOutput {
     this.reader = reader;
   }
 
-  /// Begins to stream.
+  /// Starts streaming.
   static StreamedOutput into(WritableByteChannel sink, InputStream output) {
-    // Not a virtual thread: reading a pipe would hold on to its carrier.
+    // Not a virtual thread: reading a pipe would pin its carrier.
     return new StreamedOutput(
-        Thread.ofPlatform().daemon().name("output of a command").start(() -> drain(output, sink)));
+        Thread.ofPlatform().daemon().name("command output").start(() -> drain(output, sink)));
   }
 
   private static void drain(InputStream output, WritableByteChannel sink) {
@@ -33,12 +33,12 @@ final class StreamedOutput {
         }
       }
     } catch (IOException sinkFailed) {
-      // Its owner knows, and the process hears of it by its closed pipe.
+      // The sink's owner already has the error, and the process gets a broken pipe.
       return;
     }
   }
 
-  /// Waits at most so long until the sink has taken all or has failed, and says whether it has.
+  /// Waits until the sink has consumed all output or has failed; returns false on timeout.
   boolean awaitEnd(Duration atMost) throws InterruptedException {
     return reader.join(atMost);
   }

@@ -25,7 +25,7 @@ class LocalCommandsTest {
 
   @TempDir Path directory;
 
-  /// `yes` goes on for ever while somebody reads.
+  /// `yes` runs until its pipe is closed.
   @Test
   void aProgramHearsThatNobodyReadsOn() throws Exception {
     var pipe = Pipe.open();
@@ -211,7 +211,7 @@ class LocalCommandsTest {
   void aProgramThatIsNotThereHasNotStarted() {
     assertThatThrownBy(() -> here.run(Command.of("no-such-program", "x")))
         .isInstanceOf(CommandFailure.NotStarted.class)
-        .hasMessageContaining("there is no program 'no-such-program' on ");
+        .hasMessageContaining("program 'no-such-program' was not found on ");
     assertThatThrownBy(() -> here.run(Command.of(directory.resolve("none").toString())))
         .isInstanceOf(CommandFailure.NotStarted.class);
   }
@@ -236,7 +236,7 @@ class LocalCommandsTest {
     assertThat(Command.of("lvs", "x").program()).isEqualTo("lvs");
   }
 
-  /// With a `sudo` that does what the real one does with these options, and asks for nothing.
+  /// Uses a fake `sudo` that handles these options like the real one and never prompts.
   @Test
   void throughSudoTheDeadlineIsKeptOnItsSide() throws Exception {
     var sudo = directory.resolve("sudo");

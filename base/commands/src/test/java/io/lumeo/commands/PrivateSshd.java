@@ -9,8 +9,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 
-/// A real sshd on this machine, with keys and a configuration of its own. Several in one directory
-/// let the same client in.
+/// A real local sshd with its own keys and configuration. Servers in one directory accept the same
+/// client.
 final class PrivateSshd implements AutoCloseable {
   private final Path directory;
   private final String name;
@@ -24,15 +24,14 @@ final class PrivateSshd implements AutoCloseable {
     this.process = process;
   }
 
-  /// Starts one that `ssh` will know by this name.
+  /// Starts a server with this `ssh` host alias.
   static PrivateSshd start(Path directory, String name) throws IOException, InterruptedException {
     Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwx------"));
     makeKey(directory.resolve("key"));
     makeKey(directory.resolve(name + ".host_key"));
     int port = freePort();
     var configuration = directory.resolve(name + ".sshd_config");
-    // With SHLVL set bash takes itself for a nested shell, and reads no start-up file of the
-    // machine.
+    // With SHLVL set, bash acts as a nested shell and skips the machine's startup files.
     Files.writeString(
         configuration,
         """
@@ -80,7 +79,7 @@ final class PrivateSshd implements AutoCloseable {
     return name + " " + Files.readString(directory.resolve(name + ".host_key.pub"));
   }
 
-  /// What `ssh_config` has to say of it.
+  /// The server's `ssh_config` entry.
   String entry(Path knownHosts) {
     return """
     Host %1$s
@@ -105,7 +104,7 @@ final class PrivateSshd implements AutoCloseable {
     stop();
   }
 
-  /// What a host does that is shut down.
+  /// Simulates a host shutdown.
   void stop() {
     process.destroy();
   }

@@ -55,7 +55,7 @@ class ShellQuotingIT {
     for (int i = 0; i < 30; i++) {
       arguments.add(word(random));
     }
-    // Each byte is a letter of its own here, so that all of them are tried.
+    // One character per byte, so that every byte value is tested.
     var line = ShellQuoting.line(all(List.of("printf", "%s\\0"), arguments));
     assertThat(run(shell, line)).isEqualTo(zeroEnded(arguments));
   }

@@ -20,8 +20,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Over a real ssh to a real sshd, a private one on this machine with keys and configuration of its
-/// own.
+/// Tests against a real local sshd with its own keys and configuration.
 class SshCommandsIT {
   @TempDir static Path directory;
 
@@ -125,7 +124,7 @@ class SshCommandsIT {
       assertThat(refusal.stderr()).isEqualTo("why\n");
       assertThat(refusal.exit()).isEqualTo(255);
       assertThatThrownBy(() -> asked.run(missing)).isInstanceOf(CommandFailure.NotStarted.class);
-      // Whoever asks again wants to know how it is now.
+      // A repeated command runs again.
       assertThat(asked.run(who).succeeded()).isTrue();
       assertThat(Files.readAllLines(counted)).hasSize(2);
     }
@@ -162,7 +161,7 @@ class SshCommandsIT {
 
   @Test
   void theyAreAskedInTheEnvironmentThatEachWouldHave() throws Exception {
-    // A shell adds where it is.
+    // The shell adds its working directory.
     var environment = Command.of("env");
     var own = Command.of("env").with("MINE", "a 'b'");
     try (var box = box()) {
@@ -185,7 +184,7 @@ class SshCommandsIT {
     }
   }
 
-  /// More than is kept of any command, while it runs.
+  /// Streams more data than the output limit.
   @Test
   void whatIsMuchFlowsThereAndBack() throws Exception {
     var bytes = new byte[3 << 20];
@@ -202,7 +201,7 @@ class SshCommandsIT {
     assertThat(back.toByteArray()).isEqualTo(bytes);
   }
 
-  /// It is found by its argument: it may be ended before it could write down its pid.
+  /// Finds the process by its argument, since it may be killed before it can record its pid.
   @Test
   void oneThatIsLateIsEndedThere() throws Exception {
     var file = Files.createFile(directory.resolve("late")).toString();
@@ -273,7 +272,7 @@ class SshCommandsIT {
     away.close();
   }
 
-  /// Behind one sshd stands another, which only the first is asked to reach.
+  /// The first sshd is a jump host for the second.
   @Test
   void aHostBehindAnotherIsReachedThroughIt() throws Exception {
     try (var inner = PrivateSshd.start(directory, "inner");
@@ -303,7 +302,7 @@ class SshCommandsIT {
   @Test
   void sudoIsAskedThereAndItsRefusalIsNoStart() throws Exception {
     try (var box = box()) {
-      // Where there is no sudo, or it wants a password, nothing is run; where neither is so, it is.
+      // The command runs only if sudo is installed and needs no password.
       try {
         assertThat(box.throughSudo().run(Command.of("echo", "as root")).stdout())
             .isEqualTo("as root\n");

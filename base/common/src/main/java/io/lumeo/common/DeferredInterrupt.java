@@ -1,7 +1,7 @@
 package io.lumeo.common;
 
-/// Clears the thread's interrupt until it is closed. Clean-up must run on an interrupted thread
-/// too, where every command and lock would fail at once.
+/// A scope that clears the thread's interrupt flag and restores it on close. Cleanup must also run
+/// on an interrupted thread, where every command and lock would fail immediately.
 public record DeferredInterrupt(boolean wasInterrupted) implements AutoCloseable {
   public static DeferredInterrupt begin() {
     return new DeferredInterrupt(Thread.interrupted());

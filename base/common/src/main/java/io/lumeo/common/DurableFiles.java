@@ -13,12 +13,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 
-/// File operations whose result survives a power cut once they have returned.
+/// File operations whose result survives a power failure once they have returned.
 public final class DurableFiles {
   private DurableFiles() {}
 
   /// Creates or overwrites a file, never a link. To replace one atomically, write another and
   /// [#rename] it.
+  ///
+  /// @throws IOException if the file is a symbolic link or cannot be written or synced
   public static void write(Path file, byte[] content) throws IOException {
     try (var channel = FileChannel.open(file, CREATE, TRUNCATE_EXISTING, WRITE, NOFOLLOW_LINKS)) {
       for (var rest = ByteBuffer.wrap(content); rest.hasRemaining(); ) {
@@ -29,13 +31,17 @@ public final class DurableFiles {
   }
 
   /// Renames a file atomically, replacing `to`.
+  ///
+  /// @throws IOException if the rename or the directory sync fails
   public static void rename(Path from, Path to) throws IOException {
     Files.move(from, to, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
     forceName(from);
   }
 
-  /// Flushes the directory of a file. Without this, a file that was created or renamed may be gone
-  /// or have its old name after a power cut.
+  /// Syncs the directory of a file. Without this, a power failure may undo the file's creation or
+  /// rename.
+  ///
+  /// @throws IOException if the directory cannot be opened or synced
   public static void forceName(Path file) throws IOException {
     try (var directory = FileChannel.open(file.toAbsolutePath().resolveSibling(""), READ)) {
       directory.force(true);

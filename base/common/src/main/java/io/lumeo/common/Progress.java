@@ -5,23 +5,24 @@ import java.time.Duration;
 /// Progress listener and cancellation signal.
 public interface Progress {
 
-  /// Hears that so much is done.
+  /// Reports progress.
   ///
-  /// @param done of `total`, in whatever unit the work has; `total` 0 when it is not known
+  /// @param done the completed amount, in any unit
+  /// @param total the full amount in the same unit; 0 if unknown
   void report(String what, long done, long total);
 
-  /// Whether to stop at the next place where stopping loses nothing.
+  /// Whether the work should stop at the next safe point.
   boolean isCancelled();
 
   /// The time limit for work that can be killed without loss, such as a check or a trim. Such work
   /// does not poll for cancellation.
   ///
-  /// @param longest the limit if there is no hurry
+  /// @param longest the limit to use unless the monitor has a shorter one
   default Duration atMost(Duration longest) {
     return longest;
   }
 
-  /// Nobody listens and nothing stops it.
+  /// A monitor that ignores reports and never cancels.
   static Progress none() {
     return new Progress() {
       @Override

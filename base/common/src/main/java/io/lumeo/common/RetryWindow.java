@@ -6,13 +6,13 @@ import java.util.concurrent.locks.LockSupport;
 /// A polling loop with a deadline, for events without notification, such as the release of another
 /// process's file lock: the kernel offers no timed wait.
 ///
-/// For one thread and one wait, which starts at construction.
+/// Single-use; the timeout starts at construction.
 public final class RetryWindow {
   private final long endNanos;
   private final Duration pause;
 
-  /// @param longest after which one gives up
-  /// @param pause between two looks
+  /// @param longest the total time to keep retrying
+  /// @param pause the delay between attempts
   public RetryWindow(Duration longest, Duration pause) {
     this.endNanos = System.nanoTime() + longest.toNanos();
     this.pause = pause;

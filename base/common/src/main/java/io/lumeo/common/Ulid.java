@@ -16,14 +16,17 @@ public record Ulid(String text) {
   private static final int RANDOM_LETTERS = 16;
   private static final int BITS = 5;
 
-  /// Checks its form.
+  /// Validates the text.
+  ///
+  /// @throws IllegalArgumentException if it is not a ULID
   public Ulid {
     if (!isOne(text)) {
       throw new IllegalArgumentException("'" + text + "' is not a ULID");
     }
   }
 
-  /// A new one of that moment, to the millisecond. What is before 1970 is as of then.
+  /// Generates a ULID with this timestamp, truncated to milliseconds. Times before 1970 are
+  /// clamped.
   public static Ulid at(Instant moment, RandomGenerator random) {
     long millis = Math.clamp(moment.toEpochMilli(), 0, LATEST_MILLIS);
     var letters = new StringBuilder();
@@ -36,12 +39,12 @@ public record Ulid(String text) {
     return new Ulid(letters.toString());
   }
 
-  /// Whether that is one.
+  /// Whether the text is a valid ULID.
   public static boolean isOne(String text) {
     return FORM.matcher(text).matches();
   }
 
-  /// When it was made.
+  /// The embedded creation time.
   public Instant moment() {
     long millis = 0;
     for (int i = 0; i < TIME_LETTERS; i++) {
@@ -50,7 +53,7 @@ public record Ulid(String text) {
     return Instant.ofEpochMilli(millis);
   }
 
-  /// The one that sorts right after it.
+  /// The next ULID in sort order.
   public Ulid next() {
     int last = text.length() - 1;
     while (text.charAt(last) == 'Z') {

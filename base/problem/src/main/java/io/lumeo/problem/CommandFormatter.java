@@ -1,6 +1,6 @@
 package io.lumeo.problem;
 
-/// Spells a remedy as a command line. The CLI module provides this service; no other module knows
+/// Formats a remedy as a command line. The CLI module provides this service; no other module knows
 /// the syntax of Lumeo's commands. Implementations must be thread-safe.
 public interface CommandFormatter {
   /// The command line, quoted for a shell.

@@ -33,7 +33,7 @@ public final class MessageCatalog {
         .toList();
   }
 
-  /// What is wrong, in one line.
+  /// The one-line description of the problem.
   public static String title(ProblemCode code, Map<String, String> arguments) {
     var template =
         find(code, "stopped")

@@ -6,7 +6,7 @@ import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/// Something that is wrong: the result of a health check, the content of an alert, an entry of a
+/// A detected problem: the result of a health check, the content of an alert, an entry of a
 /// cluster's status, or an error. Programs decide by its code and arguments, never by its text.
 /// Immutable.
 ///

@@ -194,7 +194,7 @@ public enum ProblemCode {
 
   EVENT(Category.EVENT, INFO, null);
 
-  /// Where a code is reported.
+  /// The context in which a code is reported.
   public enum Category {
     /// A condition with an alert rule; reported by the doctor and the agent.
     ALERT,

@@ -7,7 +7,8 @@ public interface ProblemSource {
   /// The code, the message without its remedies, and the remedies.
   Problem problem();
 
-  /// The problem of any failure. An exception that is no `ProblemSource` counts as an I/O error.
+  /// Converts any failure to a problem. An exception that is not a `ProblemSource` counts as an I/O
+  /// error.
   static Problem problemOf(Throwable failure) {
     return failure instanceof ProblemSource source
         ? source.problem()

@@ -42,7 +42,7 @@ public record ProblemView(
         problem.remedies().stream().map(RemedyStep::of).toList());
   }
 
-  /// The same line as [Problem#message].
+  /// A one-line summary, identical to [Problem#message].
   public String message() {
     return Stream.concat(
             Stream.of(detail.isEmpty() ? title : detail), remedies.stream().map(RemedyStep::text))

@@ -74,7 +74,7 @@ public record Remedy(
 
   /// The [#text], with a shell comment if the command changes nothing.
   public String line() {
-    return kind == Kind.LOOK ? text() + " # only looks" : text();
+    return kind == Kind.LOOK ? text() + " # read-only" : text();
   }
 
   /// Whether the instruction ends with the command, which can then be shown on a line of its own.

@@ -4,14 +4,14 @@ import java.util.Locale;
 
 /// The severity of a problem, in ascending order.
 public enum Severity {
-  /// A note: worth knowing, and nothing breaks by it alone.
+  /// Informational; harmless on its own.
   INFO,
-  /// Within days: a ticket.
+  /// Requires action within days (a ticket).
   WARNING,
-  /// Now: a page. Never held back to be grouped.
+  /// Requires immediate action (a page). Never delayed for grouping.
   CRITICAL;
 
-  /// As messages and labels write it: `info`, `warning`, `critical`.
+  /// The name in messages and labels: `info`, `warning`, `critical`.
   public String word() {
     return name().toLowerCase(Locale.ROOT);
   }

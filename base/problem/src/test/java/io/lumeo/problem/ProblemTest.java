@@ -57,7 +57,7 @@ class ProblemTest {
                 .withOptions(List.of("--sudo"))
                 .mapArguments(it -> "ssh db1 " + it)
                 .line())
-        .isEqualTo("ssh db1 lvs # only looks");
+        .isEqualTo("ssh db1 lvs # read-only");
   }
 
   @Test

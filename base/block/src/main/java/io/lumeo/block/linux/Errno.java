@@ -1,6 +1,6 @@
 package io.lumeo.block.linux;
 
-/// The error numbers of Linux that we tell apart, and their names for messages.
+/// The Linux error numbers that Lumeo handles, and their descriptions.
 public final class Errno {
   public static final int ENOENT = 2;
   public static final int EINTR = 4;
@@ -30,7 +30,7 @@ public final class Errno {
 
   private Errno() {}
 
-  /// The name as in the manual pages, with a few words for those a user is likely to meet.
+  /// A short description with the symbolic name; only the number for uncommon errors.
   public static String describe(int errno) {
     return switch (errno) {
       case 1 -> "not permitted (EPERM)";
@@ -43,20 +43,20 @@ public final class Errno {
       case 12 -> "out of memory (ENOMEM)";
       case EACCES -> "permission denied (EACCES)";
       case EBUSY -> "in use (EBUSY)";
-      case EEXIST -> "exists already (EEXIST)";
+      case EEXIST -> "already exists (EEXIST)";
       case ENODEV -> "no such device (ENODEV)";
       case 20 -> "not a directory (ENOTDIR)";
       case EISDIR -> "is a directory (EISDIR)";
       case EINVAL -> "invalid argument (EINVAL)";
       case ENFILE, 24 -> "too many open files (EMFILE)";
       case 26 -> "in use by a running program (ETXTBSY)";
-      case EFBIG -> "larger than the file system allows (EFBIG)";
+      case EFBIG -> "file too large (EFBIG)";
       case ENOSPC -> "no space left (ENOSPC)";
       case EROFS -> "read-only file system (EROFS)";
-      case ENAMETOOLONG -> "longer than a path can be (ENAMETOOLONG)";
-      case ENOSYS -> "not known to this kernel (ENOSYS)";
+      case ENAMETOOLONG -> "file name too long (ENAMETOOLONG)";
+      case ENOSYS -> "not implemented by this kernel (ENOSYS)";
       case 40 -> "too many symbolic links (ELOOP)";
-      case EOPNOTSUPP -> "not supported here (EOPNOTSUPP)";
+      case EOPNOTSUPP -> "operation not supported (EOPNOTSUPP)";
       case ESTALE -> "stale file handle (ESTALE)";
       case 121 -> "remote input/output error (EREMOTEIO)";
       case EDQUOT -> "disk quota exceeded (EDQUOT)";

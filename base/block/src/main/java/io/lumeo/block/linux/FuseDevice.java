@@ -15,14 +15,14 @@ import java.lang.foreign.SymbolLookup;
 import java.nio.file.Path;
 import java.util.List;
 
-/// The descriptor through which the kernel sends the requests of one FUSE mount. libfuse only
-/// mounts: by itself for root, and through `fusermount3` for others.
+/// The `/dev/fuse` channel of one FUSE mount. libfuse is used only to mount: directly for root, and
+/// through `fusermount3` for other users.
 ///
-/// One thread reads; any may write and [#wake]. It is closed when all others have returned.
-/// Segments must be native.
+/// One thread reads; any thread may write and [#wake]. Close it only after all other calls have
+/// returned. Segments must be native.
 @SuppressWarnings("restricted")
 public final class FuseDevice implements Closeable {
-  /// Version 3.17 of libfuse changed the number.
+  /// libfuse 3.17 changed the soname.
   private static final List<String> LIBRARIES = List.of("libfuse3.so.4", "libfuse3.so.3");
 
   private static final int F_SETFL = 4;
@@ -44,7 +44,7 @@ public final class FuseDevice implements Closeable {
 
   private final int descriptor;
 
-  /// Closing a descriptor would not end a call that waits for it; an event does.
+  /// An eventfd that wakes the reader, which closing the descriptor would not do.
   private final int event;
 
   private final MemorySegment polled = Arena.ofAuto().allocate(POLLFD, 2);
@@ -60,11 +60,11 @@ public final class FuseDevice implements Closeable {
     polled.set(JAVA_SHORT, POLLFD.byteSize() + EVENTS, POLLIN);
   }
 
-  /// Mounts a file system whose requests wait until they are read here.
+  /// Mounts a file system. Its requests block until they are read from this device.
   ///
   /// @param options as for `mount -o`
-  /// @throws StorageException.Unsupported without libfuse
-  /// @throws StorageException.Failed if it is not mounted; libfuse has printed why
+  /// @throws StorageException.Unsupported if libfuse is not installed
+  /// @throws StorageException.Failed if mounting fails; libfuse prints the reason
   public static FuseDevice mount(Path directory, String options) throws IOException {
     var openChannel = library().findOrThrow("fuse_open_channel");
     try (var arena = Arena.ofConfined()) {
@@ -72,15 +72,18 @@ public final class FuseDevice implements Closeable {
       int descriptor = Linux.call(openChannel, path, arena.allocateFrom(options).address(), 0, 0);
       if (descriptor < 0) {
         throw new StorageException.Failed(
-            "nothing could be mounted at %s; it takes the package fuse3, and the right to write that directory and /dev/fuse"
+            ("cannot mount at %s; mounting requires the package fuse3 and write access to"
+                + " that directory and to /dev/fuse")
                 .formatted(directory));
       }
       return new FuseDevice(descriptor);
     }
   }
 
-  /// Waits for a request, and answers its length in bytes: 0 once the file system is unmounted, or
-  /// after [#wake].
+  /// Waits for a request and reads it.
+  ///
+  /// @return its length in bytes; 0 after an unmount or [#wake]
+  /// @throws IOException if polling or reading fails
   public int read(MemorySegment target) throws IOException {
     while (!woken) {
       long count = Linux.callForLong(READ, descriptor, target, target.byteSize(), 0);
@@ -96,7 +99,9 @@ public final class FuseDevice implements Closeable {
     return 0;
   }
 
-  /// Sends one whole reply. It is no error if nobody waits for it any more.
+  /// Sends one complete reply. A reply to an abandoned request is ignored.
+  ///
+  /// @throws IOException if the kernel rejects the reply
   public void write(MemorySegment reply) throws IOException {
     long count = Linux.callForLong(WRITE, descriptor, reply, reply.byteSize(), 0);
     if (count != -Errno.ENOENT && count != -Errno.ENODEV) {
@@ -104,7 +109,9 @@ public final class FuseDevice implements Closeable {
     }
   }
 
-  /// Ends the [#read] that waits, and all later ones.
+  /// Causes the pending [#read] and all later ones to return 0.
+  ///
+  /// @throws IOException if the eventfd cannot be written
   public void wake() throws IOException {
     woken = true;
     try (var arena = Arena.ofConfined()) {
@@ -113,7 +120,7 @@ public final class FuseDevice implements Closeable {
     }
   }
 
-  /// Fails all requests, now and later. It does not unmount.
+  /// Fails all pending and future requests. Does not unmount.
   @Override
   public void close() throws IOException {
     check("close", Math.min(Linux.close(descriptor), Linux.close(event)));
@@ -124,11 +131,11 @@ public final class FuseDevice implements Closeable {
       try {
         return SymbolLookup.libraryLookup(name, Arena.global());
       } catch (IllegalArgumentException notInstalled) {
-        // The next may be.
+        // Try the next name.
       }
     }
     throw new StorageException.Unsupported(
-        "mounting takes libfuse 3, which is not installed; install the package fuse3");
+        "mounting requires libfuse 3, which is not installed; install the package fuse3");
   }
 
   private static long check(String verb, long result) throws IOException {

@@ -13,20 +13,20 @@ import java.lang.invoke.MethodHandle;
 import java.util.List;
 import java.util.Optional;
 
-/// The matrix product over GF(2^8) of Intel's Storage Acceleration Library. Thread-safe.
+/// Multiplies matrices over GF(2^8) with Intel's Storage Acceleration Library (ISA-L). Thread-safe.
 ///
-/// Its usual entry takes an array of pointers to the sources, which cannot point into the heap, and
-/// copying them costs as much as the product. So the sources are added one by one, from where they
-/// are, to native sums that stay in the processor's cache. Only those are copied.
+/// The library's main entry point takes an array of source pointers, which cannot point into the
+/// heap, and copying the sources costs as much as the multiplication. So each source is read in
+/// place and added to native accumulators that stay in the CPU cache. Only those are copied.
 @SuppressWarnings("restricted")
 public final class IsaL {
   private static final String LIBRARY = "libisal.so.2";
 
-  /// Also keeps a call to microseconds: no garbage is collected while it reads the heap.
+  /// Also limits a call to microseconds: garbage collection is blocked while it reads the heap.
   private static final int PIECE_BYTES = 16 << 10;
 
-  /// From one sum to the next. At a multiple of 4 KiB the processor would take each read of one for
-  /// a read of what it has just written to the last, and wait.
+  /// The distance between accumulators. A multiple of 4 KiB would stall loads through 4K aliasing
+  /// with the preceding stores.
   private static final long STRIDE_BYTES = PIECE_BYTES + 21 * 64;
 
   /// Copying them is faster than `fill`.
@@ -53,7 +53,7 @@ public final class IsaL {
     addSource = library.findOrThrow("ec_encode_data_update");
   }
 
-  /// The library, if it is installed.
+  /// Loads the library; empty if it is not installed.
   public static Optional<IsaL> load() {
     try {
       return Optional.of(new IsaL(SymbolLookup.libraryLookup(LIBRARY, Arena.global())));
@@ -62,17 +62,17 @@ public final class IsaL {
     }
   }
 
-  /// Makes each target the sum of the sources, multiplied by its row of the matrix.
+  /// Sets each target to the linear combination of the sources given by its row of the matrix.
   ///
-  /// @param matrix row after row: one for each target, with a coefficient for each source
+  /// @param matrix in row-major order: one row per target, one coefficient per source
   /// @param targets at least one, each as long as every source
-  /// @throws IllegalArgumentException if the matrix has another size
+  /// @throws IllegalArgumentException if the matrix has the wrong size
   public void multiply(byte[] matrix, List<MemorySegment> sources, List<MemorySegment> targets) {
     int columns = sources.size();
     int rows = targets.size();
     if (matrix.length == 0 || matrix.length != rows * columns) {
       throw new IllegalArgumentException(
-          "%d coefficients are not %d rows of %d".formatted(matrix.length, rows, columns));
+          "the matrix has %d coefficients, expected %d rows of %d".formatted(matrix.length, rows, columns));
     }
     try (var arena = Arena.ofConfined()) {
       var tables = arena.allocate((long) matrix.length * TABLE_BYTES_PER_COEFFICIENT);

@@ -12,21 +12,19 @@ import java.lang.foreign.MemorySegment;
 import java.lang.foreign.StructLayout;
 import java.lang.invoke.MethodHandle;
 
-/// The Linux calls that a file device is made of.
+/// Bindings to the Linux system calls that file devices need.
 ///
-/// Every method answers as the kernel itself does: zero or more on success, `-errno` on failure
-/// (see [Errno]). Constants are those of `asm-generic`, which x86-64 and aarch64 share for all that
-/// is used here. Segments must be native; their whole length is the length of the I/O.
+/// Every method follows the kernel's convention: zero or more on success, `-errno` on failure (see
+/// [Errno]). Constants come from `asm-generic`; those used here are the same on x86-64 and aarch64.
+/// Segments must be native, and their length is the length of the I/O.
 ///
-/// None of the calls is `critical`: each can sleep in the kernel, and a sleeping critical call
-/// would hold up the garbage collector. A virtual thread that makes one keeps its carrier
-/// meanwhile.
+/// No call is `critical`: each can sleep in the kernel, which would block the garbage collector. A
+/// call pins the carrier of a virtual thread.
 ///
-/// [#pread] and [#pwrite] go on when a signal interrupts them; the others answer `-EINTR`.
+/// [#pread] and [#pwrite] are retried if a signal interrupts them; the others return `-EINTR`.
 ///
-/// **The fast path.** Asking for `errno` costs an allocation and a copy. [#pread] and [#pwrite] are
-/// first made without it; only when they answer less than was asked are they repeated with it,
-/// which positional I/O permits.
+/// **Fast path.** Capturing `errno` costs an allocation and a copy. [#pread] and [#pwrite] first
+/// run without it and are repeated with it only if they fail, which is safe for positional I/O.
 @SuppressWarnings("restricted")
 public final class Linux {
   public static final int O_RDONLY = 0;
@@ -101,7 +99,7 @@ public final class Linux {
 
   private Linux() {}
 
-  /// Opens `path`; answers the descriptor. `mode` counts only when `flags` hold [#O_CREAT].
+  /// Opens `path` and returns the descriptor. `mode` applies only with [#O_CREAT].
   public static int open(String path, int flags, int mode) {
     try (var arena = Arena.ofConfined()) {
       return call(OPEN, arena.allocateFrom(path).address(), flags, mode, 0);
@@ -112,12 +110,12 @@ public final class Linux {
     return call(CLOSE, descriptor, 0, 0, 0);
   }
 
-  /// Makes `target` another name of `source`, closing in the same instant what `target` was.
+  /// Atomically closes `target` and turns it into a duplicate of `source`.
   public static int dup3(int source, int target) {
     return call(DUP3, source, target, O_CLOEXEC, 0);
   }
 
-  /// Reads at `offset`; answers the byte count, which may be less than asked.
+  /// Reads at `offset` and returns the byte count, which may be short.
   public static long pread(int descriptor, MemorySegment target, long offset) {
     try {
       long count = (long) PREAD_FAST.invokeExact(descriptor, target, target.byteSize(), offset);
@@ -127,7 +125,7 @@ public final class Linux {
     }
   }
 
-  /// Writes at `offset`; answers the byte count, which may be less than asked.
+  /// Writes at `offset` and returns the byte count, which may be short.
   public static long pwrite(int descriptor, MemorySegment source, long offset) {
     try {
       long count = (long) PWRITE_FAST.invokeExact(descriptor, source, source.byteSize(), offset);
@@ -139,12 +137,13 @@ public final class Linux {
     }
   }
 
-  /// As [#pread], but answers `-EAGAIN` or fewer bytes where the page cache does not hold them all.
+  /// Like [#pread], but returns `-EAGAIN` or a short count if the data is not all in the page
+  /// cache.
   public static long preadNoWait(int descriptor, MemorySegment target, long offset) {
     return vectored(Deferred.PREADV2, descriptor, target, offset, RWF_NOWAIT);
   }
 
-  /// As [#pwrite], and what was written is durable on return.
+  /// Like [#pwrite], but the data is durable on return.
   public static long pwriteDurably(int descriptor, MemorySegment source, long offset) {
     return vectored(Deferred.PWRITEV2, descriptor, source, offset, RWF_DSYNC);
   }
@@ -152,7 +151,7 @@ public final class Linux {
   private static long vectored(
       MethodHandle call, int descriptor, MemorySegment segment, long offset, int flags) {
     try (var arena = Arena.ofConfined()) {
-      // One allocation for both, as this is on the way of every quick read.
+      // One allocation for both, because this is the hot path of non-blocking reads.
       var both = arena.allocate(IOVEC_AND_STATE);
       var vector = both.asSlice(0, IOVEC.byteSize());
       var state = both.asSlice(IOVEC.byteSize(), CALL_STATE.byteSize());
@@ -177,8 +176,8 @@ public final class Linux {
     return call(FALLOCATE, descriptor, mode, offset, lengthBytes);
   }
 
-  /// Answers the offset found: with [#SEEK_DATA] of the next data, with [#SEEK_HOLE] of the next
-  /// hole, at or after `offset`; `-ENXIO` if there is none.
+  /// Returns the offset of the next data ([#SEEK_DATA]) or hole ([#SEEK_HOLE]) at or after
+  /// `offset`; `-ENXIO` if there is none.
   public static long lseek(int descriptor, long offset, int whence) {
     return callForLong(LSEEK, descriptor, MemorySegment.ofAddress(offset), whence, 0);
   }
@@ -187,7 +186,7 @@ public final class Linux {
     return call(FLOCK, descriptor, operation, 0, 0);
   }
 
-  /// Calls a function that returns an `int`: the upper half of its register means nothing.
+  /// Calls a function that returns an `int`; the upper half of the register is undefined.
   static int call(MemorySegment function, long first, long second, long third, long fourth) {
     try (var arena = Arena.ofConfined()) {
       var state = arena.allocate(CALL_STATE);
@@ -225,8 +224,7 @@ public final class Linux {
     return result >= 0 ? result : -state.get(JAVA_INT, ERRNO);
   }
 
-  /// The handles throw nothing of their own: what arrives is a caller's misuse of a segment or the
-  /// machine's end.
+  /// Downcalls throw no checked exceptions, so the failure is a misused segment or a JVM error.
   static RuntimeException impossible(Throwable failure) {
     return switch (failure) {
       case RuntimeException unchecked -> unchecked;

@@ -10,7 +10,7 @@ import java.util.concurrent.Executors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// With a named pipe in the place of the kernel; `MountedFilesIT` has the real one.
+/// Uses a named pipe instead of the kernel; `MountedFilesIT` uses a real mount.
 class FuseDeviceTest {
   @Test
   void aReaderGetsWhatIsWrittenUntilItIsWoken(@TempDir Path directory) throws Exception {

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// The library's product, beside one that is computed bit by bit.
+/// Compares the library's product with a bitwise reference implementation.
 class IsaLIT {
   private static final int POLYNOMIAL = 0x11d;
   private static final int ROWS = 2;
@@ -20,7 +20,7 @@ class IsaLIT {
   private final IsaL library =
       IsaL.load().orElseThrow(() -> new AssertionError("install libisal2"));
 
-  /// Less than a vector, one piece, and several with a rest.
+  /// Less than a vector, one chunk, and several chunks with a remainder.
   @ParameterizedTest
   @ValueSource(ints = {1, 16_384, 40_001})
   void eachTargetBecomesTheSumOfTheSourcesTimesItsRow(int lengthBytes) {
@@ -47,7 +47,7 @@ class IsaLIT {
     var sources = segments(new byte[COLUMNS][1]);
     var targets = segments(new byte[ROWS][1]);
     assertThatThrownBy(() -> library.multiply(new byte[5], sources, targets))
-        .hasMessage("5 coefficients are not 2 rows of 3");
+        .hasMessage("the matrix has 5 coefficients, expected 2 rows of 3");
   }
 
   private static byte[][] filled(Random random, int count, int lengthBytes) {

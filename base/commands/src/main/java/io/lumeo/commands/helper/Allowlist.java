@@ -22,24 +22,24 @@ import java.util.stream.Stream;
 /// Key files must be in `/etc/cryptsetup-keys.d`, as for systemd. An arbitrary key path would let a
 /// client test guesses at the content of root's files.
 public final class Allowlist {
-  /// Where the helper keeps backups of groups' metadata; its own, so that nobody can put a link in
-  /// their place.
+  /// The directory for backups of volume group metadata. The helper owns it, so clients cannot
+  /// plant links there.
   public static final String BACKUPS = "/var/lib/lumeo-helper/vgcfg";
 
-  /// Where snapshots are mounted for inspection.
+  /// The directory in which snapshots are mounted for inspection.
   public static final String INSPECTIONS = "/run/lumeo-helper/inspect";
 
-  /// The settings that every call of LVM carries, and the only ones.
+  /// The only LVM settings that are allowed; every LVM command passes them.
   private static final String CONFIG =
       "log/prefix=\"\" log/command_names=0 global/suffix=0 global/units=\"b\""
           + " report/time_format=\"%s\" report/buffered=1";
 
   private static final String NAME = "[A-Za-z0-9+_.][A-Za-z0-9+_.-]*+";
 
-  /// The name of a group or volume in that of its device, where dashes are doubled.
+  /// A volume group or volume name within a device-mapper name, where dashes are doubled.
   private static final String PART_OF_NAME = "(?:[A-Za-z0-9+_.]|--)++";
 
-  /// The parts of a path, none of which is `..`.
+  /// Path components other than `.` and `..`.
   private static final String PARTS = "(?:/(?!\\.\\.?(?:/|$))[^/]++)++";
 
   private static final String PLAN = "[0-9A-Z]{26}";
@@ -65,7 +65,7 @@ public final class Allowlist {
     types.put("NAME", NAME);
     types.put("VOLUME", NAME + "/" + NAME);
     types.put("DEVICE", "/dev(?!/(?:shm|mqueue|fd)(?:/|$))" + PARTS);
-    types.put("PLACE", "/|" + PARTS);
+    types.put("MOUNT_POINT", "/|" + PARTS);
     types.put("TAG", "[A-Za-z0-9+_./=!:&#-]{1,1024}");
     types.put("FIELDS", "[a-z_,]++");
     types.put("SETTING", "[a-z]++/[a-z_]++");
@@ -79,18 +79,18 @@ public final class Allowlist {
     types.put("UNLOCKED", "(?:" + PART_OF_NAME + "-){2}crypt");
     types.put("INSPECTED_UNLOCKED", "lumeo-verify-" + PLAN);
     types.put("INSPECTION", INSPECTIONS + "/" + PLAN);
-    types.put("INSIDE", "\\." + PARTS);
+    types.put("RELATIVE_PATH", "\\." + PARTS);
     types.put("ENTRY", Pattern.quote("%p\\0%y\\0%l\\0"));
     types.put("MOUNT_SCRIPT", Pattern.quote(MountSandbox.MOUNT_SCRIPT));
     types.put("RANGE_SCRIPT", Pattern.quote(MountSandbox.RANGE_SCRIPT));
     types.put("FREEZE_SCRIPT", Pattern.quote(FileSystemFreeze.SCRIPT));
     types.put("MODE", "r[ow]");
     types.put("ATTACHED", INSPECTIONS + "/" + PLAN + "-volume");
-    types.put("SHOWN", INSPECTIONS + "/" + PLAN + "-volume/" + PLAN + "-volume");
-    types.put("SERVED", "nbd\\+unix:///[A-Za-z0-9._~%-]++\\?socket=" + PARTS);
+    types.put("NBD_FILE", INSPECTIONS + "/" + PLAN + "-volume/" + PLAN + "-volume");
+    types.put("NBD_URI", "nbd\\+unix:///[A-Za-z0-9._~%-]++\\?socket=" + PARTS);
     types.put("INSPECTED", "ext[234]|xfs");
     types.put(
-        "SAFELY",
+        "SAFE_OPTIONS",
         "nosuid,nodev,noexec,nosymfollow(?:,(?:ro|errors=remount-ro|noload|nouuid|norecovery))*+");
     types.put("MESSAGE", "(?:reserve|release)_metadata_snap");
     types.put("TARGET", "(?=.*-tpool$)" + NAME);
@@ -113,7 +113,7 @@ public final class Allowlist {
       lvm fullreport --config {CONFIG} [-qq|--all|--foreign|--reportformat json|--configreport {FIELDS} -o {FIELDS}]*
       lvm pvs --config {CONFIG} -a --noheadings -o {FIELDS}
       lvm lvmconfig --type full --config global{} [--metadataprofile {NAME}]* {SETTING}+
-      [sh -c {FREEZE_SCRIPT} sh {PLACE}]* lvm lvcreate --config {CONFIG} [-y|-An|-s|-T|-Wy|-ky|-kn|-K|-pr|-l {NUMBER}|-V {SIZE}|-L {SIZE}|-n {NAME}|-c {SIZE}|--thinpool {VOLUME}|--thinpool {NAME}|--type thin|--type thin-pool|--metadataprofile {NAME}|--discards {NAME}|--addtag {TAG}]* [{VOLUME}|{NAME}|{DEVICE}]*
+      [sh -c {FREEZE_SCRIPT} sh {MOUNT_POINT}]* lvm lvcreate --config {CONFIG} [-y|-An|-s|-T|-Wy|-ky|-kn|-K|-pr|-l {NUMBER}|-V {SIZE}|-L {SIZE}|-n {NAME}|-c {SIZE}|--thinpool {VOLUME}|--thinpool {NAME}|--type thin|--type thin-pool|--metadataprofile {NAME}|--discards {NAME}|--addtag {TAG}]* [{VOLUME}|{NAME}|{DEVICE}]*
       lvm lvextend --config {CONFIG} [-l {NUMBER}|--poolmetadatasize {SIZE}]* {VOLUME} [{DEVICE}]*
       lvm lvremove --config {CONFIG} -y {VOLUME}
       lvm lvrename --config {CONFIG} {NAME} {NAME} {NAME}
@@ -151,15 +151,15 @@ public final class Allowlist {
       head -v -c 2048 -- {DEVICE}+
       dumpe2fs -h {DEVICE}
       find {DEVICE}+ -maxdepth 0 -print -exec dumpe2fs -h {} ;
-      find {PLACE}+ -maxdepth 0 -print -exec xfs_spaceman -c info {} ;
-      xfs_spaceman -c info {PLACE}
+      find {MOUNT_POINT}+ -maxdepth 0 -print -exec xfs_spaceman -c info {} ;
+      xfs_spaceman -c info {MOUNT_POINT}
       find {DEVICE}+ -maxdepth 0 -print -exec xfs_info {} ;
       xfs_info {DEVICE}
       resize2fs -V
       resize2fs {DEVICE}
       xfs_growfs -V
-      xfs_growfs {PLACE}
-      fstrim -v {PLACE}
+      xfs_growfs {MOUNT_POINT}
+      fstrim -v {MOUNT_POINT}
       e2fsck -V
       e2fsck -fn {CONTENT}
       e2fsck -f -p {DEVICE}
@@ -191,14 +191,14 @@ public final class Allowlist {
       rmdir {INSPECTION}
       partx --raw --noheadings --output NR,START,SECTORS,TYPE - {DEVICE}
       blkid -p -O {NUMBER} -S {NUMBER} -o export -- {DEVICE}
-      unshare --mount --propagation slave sh -c {MOUNT_SCRIPT} sh tmpfs {SAFELY} none {INSPECTION} true
-      unshare --mount --propagation slave sh -c {MOUNT_SCRIPT} sh {INSPECTED} {SAFELY} {CONTENT} {INSPECTION} true
-      unshare --mount --propagation slave sh -c {MOUNT_SCRIPT} sh {INSPECTED} {SAFELY} {CONTENT} {INSPECTION} find {INSIDE}+ -maxdepth 0 -printf {ENTRY}
-      unshare --mount --propagation slave sh -c {MOUNT_SCRIPT} sh {INSPECTED} {SAFELY} {CONTENT} {INSPECTION} sha256sum -- {INSIDE}+
+      unshare --mount --propagation slave sh -c {MOUNT_SCRIPT} sh tmpfs {SAFE_OPTIONS} none {INSPECTION} true
+      unshare --mount --propagation slave sh -c {MOUNT_SCRIPT} sh {INSPECTED} {SAFE_OPTIONS} {CONTENT} {INSPECTION} true
+      unshare --mount --propagation slave sh -c {MOUNT_SCRIPT} sh {INSPECTED} {SAFE_OPTIONS} {CONTENT} {INSPECTION} find {RELATIVE_PATH}+ -maxdepth 0 -printf {ENTRY}
+      unshare --mount --propagation slave sh -c {MOUNT_SCRIPT} sh {INSPECTED} {SAFE_OPTIONS} {CONTENT} {INSPECTION} sha256sum -- {RELATIVE_PATH}+
       mkdir -p -m 700 {ATTACHED}
-      nbdfuse {SHOWN} {SERVED}
-      losetup --find --show {SHOWN}
-      losetup --find --show --sector-size {NUMBER} {SHOWN}
+      nbdfuse {NBD_FILE} {NBD_URI}
+      losetup --find --show {NBD_FILE}
+      losetup --find --show --sector-size {NUMBER} {NBD_FILE}
       losetup --find --show --sector-size {NUMBER} {VOLUME_DEVICE}
       losetup --noheadings --output NAME --associated {VOLUME_DEVICE}
       losetup --noheadings --list --output NAME,BACK-FILE
@@ -224,7 +224,7 @@ public final class Allowlist {
             + line.replace("{CONTENT}", MountSandbox.RANGE));
   }
 
-  /// Whether the helper runs it.
+  /// Whether the helper may run the command.
   public static boolean allows(Command command) {
     return command.environment().isEmpty()
         && command.streams().equals(Command.Streams.NONE)
@@ -232,7 +232,7 @@ public final class Allowlist {
         && PATTERNS.stream().anyMatch(pattern -> pattern.allows(command.arguments()));
   }
 
-  /// The one thing that may be written: a profile that says when a pool grows, and nothing else.
+  /// The only content that a client may write is a profile with auto-extend settings.
   private static boolean isProfile(Command command) {
     var input = command.input();
     return input != null

@@ -11,18 +11,18 @@ import java.util.regex.Pattern;
 /// lvm lvremove {CONFIG} [-y]* {LV}+
 /// ```
 ///
-/// A word matches itself. `{TYPE}` matches any word of that type, `{TYPE}+` one or more. Brackets
-/// hold alternatives of one or more words, repeated any number of times. Whole words are matched
-/// left to right without backtracking, so patterns are easy to audit.
+/// A literal matches itself. `{TYPE}` matches any argument of that type, `{TYPE}+` one or more.
+/// Brackets contain alternatives of one or more arguments, repeated any number of times. Whole
+/// arguments are matched left to right without backtracking, so patterns are easy to audit.
 final class CommandPattern {
-  /// Takes words from a position on, and says where it ended; -1 if they do not fit.
+  /// Consumes arguments from an index and returns the next index, or -1 if they do not match.
   private interface Part {
     int match(List<String> words, int from);
   }
 
   private final List<Part> parts = new ArrayList<>();
 
-  /// @param types what the names in braces stand for
+  /// @param types the pattern for each name in braces
   CommandPattern(String line, Map<String, Pattern> types) {
     var rest = line.strip();
     while (!rest.isEmpty()) {
@@ -48,7 +48,7 @@ final class CommandPattern {
     }
     var type = types.get(word.substring(1, word.length() - 1));
     if (type == null) {
-      throw new IllegalArgumentException("no type " + word);
+      throw new IllegalArgumentException("unknown type " + word);
     }
     return (words, from) ->
         from < words.size() && type.matcher(words.get(from)).matches() ? from + 1 : -1;

@@ -8,10 +8,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /// Restricts the helper's `cryptsetup` to LVM volumes, and formatting to blank ones. Checking the
-/// path is not enough: a disk has many, and formatting destroys its data.
+/// path is not enough: a disk has many paths, and formatting destroys its data.
 ///
-/// @param commands what runs `blkid`
-/// @param devices where the kernel describes block devices, each by its number
+/// @param commands runs `blkid`
+/// @param devices the sysfs directory that lists block devices by number
 record EncryptableVolumes(Commands commands, Path devices) {
   private static final int NOTHING_FOUND = 2;
 

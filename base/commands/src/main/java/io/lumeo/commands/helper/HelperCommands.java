@@ -17,16 +17,15 @@ import java.nio.channels.SocketChannel;
 import java.nio.file.Path;
 
 /// Runs allowlisted programs as root through the [helper][HelperServer], and all others, such as a
-/// policy's hooks, with the rights of this process.
+/// policy's hooks, with the privileges of this process.
 ///
-/// Safe for use by several threads. A thread that is interrupted hangs up, and the helper ends the
-/// command.
+/// Thread-safe. An interrupt closes the connection, and the helper then terminates the command.
 public final class HelperCommands implements Commands {
   private final Path socket;
   private final Commands others;
 
-  /// @param socket where the helper listens
-  /// @param others runs what the helper does not
+  /// @param socket the helper's Unix socket
+  /// @param others runs commands that are not allowlisted
   public HelperCommands(Path socket, Commands others) {
     this.socket = socket;
     this.others = others;
@@ -56,12 +55,14 @@ public final class HelperCommands implements Commands {
     } catch (IOException e) {
       if (isAsked) {
         throw new CommandFailure.Unreachable(
-            "the helper hung up before %s ended: %s; see 'systemctl status lumeo-helper'"
+            ("the helper closed the connection before %s finished: %s; see 'systemctl"
+                + " status lumeo-helper'")
                 .formatted(command, e.getMessage()),
             e);
       }
       throw new CommandFailure.NotStarted(
-          "%s needs root's rights, and the helper does not answer at %s: %s; start lumeo-helper"
+          ("%s requires root privileges, but the helper is not reachable at %s: %s; start"
+              + " lumeo-helper")
               .formatted(command, socket, e.getMessage()),
           e);
     }

@@ -48,10 +48,10 @@ final class HelperProtocol {
     out.flush();
   }
 
-  /// @throws IOException if it is no command, or larger than any that is run
+  /// @throws IOException if the request is malformed or too large
   static Command receive(DataInputStream in) throws IOException {
     if (in.readInt() != MAGIC) {
-      throw new IOException("a helper of another version was asked");
+      throw new IOException("the client uses a different helper protocol version");
     }
     int count = bounded(in.readInt(), MOST_WORDS);
     int left = MOST_REQUEST_BYTES;
@@ -68,7 +68,7 @@ final class HelperProtocol {
     try {
       return new Command(words, deadline, outputLimitBytes, input, Map.of(), binary, Streams.NONE);
     } catch (IllegalArgumentException e) {
-      throw new IOException("no command: " + e.getMessage(), e);
+      throw new IOException("invalid command: " + e.getMessage(), e);
     }
   }
 
@@ -93,12 +93,12 @@ final class HelperProtocol {
     out.flush();
   }
 
-  /// @param mostBytes of each output
+  /// @param mostBytes the limit for each output stream
   static CommandResult result(DataInputStream in, int mostBytes)
       throws IOException, CommandFailure {
     byte kind = in.readByte();
     if (kind == ENDED) {
-      // A malformed byte is three in UTF-8.
+      // A malformed byte becomes U+FFFD, which takes three bytes in UTF-8.
       long most = 3L * mostBytes + 3;
       return new CommandResult(
           in.readInt(),
@@ -116,7 +116,7 @@ final class HelperProtocol {
       case NOT_STARTED -> new CommandFailure.NotStarted(message);
       case TIMED_OUT -> new CommandFailure.TimedOut(message);
       case STUCK -> new CommandFailure.Stuck(message);
-      default -> throw new IOException("the helper answers in another version");
+      default -> throw new IOException("the helper uses a different protocol version");
     };
   }
 
@@ -133,7 +133,7 @@ final class HelperProtocol {
 
   private static int bounded(int length, long most) throws IOException {
     if (length < 0 || length > most) {
-      throw new IOException("%d is more than the %d that are allowed".formatted(length, most));
+      throw new IOException("length %d exceeds the limit of %d".formatted(length, most));
     }
     return length;
   }

@@ -25,12 +25,12 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import jdk.net.ExtendedSocketOptions;
 
-/// The root helper: runs [Allowlist] commands for set users.
+/// The root helper, which runs [Allowlist] commands for authorized users.
 ///
-/// Peers are identified by kernel socket credentials. Each connection carries one command, which is
-/// killed if the peer hangs up.
+/// Peers are identified by kernel socket credentials. Each connection runs one command, which is
+/// killed if the peer disconnects.
 public final class HelperServer implements AutoCloseable {
-  /// As `stat` gives them.
+  /// The file type bits of `st_mode`.
   private static final int FILE_TYPE = 0170000;
 
   private static final int BLOCK_DEVICE = 0060000;
@@ -51,13 +51,13 @@ public final class HelperServer implements AutoCloseable {
     this.channel = channel;
   }
 
-  /// Begins to listen.
+  /// Starts listening.
   ///
-  /// @param socket to be made, readable and writable by the directory's group; one that is left of
-  ///   an earlier helper is replaced
-  /// @param commands what runs them
-  /// @param users who may ask, by name
-  /// @throws IOException if it cannot listen there
+  /// @param socket the socket to create, with read and write access for the directory's group; a
+  ///     stale one is replaced
+  /// @param commands runs the accepted commands
+  /// @param users the names of the authorized users
+  /// @throws IOException if the socket cannot be created
   public static HelperServer start(Path socket, Commands commands, Set<String> users)
       throws IOException {
     Files.deleteIfExists(socket);
@@ -82,7 +82,7 @@ public final class HelperServer implements AutoCloseable {
       } catch (ClosedChannelException closed) {
         return;
       } catch (IOException e) {
-        LOG.log(Level.WARNING, "a client could not be let in: {0}", e.getMessage());
+        LOG.log(Level.WARNING, "cannot accept a connection: {0}", e.getMessage());
       }
     }
   }
@@ -92,9 +92,9 @@ public final class HelperServer implements AutoCloseable {
       var user = client.getOption(ExtendedSocketOptions.SO_PEERCRED).user().getName();
       var out = new DataOutputStream(new BufferedOutputStream(Channels.newOutputStream(client)));
       if (!users.contains(user)) {
-        LOG.log(Level.WARNING, "{0} may not ask for anything", user);
+        LOG.log(Level.WARNING, "rejected unauthorized user {0}", user);
         HelperProtocol.answer(
-            out, new CommandFailure.NotStarted("the helper does nothing for '%s'".formatted(user)));
+            out, new CommandFailure.NotStarted("user '%s' is not authorized to use the helper".formatted(user)));
         return;
       }
       var in = new BufferedInputStream(Channels.newInputStream(client));
@@ -107,18 +107,18 @@ public final class HelperServer implements AutoCloseable {
         watch.cancel(true);
       }
     } catch (IOException | InterruptedException e) {
-      LOG.log(Level.DEBUG, "a client hung up: {0}", e.toString());
+      LOG.log(Level.DEBUG, "client disconnected: {0}", e.toString());
     }
   }
 
   private static void interruptWhenGone(InputStream in, Thread runner) {
     try {
       while (in.read() >= 0) {
-        LOG.log(Level.DEBUG, "a client goes on talking");
+        LOG.log(Level.DEBUG, "client sent unexpected data");
       }
       runner.interrupt();
     } catch (IOException closed) {
-      LOG.log(Level.TRACE, "the answer was given");
+      LOG.log(Level.TRACE, "response sent");
     }
   }
 
@@ -129,7 +129,7 @@ public final class HelperServer implements AutoCloseable {
           || !EncryptableVolumes.of(commands).allow(command)) {
         LOG.log(Level.WARNING, "refused: {0}", command);
         throw new CommandFailure.NotStarted(
-            "%s is nothing that the helper does for others".formatted(command));
+            "%s is not allowed by the helper".formatted(command));
       }
       HelperProtocol.answer(out, commands.run(command));
     } catch (CommandFailure failure) {
@@ -151,7 +151,7 @@ public final class HelperServer implements AutoCloseable {
     return ((int) Files.getAttribute(device, "unix:mode") & FILE_TYPE) == BLOCK_DEVICE;
   }
 
-  /// Takes no new commands, and ends those that run.
+  /// Stops accepting commands and terminates the running ones.
   @Override
   public void close() throws IOException {
     channel.close();

@@ -22,8 +22,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// The helper runs what is on its list, for those who may ask, and nothing else. That the list has
-/// all that the LVM driver asks for is seen by the driver's own tests.
+/// Tests that the helper runs only allowlisted commands, and only for authorized users. The LVM
+/// driver's tests check that the allowlist is complete.
 class HelperTest {
   private static final String CONFIG =
       "log/prefix=\"\" log/command_names=0 global/suffix=0 global/units=\"b\""
@@ -73,7 +73,7 @@ class HelperTest {
     }
   }
 
-  /// Whoever can read a keyboard will know root's password.
+  /// Reading a keyboard device would reveal root's password.
   @Test
   void onlyDisksAreRead() throws Exception {
     var socket = directory.resolve("socket");
@@ -85,7 +85,7 @@ class HelperTest {
       var readMore = Stream.concat(read.stream(), Stream.of("/dev/zero")).toList();
       assertThatThrownBy(() -> helper.run(Command.of(readMore)))
           .isInstanceOf(CommandFailure.NotStarted.class)
-          .hasMessageContaining("is nothing that the helper does for others");
+          .hasMessageContaining("is not allowed by the helper");
     }
   }
 
@@ -141,7 +141,7 @@ class HelperTest {
     }
   }
 
-  /// Words are separated by a bar here.
+  /// Arguments are separated by `|`.
   @ParameterizedTest
   @ValueSource(
       strings = {
@@ -224,7 +224,7 @@ class HelperTest {
   @Test
   void onlyAVolumeOfLvmIsUnlockedAndOnlyABlankOneEncrypted() throws Exception {
     var key = "/etc/cryptsetup-keys.d/a.key";
-    // Of all devices this one is on every machine.
+    // This device exists on every machine.
     var encrypt =
         Command.of(
             List.of("cryptsetup", "luksFormat", "--type", "luks2", "--key-file", key, "/dev/null"));

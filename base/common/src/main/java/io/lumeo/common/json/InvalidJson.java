@@ -7,7 +7,8 @@ import io.lumeo.problem.Remedy;
 import java.io.IOException;
 import java.util.List;
 
-/// A text is not JSON, or not JSON of the expected type. The message says where and why.
+/// Thrown when input is not valid JSON or does not match the expected type. The message gives the
+/// location and the reason.
 public final class InvalidJson extends IOException implements ProblemSource {
   private static final long serialVersionUID = 1;
 

@@ -29,12 +29,12 @@ import tools.jackson.core.json.JsonFactory;
 import tools.jackson.core.util.DefaultIndenter;
 import tools.jackson.core.util.DefaultPrettyPrinter;
 
-/// The JSON parser and writer: text to and from trees of [Map], [List], [String], [Long], [Double],
-/// [Boolean] and null, and of [BigInteger] for what has 64 bits and no sign.
+/// The JSON parser and writer. It converts text to and from trees of [Map], [List], [String],
+/// [Long], [Double], [Boolean] and null, with [BigInteger] for unsigned 64-bit values.
 ///
-/// Only Jackson's streaming half is used; [Records] does the data binding.
+/// Only Jackson's streaming API is used; [Records] does the data binding. Thread-safe.
 public final class Json {
-  /// Records nest a few levels deep; more is somebody's mistake.
+  /// Records nest only a few levels deep, so deeper input is an error.
   private static final int MAX_DEPTH = 16;
 
   private static final Pattern SOURCE = Pattern.compile("\\s*\\((?:start marker at )?\\[Source:.*");
@@ -52,19 +52,19 @@ public final class Json {
 
   private Json() {}
 
-  /// The tree, or the record or list of records, on one line.
+  /// Serializes a tree, a record or a list of records as one line of UTF-8.
   public static byte[] write(@Nullable Object value) {
     var bytes = new ByteArrayOutputStream();
     write(value, ObjectWriteContext.empty(), new OutputStreamWriter(bytes, StandardCharsets.UTF_8));
     return bytes.toByteArray();
   }
 
-  /// The same as a string.
+  /// Like [#write], but returns a string.
   public static String text(@Nullable Object value) {
     return new String(write(value), StandardCharsets.UTF_8);
   }
 
-  /// The same for people: one field a line, indented by two.
+  /// Serializes a value for display: one field per line, indented by two spaces.
   public static String pretty(@Nullable Object value) {
     var indenter = new DefaultIndenter("  ", "\n");
     var printer =
@@ -93,7 +93,7 @@ public final class Json {
     }
   }
 
-  /// A tree is not copied, and of a list of records only one item's tree is in memory at a time.
+  /// Streams the value: trees are not copied, and records in a list are converted one at a time.
   private static void write(JsonGenerator out, @Nullable Object value) {
     switch (value) {
       case null -> out.writeNull();
@@ -118,29 +118,32 @@ public final class Json {
       default -> {
         var tree = Records.toTree(value);
         if (value.equals(tree)) {
-          throw new IllegalArgumentException("no JSON for " + value.getClass());
+          throw new IllegalArgumentException("cannot serialize " + value.getClass());
         }
         write(out, tree);
       }
     }
   }
 
-  /// Reads exactly one JSON value, in UTF-8: given bytes, the parser would try other encodings too.
+  /// Parses exactly one JSON value from a request or response body. Only UTF-8 is accepted.
   ///
-  /// @throws InvalidJson if it is not JSON, with the line and column
+  /// @throws InvalidJson if it is malformed; the message gives the line and column
   public static @Nullable Object read(byte[] text) throws InvalidJson {
     return read("the body", text);
   }
 
-  /// The same for what is not the body of a request or response.
+  /// Parses exactly one JSON value from any source.
   ///
-  /// @param what the text is, for messages: `the file`
+  /// @param what describes the input in messages: `the file`
+  /// @throws InvalidJson if it is malformed or not UTF-8
   public static @Nullable Object read(String what, byte[] text) throws InvalidJson {
     var decoder = StandardCharsets.UTF_8.newDecoder();
     return read(FACTORY, what, new InputStreamReader(new ByteArrayInputStream(text), decoder));
   }
 
   /// Reads the output of another program, which may nest deeper and repeat a field, as fio does.
+  ///
+  /// @throws InvalidJson if the output is malformed
   public static @Nullable Object readOutput(String program, String output) throws InvalidJson {
     return read(LENIENT, "the output of " + program, new StringReader(output));
   }
@@ -162,12 +165,12 @@ public final class Json {
       }
       var tree = value(parser, factory.equals(LENIENT));
       if (parser.nextToken() != null) {
-        throw new InvalidJson("there is more after the JSON value");
+        throw new InvalidJson("unexpected content after the JSON value");
       }
       return tree;
     } catch (JacksonException e) {
       if (e.getCause() instanceof CharacterCodingException) {
-        throw new InvalidJson(what + " is not in UTF-8");
+        throw new InvalidJson(what + " is not valid UTF-8");
       }
       var location = e.getLocation();
       throw new InvalidJson(
@@ -180,13 +183,13 @@ public final class Json {
     }
   }
 
-  /// What the parser says, without the words in which it would show the source.
+  /// The first line of the parser's message, without its source reference.
   private static String firstLine(String message) {
     return SOURCE.matcher(message.lines().findFirst().orElse("unreadable")).replaceAll("");
   }
 
-  /// @param mayRepeat whether a field may be there twice; the parser would need a set for each
-  ///   object to tell
+  /// @param mayRepeat whether duplicate fields are allowed; the parser's own check would allocate a
+  ///     set per object
   private static @Nullable Object value(JsonParser parser, boolean mayRepeat) {
     return switch (parser.currentToken()) {
       case START_OBJECT -> {
@@ -197,7 +200,7 @@ public final class Json {
           int before = map.size();
           map.put(name, value(parser, mayRepeat));
           if (map.size() == before && !mayRepeat) {
-            throw new StreamReadException(parser, "field '" + name + "' is there twice");
+            throw new StreamReadException(parser, "field '" + name + "' appears twice");
           }
         }
         yield map;
@@ -219,7 +222,7 @@ public final class Json {
     };
   }
 
-  /// What does not fit in 64 bits is an error of the parser's.
+  /// The parser rejects values that do not fit in 64 bits.
   private static Number wholeNumber(JsonParser parser) {
     if (parser.getNumberType() == JsonParser.NumberType.BIG_INTEGER) {
       var number = parser.getBigIntegerValue();

@@ -36,24 +36,26 @@ import org.jspecify.annotations.Nullable;
 /// The deserializer of [Records]: converts a JSON tree to a value of a declared type.
 ///
 /// @param stored whether Lumeo wrote the tree: then no field may be missing, and a number may be
-///   NaN or infinite
-/// @param typeArgument what the type parameter of a generic record stands for
+///     NaN or infinite
+/// @param typeArgument the actual type for the type parameter of a generic record
 public record RecordReader(boolean stored, Class<?> typeArgument) {
   static final RecordReader LENIENT = new RecordReader(false, Object.class);
 
   /// JSON has no such numbers, so they are written as strings.
   private static final Set<String> NOT_FINITE = Set.of("NaN", "Infinity", "-Infinity");
 
-  // The JDK works these out anew whenever it is asked, and masters ask for each command.
+  // Cached, because the JDK recomputes these on every call and masters need them for every command.
 
   private static final Map<Class<?>, List<Class<?>>> SUBTYPES = new ConcurrentHashMap<>();
   private static final Map<RecordComponent, Boolean> NULLABLE = new ConcurrentHashMap<>();
   private static final Map<Class<?>, Map<String, Object>> CONSTANTS = new ConcurrentHashMap<>();
 
   /// Reads a record, or the subtype of a sealed interface that the tree selects.
+  ///
+  /// @throws InvalidJson if a field is missing, unknown or invalid
   public Object object(@Nullable Object tree, Class<?> declared) throws InvalidJson {
     if (!(tree instanceof Map<?, ?> fields)) {
-      throw new InvalidJson("a JSON object is wanted, not " + kind(tree));
+      throw new InvalidJson("expected a JSON object, not " + kind(tree));
     }
     var type = RecordType.of(declared.isSealed() ? subtype(fields, declared) : declared);
     var components = type.inOrder();
@@ -90,7 +92,7 @@ public record RecordReader(boolean stored, Class<?> typeArgument) {
       }
     }
     throw new InvalidJson(
-        "type '%s' is not known; known are %s".formatted(name, String.join(", ", known)));
+        "unknown type '%s'; expected one of %s".formatted(name, String.join(", ", known)));
   }
 
   private static void refuseUnknown(Map<?, ?> fields, RecordType type) throws InvalidJson {
@@ -100,7 +102,7 @@ public record RecordReader(boolean stored, Class<?> typeArgument) {
         oneOf("field 'type'", fields.get(name), Map.of(type.typeName().get(), type));
       } else if (!known.contains(name)) {
         throw new InvalidJson(
-            "field '%s' is not known; known are %s".formatted(name, String.join(", ", known)));
+            "unknown field '%s'; expected one of %s".formatted(name, String.join(", ", known)));
       }
     }
   }
@@ -121,12 +123,12 @@ public record RecordReader(boolean stored, Class<?> typeArgument) {
     return value(component.label(), List.of(), component.type());
   }
 
-  /// @param what holds the value, for messages: `field 'tags'`
+  /// @param what describes the value in messages: `field 'tags'`
   private Object value(String what, @Nullable Object tree, Type type) throws InvalidJson {
     if ((type == String.class && tree instanceof String)
         || (type == long.class && tree instanceof Long)
         || (type == boolean.class && tree instanceof Boolean)) {
-      return tree; // most values are
+      return tree; // the common case
     }
     var raw = raw(type);
     if (raw == Optional.class) {
@@ -143,7 +145,7 @@ public record RecordReader(boolean stored, Class<?> typeArgument) {
           case String text -> parse(what, text, raw);
           case Number number -> number(number, raw);
           case Boolean truth when raw == boolean.class || raw == Boolean.class -> truth;
-          // What a transport has carried beside the JSON, such as bulk data.
+          // An object that the transport sent out of band, such as bulk data.
           default -> raw.isInstance(tree) ? tree : null;
         };
     if (value == null) {
@@ -206,7 +208,7 @@ public record RecordReader(boolean stored, Class<?> typeArgument) {
     try {
       return parser.apply(text);
     } catch (DateTimeParseException | InvalidPathException _) {
-      throw new InvalidJson("%s is not %s: '%s'".formatted(what, form, text));
+      throw new InvalidJson("%s must be %s, not '%s'".formatted(what, form, text));
     }
   }
 
@@ -224,7 +226,7 @@ public record RecordReader(boolean stored, Class<?> typeArgument) {
     };
   }
 
-  /// The word of the constant that replaces unknown ones, if the enum has one.
+  /// The JSON name of the constant that replaces unknown ones, if the enum has one.
   private static Optional<String> unknownValue(Class<?> type) {
     return Stream.of(type.getFields())
         .filter(field -> field.isAnnotationPresent(UnknownValue.class))
@@ -232,7 +234,7 @@ public record RecordReader(boolean stored, Class<?> typeArgument) {
         .findFirst();
   }
 
-  /// By their words, in the order of their declaration.
+  /// The constants by JSON name, in declaration order.
   private static Map<String, Object> constants(Class<?> type) {
     var constants = new LinkedHashMap<String, Object>();
     for (var constant : type.getEnumConstants()) {
@@ -267,7 +269,7 @@ public record RecordReader(boolean stored, Class<?> typeArgument) {
   // Messages
 
   private static InvalidJson missing(String name) {
-    return new InvalidJson("field '" + name + "' is missing", Remedy.manual("give it"));
+    return new InvalidJson("field '" + name + "' is missing", Remedy.manual("specify it"));
   }
 
   private String wanted(Type declared) {
@@ -279,7 +281,7 @@ public record RecordReader(boolean stored, Class<?> typeArgument) {
     } else if (type == double.class || type == Double.class) {
       return "a number";
     } else if (type.isPrimitive() || Number.class.isAssignableFrom(type)) {
-      return "a whole number";
+      return "an integer";
     }
     return type.isRecord() || (type.isInterface() && type != Path.class) ? "an object" : "a string";
   }
@@ -291,7 +293,7 @@ public record RecordReader(boolean stored, Class<?> typeArgument) {
       case List<?> _ -> "an array";
       case String _ -> "a string";
       case Boolean _ -> "true or false";
-      case Long _ -> "a whole number";
+      case Long _ -> "an integer";
       case BigInteger _ -> "a number that large";
       case Number _ -> "a fraction";
       default -> tree.getClass().getSimpleName();

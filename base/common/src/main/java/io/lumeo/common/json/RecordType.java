@@ -13,12 +13,12 @@ import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/// Cached reflection data of a record class. The JDK makes new accessors whenever it is asked,
-/// which takes longer than all the rest of writing a long list.
+/// Cached reflection data of a record class. The JDK creates new accessors on every call, which
+/// would dominate the cost of writing a long list.
 ///
-/// @param typeName its name in lower case with hyphens, if it implements a sealed interface
-/// @param components by name, in the order of their declaration
-/// @param inOrder the same as a list
+/// @param typeName its name in kebab case, if it implements a sealed interface
+/// @param components by name, in declaration order
+/// @param inOrder the components as a list
 record RecordType(
     Optional<String> typeName,
     Map<String, Component> components,
@@ -33,7 +33,7 @@ record RecordType(
         }
       };
 
-  /// @param label what messages call it: `field 'tags'`
+  /// @param label its name in messages: `field 'tags'`
   record Component(
       RecordComponent declaration, String name, Type type, Method accessor, String label) {
     @Nullable Object of(Record item) {

@@ -30,11 +30,11 @@ import org.jspecify.annotations.Nullable;
 /// | `Map`, `SortedMap`, with string keys | an object |
 /// | `@Nullable`, `Optional` | the value or null |
 ///
-/// Unknown fields are refused by name: a mistyped option that is quietly ignored is how volumes get
+/// Unknown fields are rejected: a mistyped option that is quietly ignored is how volumes get
 /// the wrong size. Input never names a class: `type` only selects among the permitted subtypes.
 /// Thread-safe.
 public final class Records {
-  /// The field that says which subtype of a sealed interface an object is.
+  /// The discriminator field for subtypes of a sealed interface.
   public static final String TYPE = "type";
 
   private static final Instant EARLIEST = Instant.parse("0001-01-01T00:00:00Z");
@@ -42,7 +42,7 @@ public final class Records {
 
   private Records() {}
 
-  /// The tree of a value.
+  /// Converts a value to a JSON tree.
   public static @Nullable Object toTree(@Nullable Object value) {
     return switch (value) {
       case null -> null;
@@ -63,7 +63,7 @@ public final class Records {
     };
   }
 
-  /// The tree of a record, as a map that the caller may change.
+  /// Converts a record to a mutable map of its fields.
   public static Map<String, @Nullable Object> fields(Record item) {
     var type = RecordType.of(item.getClass());
     var tree = new LinkedHashMap<String, @Nullable Object>();
@@ -72,18 +72,20 @@ public final class Records {
     return tree;
   }
 
-  /// Binds what a client sent to a record or a sealed interface. Fields that [#mayBeLeftOut] become
-  /// null or empty.
+  /// Binds client input to a record or a sealed interface. Omitted [optional][#mayBeLeftOut] fields
+  /// become null or empty.
   ///
-  /// @throws InvalidJson naming the field that is missing, unknown or of the wrong type
+  /// @throws InvalidJson if a field is missing, unknown or of the wrong type
   public static <T> T fromTree(@Nullable Object tree, Class<T> type) throws InvalidJson {
     return type.cast(RecordReader.LENIENT.object(tree, type));
   }
 
-  /// The same for an array.
+  /// Like [#fromTree], for an array.
+  ///
+  /// @throws InvalidJson if the tree is not an array or an item is invalid
   public static <T> List<T> listFromTree(@Nullable Object tree, Class<T> type) throws InvalidJson {
     if (!(tree instanceof List<?> items)) {
-      throw new InvalidJson("a JSON array is wanted, not " + RecordReader.kind(tree));
+      throw new InvalidJson("expected a JSON array, not " + RecordReader.kind(tree));
     }
     var list = new ArrayList<T>(items.size());
     for (var item : items) {
@@ -92,8 +94,10 @@ public final class Records {
     return list;
   }
 
-  /// Binds what Lumeo itself has stored. Every field must be there: a journal that has lost a list
-  /// of preconditions is damaged, and must not be read as having none.
+  /// Binds data that Lumeo itself has stored. Every field is required: a journal that has lost a
+  /// list of preconditions is damaged, and must not be read as having none.
+  ///
+  /// @throws InvalidJson if a field is missing, unknown or of the wrong type
   public static <T> T fromStoredTree(@Nullable Object tree, Class<T> type) throws InvalidJson {
     return type.cast(new RecordReader(true, Object.class).object(tree, type));
   }
@@ -116,30 +120,31 @@ public final class Records {
     return with(item, Map.of(component, value));
   }
 
-  /// The same for several components, by their names.
+  /// A copy of a record with other values for the named components.
   public static <T extends Record> T with(T item, Map<String, Object> changes) {
     var type = RecordType.of(item.getClass());
     if (!type.components().keySet().containsAll(changes.keySet())) {
-      throw new AssertionError("%s has not all of %s".formatted(item.getClass(), changes.keySet()));
+      throw new AssertionError("%s lacks some of the components %s".formatted(item.getClass(), changes.keySet()));
     }
     var arguments = new ArrayList<@Nullable Object>();
     type.components()
         .forEach((name, old) ->
             arguments.add(changes.containsKey(name) ? changes.get(name) : old.of(item)));
-    @SuppressWarnings("unchecked") // made by the constructor of its own class
+    @SuppressWarnings("unchecked") // created by the constructor of its own class
     var copy = (T) type.construct(arguments.toArray());
     return copy;
   }
 
-  /// How an enum constant is written everywhere: `OUT_OF_DATA_SPACE` is `out-of-data-space`.
+  /// The external name of an enum constant: `OUT_OF_DATA_SPACE` is `out-of-data-space`.
   public static String word(Enum<?> constant) {
     return constant.name().toLowerCase(Locale.ROOT).replace('_', '-');
   }
 
-  /// Parses an instant. Years of more than four digits are refused: they can neither be stored nor
-  /// calculated with.
+  /// Parses an instant. Years of more than four digits are rejected, because they cannot be stored
+  /// or used in calculations.
   ///
-  /// @param name what has this text, for the message: `field 'until'`
+  /// @param name describes the value in the message: `field 'until'`
+  /// @throws InvalidJson if the text is malformed or out of range
   public static Instant instant(String name, String text) throws InvalidJson {
     try {
       var instant = Instant.parse(text);
@@ -147,13 +152,13 @@ public final class Records {
         return instant;
       }
     } catch (DateTimeException _) {
-      // It is refused with the same words.
+      // Rejected below with the same message.
     }
     throw new InvalidJson(
-        "%s is not a time such as 2026-01-31T12:00:00Z: '%s'".formatted(name, text));
+        "%s must be a time such as 2026-01-31T12:00:00Z, not '%s'".formatted(name, text));
   }
 
-  // For those who describe the JSON, such as OpenAPI
+  // Introspection for schema generators, such as OpenAPI
 
   /// The records that a sealed interface permits, also through sealed interfaces below it.
   public static List<Class<?>> subtypes(Class<?> sealed) {
@@ -175,7 +180,7 @@ public final class Records {
         || component.getAnnotatedType().isAnnotationPresent(Nullable.class);
   }
 
-  /// Whether a client may leave the field out.
+  /// Whether a client may omit the field.
   public static boolean mayBeLeftOut(RecordComponent component) {
     return isNullable(component) || Collection.class.isAssignableFrom(component.getType());
   }

@@ -4,7 +4,7 @@ import java.util.Collection;
 import java.util.Locale;
 import java.util.Optional;
 
-/// Suggests corrections for mistyped words.
+/// Suggests corrections for mistyped names.
 public final class Suggestions {
   private Suggestions() {}
 
@@ -16,7 +16,7 @@ public final class Suggestions {
     for (var candidate : known) {
       var other = fold(candidate);
       if (Math.abs(folded.length() - other.length()) > limit) {
-        continue; // the distance is at least that, and a long word would take long to measure
+        continue; // a lower bound of the distance, which is expensive for long input
       }
       var distance = distance(folded, other);
       if (distance <= limit) {
@@ -27,12 +27,12 @@ public final class Suggestions {
     return best;
   }
 
-  /// Case and the ways to join words are what people get wrong most often, and cost nothing.
+  /// Ignores case and separators, the most common errors.
   private static String fold(String word) {
     return word.toLowerCase(Locale.ROOT).replaceAll("[-_ ]", "");
   }
 
-  /// Levenshtein's.
+  /// The Levenshtein distance.
   private static int distance(String a, String b) {
     var row = new int[b.length() + 1];
     for (int j = 0; j <= b.length(); j++) {

@@ -5,10 +5,11 @@ import java.time.Duration;
 import java.util.OptionalLong;
 import java.util.regex.Pattern;
 
-/// Reads and writes sizes and durations as they are typed, in the configuration and in commands.
-/// [Words] rounds them for display.
+/// Parses and formats exact sizes and durations, as used in the configuration and on the command
+/// line. [Words] rounds them for display.
 public final class Units {
-  /// What Linux and LVM count in, whatever a disk's own sectors are. Volumes have whole ones.
+  /// The sector unit of Linux and LVM, regardless of a disk's own sector size. Volume sizes are
+  /// multiples of it.
   public static final int SECTOR_BYTES = 512;
 
   private static final String PREFIXES = "KMGTPE";
@@ -16,13 +17,14 @@ public final class Units {
 
   private Units() {}
 
-  /// The bytes in a number of `B`, of `K` or `KiB`, and so on up to `EiB`.
+  /// Converts a number with a unit (`B`, `K` or `KiB`, and so on up to `EiB`) to bytes.
   ///
-  /// Decimal units (`GB`) are refused: half of those who write them mean binary ones, and a disk
-  /// that is 7 % too small is noticed late.
+  /// Decimal units (`GB`) are rejected as ambiguous: many users mean binary ones, and a disk that
+  /// is 7 % too small is noticed late.
   ///
   /// @return empty if the unit is unknown
-  /// @throws IllegalArgumentException with a message that goes after the size's text
+  /// @throws IllegalArgumentException if the unit is decimal or the result is fractional or too
+  ///     large; the message is meant to follow the size's text
   public static OptionalLong bytes(BigDecimal number, String unit) {
     if (unit.matches("[KMGTPE]B")) {
       throw new IllegalArgumentException(
@@ -63,7 +65,7 @@ public final class Units {
     return seconds % 86_400 != 0 ? seconds / 3600 + "h" : seconds / 86_400 + "d";
   }
 
-  /// The sum of the parts of a text such as `1h30m`, whose form the caller has checked.
+  /// Parses a duration such as `1h30m`. The caller must have validated the syntax.
   public static Duration duration(String text) {
     var total = Duration.ZERO;
     for (var parts = DURATION_PART.matcher(text); parts.find(); ) {

@@ -2,10 +2,11 @@ package io.lumeo.common.text;
 
 import java.util.regex.Pattern;
 
-/// Finds the credentials of URLs in any text, so that no message, record or log repeats them. Safe
-/// for use by several threads.
+/// Masks the credentials of URLs in any text, to keep them out of messages, audit records and logs.
+/// Thread-safe.
 public final class UrlCredentials {
-  /// Up to the last `@`: people do not escape their passwords. The lengths keep the search linear.
+  /// Matches up to the last `@`, because passwords are often not escaped. The bounds keep the
+  /// search linear.
   private static final Pattern PASSWORD =
       Pattern.compile("(://[^\\s/:\\[]{0,256}:)(?!\\d{1,5}/)\\S{1,1024}@");
 

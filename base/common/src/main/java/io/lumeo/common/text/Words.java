@@ -7,7 +7,7 @@ import java.util.Locale;
 import java.util.function.DoubleToIntFunction;
 import java.util.regex.Pattern;
 
-/// Formats sizes, percentages, durations and untrusted names for people.
+/// Formats sizes, percentages, durations and untrusted names for display. Thread-safe.
 public final class Words {
   private static final String[] UNITS = {"B", "KiB", "MiB", "GiB", "TiB", "PiB", "EiB"};
   private static final BigDecimal KIB = BigDecimal.valueOf(1024);
@@ -16,7 +16,7 @@ public final class Words {
 
   private Words() {}
 
-  /// A size with up to two decimals, for plans and refusals: `15.81 GiB`.
+  /// A size with up to two decimals, for plans and errors: `15.81 GiB`.
   public static String bytes(long bytes) {
     return bytes(BigDecimal.valueOf(bytes), _ -> 2, RoundingMode.HALF_UP);
   }
@@ -26,7 +26,7 @@ public final class Words {
     return roughBytes((double) bytes);
   }
 
-  /// The same for a rate or an average.
+  /// A rate or an average size with up to one decimal.
   public static String roughBytes(double bytes) {
     return Double.isFinite(bytes)
         ? bytes(BigDecimal.valueOf(bytes), _ -> 1, RoundingMode.HALF_UP)
@@ -38,7 +38,7 @@ public final class Words {
     return bytes(BigDecimal.valueOf(bytes), value -> value < 10 ? 2 : 1, RoundingMode.DOWN);
   }
 
-  /// In the largest binary unit that leaves at least 1.
+  /// Uses the largest binary unit in which the value is at least 1.
   private static String bytes(
       BigDecimal bytes, DoubleToIntFunction decimals, RoundingMode rounding) {
     var value = bytes;
@@ -81,13 +81,14 @@ public final class Words {
     return small == 0 ? first : first + " " + small + " " + smallUnit;
   }
 
-  /// The same text on one line, short, and without characters that a terminal would obey.
+  /// Truncates the text and replaces everything but printable ASCII, so that it is safe for a
+  /// terminal.
   public static String printable(String text) {
     var clean = text.replaceAll("[^\\x20-\\x7e]", "?");
     return clean.length() <= LONGEST ? clean : clean.substring(0, LONGEST) + "…";
   }
 
-  /// As one word for a shell.
+  /// Quotes the text as one shell argument, if necessary.
   public static String quoted(String word) {
     return PLAIN.matcher(word).matches() ? word : "'" + word.replace("'", "'\\''") + "'";
   }

@@ -19,7 +19,7 @@ import org.snakeyaml.engine.v2.nodes.Tag;
 import org.snakeyaml.engine.v2.resolver.JsonScalarResolver;
 
 /// Writes maps, lists, strings, numbers, booleans and null as YAML, without a final line break.
-/// Only simple words stay unquoted, so that YAML 1.1 and 1.2 parsers read the same values.
+/// Only simple names stay unquoted, so that YAML 1.1 and 1.2 parsers read the same values.
 /// Thread-safe.
 public final class YamlWriter {
   private static final Pattern PLAIN =

@@ -1,2 +1,2 @@
-/// Units, text for people, and YAML output.
+/// Units, human-readable formatting and YAML output.
 package io.lumeo.common.text;

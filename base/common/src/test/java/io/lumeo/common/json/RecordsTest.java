@@ -123,27 +123,27 @@ class RecordsTest {
       quoteCharacter = '^',
       textBlock =
           """
-          {"name":"v","size":1}                  | field 'size' is not known; known are name, sizeBytes
-          {"name":"v","type":"bed"}              | field 'type' is not known
+          {"name":"v","size":1}                  | unknown field 'size'; expected one of name, sizeBytes
+          {"name":"v","type":"bed"}              | unknown field 'type'
           {"sizeBytes":1}                        | field 'name' is missing
           {"name":null}                          | field 'name' is missing
-          {"name":1}                             | field 'name' must be a string, not a whole number
+          {"name":1}                             | field 'name' must be a string, not an integer
           {"name":""}                            | give a name
-          {"name":"v","sizeBytes":"1G"}          | field 'sizeBytes' must be a whole number, not a string
-          {"name":"v","sizeBytes":1.5}           | field 'sizeBytes' must be a whole number, not a fraction
+          {"name":"v","sizeBytes":"1G"}          | field 'sizeBytes' must be an integer, not a string
+          {"name":"v","sizeBytes":1.5}           | field 'sizeBytes' must be an integer, not a fraction
           {"name":"v","tags":"a"}                | field 'tags' must be an array of strings, not a string
           {"name":"v","tags":[null]}             | an item of field 'tags' must be a string, not null
           {"name":"v","soil":"all"}              | field 'soil' must be one of sand, heavy-clay, not 'all'
-          {"name":"v","sown":"April"}            | field 'sown' is not a date such as 2026-01-31: 'April'
-          {"name":"v","every":"1h"}              | field 'every' is not a duration such as PT1H30M
-          {"name":"v","watered":"+10000-01-01T00:00:00Z"} | field 'watered' is not a time such as
+          {"name":"v","sown":"April"}            | field 'sown' must be a date such as 2026-01-31, not 'April'
+          {"name":"v","every":"1h"}              | field 'every' must be a duration such as PT1H30M
+          {"name":"v","watered":"+10000-01-01T00:00:00Z"} | field 'watered' must be a time such as
           {"name":"v","plants":[true]}           | must be an object, not true or false
           {"name":"v","plants":[{}]}             | field 'type' is missing
-          {"name":"v","plants":[{"type":"java.io.File"}]} | type 'java.io.File' is not known; known are grass, apple-tree
+          {"name":"v","plants":[{"type":"java.io.File"}]} | unknown type 'java.io.File'; expected one of grass, apple-tree
           {"name":"v","tree":{"type":"grass"}}   | must be one of apple-tree, not 'grass'
-          {"name":"v","tree":{"years":4294967296}} | field 'years' must be a whole number
-          []                                     | a JSON object is wanted, not an array
-          null                                   | a JSON object is wanted, not null
+          {"name":"v","tree":{"years":4294967296}} | field 'years' must be an integer
+          []                                     | expected a JSON object, not an array
+          null                                   | expected a JSON object, not null
           """)
   void aWrongFieldIsNamed(String json, String message) {
     assertThatThrownBy(() -> Records.fromTree(read(json), Bed.class))
