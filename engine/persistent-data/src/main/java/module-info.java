@@ -1,7 +1,7 @@
 import org.jspecify.annotations.NullMarked;
 
-/// Checked metadata blocks, transactions with shadowing, space maps and B+trees: the kernel's
-/// persistent-data library.
+/// A Java counterpart of the kernel's persistent-data library: checksummed metadata blocks,
+/// transactions with shadowing, space maps and B+trees.
 @NullMarked
 module io.lumeo.persistentdata {
   requires transitive io.lumeo.block;

@@ -6,15 +6,15 @@ import java.lang.foreign.ValueLayout;
 import java.util.Objects;
 import java.util.OptionalLong;
 
-/// A B+tree of metadata blocks from keys to values of one fixed size. The object holds no tree:
-/// each method is told a root, and those that change something return the new one, so the same
-/// object serves every tree of its sort.
+/// A copy-on-write B+tree in metadata blocks that maps keys to fixed-size values. An instance is
+/// not bound to one tree: each method takes a root, and mutating methods return the new root, so
+/// one instance serves all trees of a value type.
 ///
-/// Nodes are shared between trees (a snapshot is one more reference to a root) and shadowed on
-/// change; see [TransactionManager]. Keys are `0 ≤ key < Long.MAX_VALUE`. Every node but the root
-/// is at least one third full; [BTreeInsertion] and [BTreeRemoval] see to that.
+/// Nodes are shared between trees (a snapshot is an additional reference to a root) and shadowed on
+/// write; see [TransactionManager]. Keys are `0 ≤ key < Long.MAX_VALUE`. [BTreeInsertion] and
+/// [BTreeRemoval] keep every non-root node at least one third full.
 ///
-/// **Threads.** As [TransactionManager]: one thread changes, any thread looks up.
+/// **Thread safety.** As for [TransactionManager]: one writer, any number of readers.
 public final class BTree {
   private final TransactionManager transaction;
   private final int valueBytes;
@@ -22,7 +22,7 @@ public final class BTree {
   private final BTreeInsertion insertion;
   private final BTreeRemoval removal;
 
-  /// For trees whose values are of `type`.
+  /// Creates an accessor for trees whose values are of `type`.
   public BTree(TransactionManager transaction, ValueType type) {
     this.transaction = transaction;
     this.valueBytes = type.sizeBytes();
@@ -31,24 +31,29 @@ public final class BTree {
     this.removal = new BTreeRemoval(transaction, type, path);
   }
 
-  /// A new tree without entries; returns its root.
+  /// Creates an empty tree and returns its root.
+  ///
+  /// @throws IOException if no metadata block is free
   public long createEmpty() throws IOException {
     var root = transaction.newFrame(BlockKind.BTREE_NODE);
     BTreeNode.format(root.bytes(), BTreeNode.LEAF, valueBytes);
     return root.block();
   }
 
-  // Looking up
+  // Lookup
 
-  /// The value of `key` in a tree with values of eight bytes, or `absent`.
+  /// Returns the 8-byte value of `key`, or `absent`.
+  ///
+  /// @throws IOException if a metadata block is unreadable or damaged
   public long lookup(long root, long key, long absent) throws IOException {
     var leaf = leaf(root, key);
     int index = BTreeNode.find(leaf, key);
     return index >= 0 ? BTreeNode.longValue(leaf, index) : absent;
   }
 
-  /// As [#lookup] if all the nodes on the way are in memory, else `unknown`; never waits for a disk
-  /// or another thread.
+  /// Like [#lookup], but returns `unknown` unless all nodes on the path are cached. Never blocks.
+  ///
+  /// @throws IOException if the tree is damaged
   public long lookupAtOnce(long root, long key, long absent, long unknown) throws IOException {
     long block = root;
     for (int depth = 0; depth < ShadowPath.MAX_DEPTH; depth++) {
@@ -66,7 +71,9 @@ public final class BTree {
     throw BTreeNode.tooDeep(root);
   }
 
-  /// Copies the value of `key` to the start of `value`. Returns whether there is one.
+  /// Copies the value of `key` to the start of `value`. Returns whether the key exists.
+  ///
+  /// @throws IOException if a metadata block is unreadable or damaged
   public boolean get(long root, long key, MemorySegment value) throws IOException {
     var leaf = leaf(root, key);
     int index = BTreeNode.find(leaf, key);
@@ -78,7 +85,7 @@ public final class BTree {
     return true;
   }
 
-  /// The leaf that holds `key` if any does.
+  /// Returns the leaf whose key range covers `key`.
   byte[] leaf(long root, long key) throws IOException {
     long block = root;
     for (int depth = 0; depth < ShadowPath.MAX_DEPTH; depth++) {
@@ -92,9 +99,11 @@ public final class BTree {
     throw BTreeNode.tooDeep(root);
   }
 
-  /// Whether some node on the way from the root to the leaf of `key` has more than one reference,
-  /// or had in the last durable commit, so that another tree may see the same entry, now or after a
+  /// Returns whether any node on the path from the root to the leaf of `key` is shared, or was
+  /// shared in the last durable commit. If so, another tree may see the same entry, now or after a
   /// crash.
+  ///
+  /// @throws IOException if a metadata block is unreadable or damaged
   public boolean isPathShared(long root, long key) throws IOException {
     long block = root;
     for (int depth = 0; depth < ShadowPath.MAX_DEPTH; depth++) {
@@ -110,14 +119,16 @@ public final class BTree {
     throw BTreeNode.tooDeep(root);
   }
 
-  /// The greatest key, if there is an entry.
+  /// Returns the highest key, if the tree is not empty.
+  ///
+  /// @throws IOException if a metadata block is unreadable or damaged
   public OptionalLong highestKey(long root) throws IOException {
     var leaf = leaf(root, Long.MAX_VALUE);
     int count = BTreeNode.entryCount(leaf);
     return count == 0 ? OptionalLong.empty() : OptionalLong.of(BTreeNode.key(leaf, count - 1));
   }
 
-  /// The most entries there can be, told from the root and the number of levels below it.
+  /// Returns an upper bound on the entry count, derived from the root and the tree's height.
   long maxEntries(long root, TreeCost cost) throws IOException {
     var node = transaction.node(root);
     int rootEntries = BTreeNode.entryCount(node);
@@ -130,17 +141,21 @@ public final class BTree {
     throw BTreeNode.tooDeep(root);
   }
 
-  /// Keys from `begin` on, at most `maxKeys`, that lie in leaves which no other tree refers to, or
-  /// none when there are no such leaves any more. Reads nothing that is shared. Whoever removes
-  /// them and goes on at their end frees in steps what a deletion would free at once.
+  /// Returns the next range of at most `maxKeys` keys, at or after `begin`, that lies in unshared
+  /// leaves. The range is empty if no such leaves remain. Shared nodes are not read. Removing these
+  /// ranges one by one incrementally frees the blocks that a deletion would free in one step.
+  ///
+  /// @throws IOException if a metadata block is unreadable or damaged
   public KeyRange exclusiveKeys(long root, long begin, long maxKeys) throws IOException {
     return new ExclusiveLeaves(transaction, begin, maxKeys).find(root);
   }
 
-  // Walking
+  // Traversal
 
-  /// Tells `visitor` the entries with keys in `[begin, end)`, ascending, of a tree with values of
-  /// eight bytes.
+  /// Visits the entries with keys in `[begin, end)` in ascending order. The tree must have 8-byte
+  /// values.
+  ///
+  /// @throws IOException if a node is unreadable or damaged, or the visitor fails
   public void forEach(long root, long begin, long end, LongEntryVisitor visitor)
       throws IOException {
     forEach(
@@ -150,43 +165,54 @@ public final class BTree {
         (key, node, offset) -> visitor.entry(key, node.get(LittleEndian.U64, offset)));
   }
 
-  /// Tells `visitor` the entries with keys in `[begin, end)`, ascending.
+  /// Visits the entries with keys in `[begin, end)` in ascending order.
+  ///
+  /// @throws IOException if a node is unreadable or damaged, or the visitor fails
   public void forEach(long root, long begin, long end, EntryVisitor visitor) throws IOException {
     new BTreeWalk(transaction, valueBytes, begin, end).forEachEntry(root, visitor);
   }
 
-  /// Tells `visitor` at which keys in `[begin, end)`, ascending, two trees with values of eight
-  /// bytes differ. Reads nothing that both share. Nobody may change the trees meanwhile.
+  /// Visits, in ascending order, the keys in `[begin, end)` at which two trees with 8-byte values
+  /// differ. Subtrees that both share are not read. The trees must not be modified concurrently.
   ///
-  /// @param absent what to tell where one of them has no entry; no value may be that
+  /// @param absent the value reported for a missing entry; must differ from all real values
+  /// @throws IOException if a node is unreadable or damaged, or the visitor fails
   public void forEachDifference(
       long olderRoot, long newerRoot, long begin, long end, long absent, DifferenceVisitor visitor)
       throws IOException {
     new BTreeDifference(transaction, begin, end, absent).forEach(olderRoot, newerRoot, visitor);
   }
 
-  /// Shows `visitor` the nodes of the tree, and what is damaged of it.
+  /// Visits all nodes of the tree, and reports damaged nodes to `visitor`.
+  ///
+  /// @throws IOException if the visitor fails
   public void walk(long root, NodeVisitor visitor) throws IOException {
     walk(root, 0, Long.MAX_VALUE, visitor);
   }
 
-  /// Shows `visitor` the nodes that can hold keys in `[begin, end)`, and what is damaged of them.
+  /// Visits the nodes that can hold keys in `[begin, end)`, and reports damaged nodes to `visitor`.
+  ///
+  /// @throws IOException if the visitor fails
   public void walk(long root, long begin, long end, NodeVisitor visitor) throws IOException {
     new BTreeWalk(transaction, valueBytes, begin, end).forEachNode(root, visitor);
   }
 
-  // Inserting
+  // Insertion
 
-  /// Maps `key` to a value of eight bytes; as the other [#insert(long, long, MemorySegment)].
+  /// Maps `key` to an 8-byte value; see [#insert(long, long, MemorySegment)].
+  ///
+  /// @throws IOException if the metadata is full, unreadable or damaged
   public long insert(long root, long key, long value) throws IOException {
     int index = makeEntry(root, key);
     BTreeNode.setLongValue(path.leaf(), index, value);
     return path.root();
   }
 
-  /// Maps `key` to the first bytes of `value` and returns the new root. The tree takes over the
-  /// caller's reference to what the value refers to. A value that is replaced is *not* decremented:
-  /// its reference falls to the caller.
+  /// Maps `key` to the leading bytes of `value` and returns the new root. The tree takes over the
+  /// caller's reference to the value's target. A replaced value is *not* decremented: its reference
+  /// passes to the caller.
+  ///
+  /// @throws IOException if the metadata is full, unreadable or damaged
   public long insert(long root, long key, MemorySegment value) throws IOException {
     int index = makeEntry(root, key);
     var leaf = path.leaf();
@@ -195,8 +221,8 @@ public final class BTree {
     return path.root();
   }
 
-  /// The leaf that holds `key` if any does, for values to be changed in place. The tree then is at
-  /// [#changedRoot].
+  /// Shadows and returns the leaf that covers `key`, for in-place updates. [#changedRoot] returns
+  /// the new root.
   byte[] leafToChange(long root, long key) throws IOException {
     path.follow(root, key);
     return path.leaf();
@@ -210,9 +236,11 @@ public final class BTree {
     return insertion.makeEntry(root, Objects.checkIndex(key, Long.MAX_VALUE));
   }
 
-  // Removing
+  // Removal
 
-  /// Removes the entry of `key`, if there is one, and decrements its value.
+  /// Removes the entry of `key`, if present, and decrements its value.
+  ///
+  /// @throws IOException if the metadata is full, unreadable or damaged
   public Removal remove(long root, long key) throws IOException {
     if (BTreeNode.find(leaf(root, key), key) < 0) {
       return new Removal(root, 0);
@@ -220,8 +248,10 @@ public final class BTree {
     return new Removal(removal.removeKey(root, key), 1);
   }
 
-  /// Removes the entries with keys in `[begin, end)` and decrements their values. Subtrees that lie
-  /// in the range as a whole are dropped as a whole; they are read all the same, to count.
+  /// Removes the entries with keys in `[begin, end)` and decrements their values. Subtrees entirely
+  /// within the range are dropped as a unit, but are still read to count their entries.
+  ///
+  /// @throws IOException if the metadata is full, unreadable or damaged
   public Removal removeRange(long root, long begin, long end) throws IOException {
     var done = new Removal(root, 0);
     for (var first = firstKey(root, begin, end);
@@ -246,7 +276,9 @@ public final class BTree {
     return found[0] < 0 ? OptionalLong.empty() : OptionalLong.of(found[0]);
   }
 
-  /// Drops one reference to the tree. Descends only into nodes to which it was the last one.
+  /// Drops one reference to the tree. Descends only into nodes that lose their last reference.
+  ///
+  /// @throws IOException if the metadata is full, unreadable or damaged
   public void delete(long root) throws IOException {
     removal.drop(root, false);
   }

@@ -2,22 +2,21 @@ package io.lumeo.persistentdata;
 
 import java.io.IOException;
 
-/// Finds where two [BTree]s with values of eight bytes differ, by walking them in step. Where both
-/// come to the same block they hold the same entries, and neither reads it: what this costs grows
-/// with the difference and not with the trees.
+/// Compares two [BTree]s with 8-byte values by walking them in lockstep. A block that both trees
+/// share holds the same entries and is not read, so the cost is proportional to the difference and
+/// not to the size of the trees.
 ///
-/// The trees need not be equally deep, and their nodes need not begin at the same keys. Whoever
-/// stands at the larger subtree goes down into it, until both stand before subtrees of one height,
-/// which are the only ones that can be the same.
+/// The trees may differ in height and in node boundaries. The cursor at the taller subtree descends
+/// until both are at subtrees of equal height, because only those can be identical.
 ///
-/// Nodes are believed as far as [BTreeWalk] believes them, so this ends in damaged trees too.
+/// Nodes are validated as in [BTreeWalk], so the comparison also terminates on damaged trees.
 final class BTreeDifference {
   private final TransactionManager transaction;
   private final long begin;
   private final long end;
   private final long absent;
 
-  /// Over keys in `[begin, end)`; `absent` is told where a tree has no entry.
+  /// Compares the keys in `[begin, end)`, reporting `absent` for a missing entry.
   BTreeDifference(TransactionManager transaction, long begin, long end, long absent) {
     this.transaction = transaction;
     this.begin = begin;
@@ -25,10 +24,10 @@ final class BTreeDifference {
     this.absent = absent;
   }
 
-  /// Tells the differences, ascending, until the visitor has enough.
+  /// Visits the differences in ascending order until the visitor stops.
   void forEach(long olderRoot, long newerRoot, DifferenceVisitor visitor) throws IOException {
     if (olderRoot == newerRoot) {
-      return; // else their heights would be looked for
+      return; // avoids reading nodes to find the heights
     }
     var older = new Position(olderRoot);
     var newer = new Position(newerRoot);
@@ -53,31 +52,31 @@ final class BTreeDifference {
     }
   }
 
-  /// How far one of the trees is walked: everything before [#from] is done with. What stands there
-  /// is an entry, or a subtree that was not read yet.
+  /// A position in one tree, either at an entry or at an unread subtree. All keys below [#from]
+  /// have been processed.
   private final class Position {
     private static final int ENTRY = -1;
 
     private final int rootHeight;
 
-    /// The nodes that were gone through to come here, by their height; a leaf has 0.
+    /// The ancestors of the position, indexed by height; a leaf has height 0.
     private final byte[][] path;
 
     private final int[] index;
 
-    /// Where the keys end that may be in the nodes of the path.
+    /// The exclusive upper key bound of each node on the path.
     private final long[] pathTo;
 
-    /// That of the root of the subtree, or [#ENTRY].
+    /// The height of the subtree's root, or [#ENTRY].
     int height;
 
     /// The block of the subtree, or the value of the entry.
     long value;
 
-    /// The least key that may be there, or [Long#MAX_VALUE] when nothing is left.
+    /// The inclusive lower key bound, or [Long#MAX_VALUE] at the end of the tree.
     long from;
 
-    /// The least key behind it.
+    /// The exclusive upper key bound.
     long to = Long.MAX_VALUE;
 
     Position(long root) throws IOException {
@@ -105,7 +104,7 @@ final class BTreeDifference {
       return height == ENTRY;
     }
 
-    /// Goes behind an entry, or into a subtree.
+    /// Moves past an entry, or into a subtree.
     void pass() throws IOException {
       if (isEntry()) {
         skip();
@@ -114,7 +113,7 @@ final class BTreeDifference {
       }
     }
 
-    /// Goes to the first child, or the first entry, that may be wanted.
+    /// Moves to the first child or entry that may be in range.
     void descend() throws IOException {
       var node = read();
       path[height] = node;
@@ -129,7 +128,7 @@ final class BTreeDifference {
       var node = transaction.node(value);
       BTreeNode.requireKeysWithin(node, value, from, to);
       if (BTreeNode.isLeaf(node) != (height == 0)) {
-        throw BTreeNode.damaged(value, "it is not as high above the leaves as its siblings");
+        throw BTreeNode.damaged(value, "its height differs from that of its siblings");
       }
       if (height == 0) {
         BTreeNode.requireValueSize(node, value, Long.BYTES);
@@ -137,7 +136,7 @@ final class BTreeDifference {
       return node;
     }
 
-    /// Goes behind what stands here, unread.
+    /// Moves past the current entry or subtree without reading it.
     void skip() {
       if (height == rootHeight) {
         end();
@@ -152,7 +151,7 @@ final class BTreeDifference {
       to = Long.MAX_VALUE;
     }
 
-    /// Finds what is at the place that the path says, or behind the nodes that end before it.
+    /// Loads the item that the path points to, after leaving any exhausted nodes.
     private void stand() {
       while (index[height + 1] == BTreeNode.entryCount(path[height + 1])) {
         height++;

@@ -2,11 +2,12 @@ package io.lumeo.persistentdata;
 
 import java.io.IOException;
 
-/// Makes entries in a [BTree]. At a full node it first moves entries to a sibling that is not
-/// shared, else splits one node into two or two into three (Linux, `dm-btree.c`). Appending leaves
-/// full nodes behind.
+/// Inserts entries into a [BTree]. A full node first spills entries to an unshared sibling;
+/// otherwise one node is split into two, or two into three (Linux, `dm-btree.c`). Sequential
+/// appends leave full nodes behind.
 final class BTreeInsertion {
-  /// Moving entries to a sibling must win at least this many, or it is soon to do again.
+  /// The minimum free entries in a sibling for a spill. With fewer, the spill would soon have to be
+  /// repeated.
   private static final int MIN_SPILL = 8;
 
   private final TransactionManager transaction;
@@ -17,8 +18,7 @@ final class BTreeInsertion {
     this.path = path;
   }
 
-  /// Leads the path to the leaf of `key` and makes sure that it has an entry for it; returns its
-  /// index.
+  /// Shadows the path to the leaf of `key`, adds an entry if there is none, and returns its index.
   int makeEntry(long root, long key) throws IOException {
     path.follow(root, key);
     while (true) {
@@ -38,8 +38,8 @@ final class BTreeInsertion {
     }
   }
 
-  /// Gains room in the full leaf of the path, or in one of the full nodes above it that stand in
-  /// the way of splitting it. Afterwards the path is to be followed again.
+  /// Frees entries in the path's full leaf, or in a full ancestor that prevents splitting it. The
+  /// caller must then follow the path again.
   private void makeRoom(long key) throws IOException {
     for (int level = path.leafLevel(); ; level--) {
       if (level == 0) {
@@ -103,8 +103,8 @@ final class BTreeInsertion {
     return BTreeNode.maxEntries(node) - BTreeNode.entryCount(node) >= MIN_SPILL;
   }
 
-  /// Splits a full node whose parent has room: two into three with a sibling that is as full and
-  /// not shared, which leaves all three two thirds full; else one into two.
+  /// Splits a full node whose parent is not full. With an equally full, unshared sibling it splits
+  /// two nodes into three, each two thirds full; otherwise one into two.
   private void split(int level, long key) throws IOException {
     var parent = path.node(level - 1);
     int index = path.index(level - 1);
@@ -127,8 +127,7 @@ final class BTreeInsertion {
     adopt(parent, index + 1, right);
   }
 
-  /// How many entries go right when a node is split: half, or, when keys only ever come at the end,
-  /// as few as may be.
+  /// Returns how many entries move right in a split: half, or the minimum when appending.
   private static int rightShare(byte[] node, boolean appending) {
     return appending ? BTreeNode.minEntries(node) : BTreeNode.entryCount(node) / 2;
   }

@@ -7,13 +7,13 @@ import java.util.BitSet;
 import java.util.List;
 import java.util.zip.CRC32C;
 
-/// Bulk-loads B-trees with values of eight bytes: from sorted entries, bottom up.
+/// Bulk-loads B-trees with 8-byte values from sorted entries, bottom up.
 ///
-/// Equal nodes are stored once, so trees that are alike share them as snapshots do. For that, where
-/// a node ends depends on its keys and not on how many came before: after a difference, two trees
-/// soon cut at the same places again.
+/// Identical nodes are stored once, so similar trees share them as snapshots do. To that end, node
+/// boundaries depend on the keys and not on the number of preceding entries: after a difference,
+/// two trees soon split at the same keys again.
 ///
-/// Not thread-safe. The transaction may be committed between any two calls; no tree may be changed
+/// Not thread-safe. The transaction may be committed between any two calls; no tree may be modified
 /// before [#finish].
 public final class BTreeLoader {
   private static final int MAX = BTreeNode.maxEntries(Long.BYTES);
@@ -26,28 +26,30 @@ public final class BTreeLoader {
   /// low one.
   private final long[] stored;
 
-  /// Nodes that are counted once and that nothing refers to yet.
+  /// Nodes that have a count of one but are not referenced yet.
   private final BitSet unclaimed = new BitSet();
 
   private long nodeCount;
 
-  /// A node that is stored, and can become part of any number of trees.
+  /// A stored node that can become part of any number of trees.
   public record Node(long block, long firstKey, long lastKey, int entryCount) {}
 
-  /// @param type counts what the values refer to, once for each leaf that is stored
+  /// @param type increments the targets of the values, once per stored leaf
   public BTreeLoader(TransactionManager transaction, ValueType type) {
     this.transaction = transaction;
     this.type = type;
     this.stored = new long[(int) (transaction.blockCount() * 3 / 2 + 1)];
   }
 
-  /// Begins the leaves of a tree, or of a part of one.
+  /// Starts the leaf level of a tree, or of part of a tree.
   public Level leaves() {
     return new Level(BTreeNode.LEAF);
   }
 
-  /// Makes a tree of what one [Level#finish] returned. The caller owns one reference to the root,
-  /// which is returned.
+  /// Builds a tree from the result of one [Level#finish] and returns its root. The caller owns one
+  /// reference to the root.
+  ///
+  /// @throws IOException if the metadata is full, unreadable or damaged
   public long tree(List<Node> leaves) throws IOException {
     if (leaves.isEmpty()) {
       return new BTree(transaction, type).createEmpty();
@@ -64,12 +66,14 @@ public final class BTreeLoader {
     return nodes.getFirst().block();
   }
 
-  /// How many nodes were stored so far.
+  /// Returns the number of nodes stored so far.
   public long nodeCount() {
     return nodeCount;
   }
 
-  /// Frees the leaves that became part of no tree. The loader is not to be used afterwards.
+  /// Frees the leaves that no tree uses. The loader must not be used afterwards.
+  ///
+  /// @throws IOException if the metadata is full, unreadable or damaged
   public void finish() throws IOException {
     var tree = new BTree(transaction, type);
     for (int block : unclaimed.stream().toArray()) {
@@ -82,7 +86,7 @@ public final class BTreeLoader {
     private final int flags;
     private final List<Node> nodes = new ArrayList<>();
 
-    /// Entries that are in no node yet; enough to leave a legal node behind a full one.
+    /// Pending entries. The capacity leaves enough for a valid node after a full one.
     private final long[] keys = new long[MAX + MIN];
 
     private final long[] values = new long[MAX + MIN];
@@ -93,6 +97,8 @@ public final class BTreeLoader {
     }
 
     /// Appends an entry.
+    ///
+    /// @throws IOException if the metadata is full, unreadable or damaged
     public void add(long key, long value) throws IOException {
       keys[pending] = key;
       values[pending++] = value;
@@ -101,7 +107,10 @@ public final class BTreeLoader {
       }
     }
 
-    /// Appends the entries of a node: the node itself, unless that would leave one underfull.
+    /// Appends the entries of a node. Reuses the node itself unless that would leave a node
+    /// underfull.
+    ///
+    /// @throws IOException if the metadata is full, unreadable or damaged
     public void add(Node node) throws IOException {
       if (node.entryCount() < MIN || (pending > 0 && pending < MIN)) {
         unpack(node);
@@ -111,7 +120,9 @@ public final class BTreeLoader {
       }
     }
 
-    /// The nodes. None is underfull unless it is the only one.
+    /// Returns the nodes of the level. None is underfull unless it is the only one.
+    ///
+    /// @throws IOException if the metadata is full, unreadable or damaged
     public List<Node> finish() throws IOException {
       if (pending > 0 && pending < MIN && !nodes.isEmpty()) {
         var lastKeys = Arrays.copyOf(keys, pending);
@@ -142,8 +153,8 @@ public final class BTreeLoader {
       }
     }
 
-    /// Where the keys cross the roundest multiple of a node's capacity, in the second half of a
-    /// node. Keys without gaps fill their leaves.
+    /// Returns the split point in the second half of a node where the keys cross the most aligned
+    /// multiple of the node capacity. Contiguous keys thus fill their leaves.
     private int bestCut() {
       int best = MAX;
       long roundest = 0;
@@ -154,7 +165,7 @@ public final class BTreeLoader {
           best = cut;
         }
       }
-      // No multiple is crossed there: a short node brings the next one in step.
+      // No multiple is crossed: a short node realigns the next one.
       return roundest == 0 ? MAX / 2 : best;
     }
 

@@ -17,7 +17,7 @@ import java.lang.foreign.StructLayout;
 /// | 4..7 | `flags` | 1 = internal, 2 = leaf |
 /// | 8..15 | `blocknr` | |
 /// | 16..19 | `nr_entries` | entries in use |
-/// | 20..23 | `max_entries` | room for entries, a multiple of three |
+/// | 20..23 | `max_entries` | capacity in entries, a multiple of three |
 /// | 24..27 | `value_size` | bytes of a value; 8 in internal nodes |
 /// | 28..31 | `padding` | |
 /// | 32.. | `keys` | `max_entries` of 8 bytes, ascending |
@@ -52,12 +52,12 @@ final class BTreeNode {
     return fitting / 3 * 3;
   }
 
-  /// The fewest entries a node that is not the root may have.
+  /// The minimum entry count of a non-root node.
   static int minEntries(byte[] node) {
     return maxEntries(node) / 3;
   }
 
-  /// Makes an empty node of what may have been any other.
+  /// Initializes an empty node, regardless of the block's previous content.
   static void format(byte[] node, int flags, int valueBytes) {
     LittleEndian.setInt(node, FLAGS, flags);
     LittleEndian.setInt(node, ENTRY_COUNT, 0);
@@ -65,7 +65,7 @@ final class BTreeNode {
     LittleEndian.setInt(node, VALUE_BYTES, valueBytes);
   }
 
-  /// Makes an empty node of the same sort as `other`.
+  /// Initializes an empty node of the same type as `other`.
   static void formatLike(byte[] node, byte[] other) {
     LittleEndian.setInt(node, FLAGS, flags(other));
     LittleEndian.setInt(node, ENTRY_COUNT, 0);
@@ -73,8 +73,8 @@ final class BTreeNode {
     LittleEndian.setInt(node, VALUE_BYTES, valueBytes(other));
   }
 
-  /// Checks that a node that was read can be searched without harm: its header is possible and its
-  /// keys ascend.
+  /// Verifies that a node read from disk is safe to search: its header is valid and its keys
+  /// ascend.
   static void verify(byte[] node, long block) throws StorageException.Damaged {
     verifyHeader(node, block);
     verifyOrder(LittleEndian.getLongs(node, KEYS, entryCount(node)), entryCount(node), block);
@@ -86,20 +86,20 @@ final class BTreeNode {
     int max = maxEntries(node);
     int valueBytes = valueBytes(node);
     if (flags != INTERNAL && flags != LEAF) {
-      throw damaged(block, "its flags are %x".formatted(flags));
+      throw damaged(block, "invalid flags %x".formatted(flags));
     }
     if (valueBytes <= 0
         || valueBytes > TransactionManager.BLOCK_BYTES
         || max != maxEntries(valueBytes)) {
-      throw damaged(block, "it claims room for %d values of %d bytes".formatted(max, valueBytes));
+      throw damaged(block, "invalid capacity of %d values of %d bytes".formatted(max, valueBytes));
     }
     if (entries < 0 || entries > max) {
-      throw damaged(block, "it claims to hold %d of %d entries".formatted(entries, max));
+      throw damaged(block, "invalid entry count %d (capacity %d)".formatted(entries, max));
     }
     if (flags == INTERNAL && (entries == 0 || valueBytes != CHILD_BYTES)) {
       throw damaged(
           block,
-          "as an internal node it has %d children of %d bytes".formatted(entries, valueBytes));
+          "invalid internal node with %d children of %d bytes".formatted(entries, valueBytes));
     }
   }
 
@@ -108,18 +108,18 @@ final class BTreeNode {
     for (int i = 0; i < entries; i++) {
       long key = keys[i];
       if (key <= previous) {
-        throw damaged(block, "key %d is %d after %d".formatted(i, key, previous));
+        throw damaged(block, "key %d is out of order: %d follows %d".formatted(i, key, previous));
       }
       previous = key;
     }
   }
 
-  /// Checks that two nodes can exchange entries, as siblings of a sound tree can.
+  /// Verifies that two nodes can exchange entries, as siblings in a consistent tree can.
   static void verifyAlike(byte[] node, byte[] sibling) throws StorageException.Damaged {
     if (flags(node) != flags(sibling) || valueBytes(node) != valueBytes(sibling)) {
       throw damaged(
           BlockHeader.blockNumber(sibling),
-          "it is not like its sibling, block %d".formatted(BlockHeader.blockNumber(node)));
+          "its type differs from that of its sibling, block %d".formatted(BlockHeader.blockNumber(node)));
     }
   }
 
@@ -130,19 +130,19 @@ final class BTreeNode {
   }
 
   static StorageException.Damaged tooDeep(long root) {
-    return damaged(root, "the tree below it is deeper than %d".formatted(ShadowPath.MAX_DEPTH));
+    return damaged(root, "its subtree is deeper than %d levels".formatted(ShadowPath.MAX_DEPTH));
   }
 
-  /// Checks that a leaf belongs to a tree with values of so many bytes.
+  /// Checks that the leaf's value size is `valueBytes`.
   static void requireValueSize(byte[] leaf, long block, int valueBytes)
       throws StorageException.Damaged {
     if (valueBytes(leaf) != valueBytes) {
       throw damaged(
-          block, "its values have %d bytes instead of %d".formatted(valueBytes(leaf), valueBytes));
+          block, "value size is %d bytes, expected %d".formatted(valueBytes(leaf), valueBytes));
     }
   }
 
-  /// Checks that a node holds only keys in `[begin, end)`, as its parent says.
+  /// Checks that a node holds only keys in `[begin, end)`, the range that its parent assigns to it.
   static void requireKeysWithin(byte[] node, long block, long begin, long end)
       throws StorageException.Damaged {
     int count = entryCount(node);
@@ -208,7 +208,7 @@ final class BTreeNode {
     return floor(node, key, -1, entryCount(node));
   }
 
-  /// As the other [#floor(byte\[\], long)], known to be in `[low, high)`.
+  /// Like [#floor(byte\[\], long)], for a result known to be in `[low, high)`.
   private static int floor(byte[] node, long key, int low, int high) {
     while (high - low > 1) {
       int middle = (low + high) >>> 1;
@@ -221,9 +221,9 @@ final class BTreeNode {
     return low;
   }
 
-  /// The entry of an internal node that leads to `key`, if the key exists. Where a disk was written
-  /// in order its children hold equal shares of the keys, and the key's place between the first and
-  /// the last tells which; elsewhere this halves what is left to search.
+  /// Returns the entry of an internal node that covers `key`. On a sequentially written disk the
+  /// children hold equal key ranges, so interpolation finds the entry directly; otherwise it
+  /// narrows the binary search.
   static int childFor(byte[] node, long key) {
     int last = entryCount(node) - 1;
     long firstKey = key(node, 0);
@@ -256,8 +256,8 @@ final class BTreeNode {
     return floor >= 0 && key(node, floor) == key ? floor : floor + 1;
   }
 
-  /// The entry with just this key; -1 if there is none. Where keys have no gaps, as in the mappings
-  /// of a written disk, its distance from the first key says at once where it is.
+  /// Returns the index of `key`, or -1. If the keys are contiguous, as on a fully written disk, the
+  /// distance from the first key gives the index without a search.
   static int find(byte[] node, long key) {
     int count = entryCount(node);
     if (count == 0) {
@@ -271,8 +271,8 @@ final class BTreeNode {
     return floor >= 0 && key(node, floor) == key ? floor : -1;
   }
 
-  /// Makes room for an entry at `index` and sets its key; the caller sets the value. There must be
-  /// room.
+  /// Inserts an entry at `index` and sets its key; the caller sets the value. The node must not be
+  /// full.
   static void insert(byte[] node, int index, long key) {
     int count = entryCount(node);
     shift(node, index, index + 1, count - index);
@@ -287,7 +287,7 @@ final class BTreeNode {
     setEntryCount(node, count - (end - begin));
   }
 
-  /// Moves the first `count` entries of `right` behind those of `left`.
+  /// Moves the first `count` entries of `right` to the end of `left`.
   static void moveLeft(byte[] left, byte[] right, int count) {
     int leftCount = entryCount(left);
     copy(right, 0, left, leftCount, count);
@@ -295,7 +295,7 @@ final class BTreeNode {
     remove(right, 0, count);
   }
 
-  /// Moves the last `count` entries of `left` before those of `right`.
+  /// Moves the last `count` entries of `left` to the start of `right`.
   static void moveRight(byte[] left, byte[] right, int count) {
     int leftCount = entryCount(left);
     int rightCount = entryCount(right);

@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.util.Arrays;
 
-/// Takes entries out of a [BTree], or drops trees as a whole. A node that falls below one third
+/// Removes entries from a [BTree] and deletes entire trees. A node that falls below one third full
 /// borrows from a sibling or merges with it (Linux, `dm-btree-remove.c`).
 final class BTreeRemoval {
   private final TransactionManager transaction;
@@ -25,9 +25,9 @@ final class BTreeRemoval {
     return settleRoot();
   }
 
-  /// Removes some of the entries with keys in `[begin, end)`, of which `first` is the least: on the
-  /// way to its leaf, the topmost run of children that lie in the range as a whole; if there are
-  /// none, what the leaf has in the range.
+  /// Removes one batch of the entries with keys in `[begin, end)`, of which `first` is the lowest.
+  /// The batch is the topmost run of children on the path to `first` that lie entirely in the
+  /// range, or else the leaf's entries in the range.
   Removal removeSome(long root, long begin, long first, long end) throws IOException {
     path.follow(root, first);
     long entries = removeSome(begin, first, end);
@@ -90,8 +90,8 @@ final class BTreeRemoval {
         && BTreeNode.entryCount(path.node(level - 1)) >= 2;
   }
 
-  /// Brings the node of the path at `level`, and those above it in turn, back to one third: with a
-  /// sibling it either shares evenly or becomes one.
+  /// Restores the node at `level`, and then its ancestors, to one third full by redistributing
+  /// entries evenly with a sibling or by merging with it.
   private void refill(int level) throws IOException {
     for (; isTooEmpty(level); level--) {
       var parent = path.node(level - 1);
@@ -117,8 +117,8 @@ final class BTreeRemoval {
     }
   }
 
-  /// The root after a removal: one with a single child gives way to it, one without any becomes an
-  /// empty leaf.
+  /// Returns the root after a removal. A root with a single child is replaced by that child; a root
+  /// without children becomes an empty leaf.
   private long settleRoot() throws IOException {
     long block = path.root();
     while (true) {
@@ -137,8 +137,8 @@ final class BTreeRemoval {
     }
   }
 
-  /// Drops one reference to the subtree of `root`. Returns the number of entries below what was
-  /// visited: of all if `countShared`, else of what was freed.
+  /// Drops one reference to the subtree of `root`. Returns the number of entries in the entire
+  /// subtree if `countShared`, otherwise in the freed leaves.
   long drop(long root, boolean countShared) throws IOException {
     long entries = 0;
     var stack = new BlockStack();
@@ -169,7 +169,8 @@ final class BTreeRemoval {
     return entries;
   }
 
-  /// The blocks still to be dropped, each with whether it loses a reference or is only counted.
+  /// A stack of blocks still to visit, each flagged with whether it loses a reference or is only
+  /// counted.
   private static final class BlockStack {
     private long[] blocks = new long[256];
     private int size;

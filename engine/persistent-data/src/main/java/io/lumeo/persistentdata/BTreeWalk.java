@@ -3,16 +3,16 @@ package io.lumeo.persistentdata;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 
-/// Goes through the nodes of a [BTree] that can hold keys in one range. A node is believed as far
-/// as its keys lie where its parent says: as the ranges of children are disjoint parts of their
-/// parent's, a walk ends even if a damaged tree has circles.
+/// Traverses the nodes of a [BTree] that can hold keys in a range. A node is accepted only if its
+/// keys lie in the range that its parent assigns to it. The ranges of children are disjoint parts
+/// of the parent's, so a traversal terminates even if a damaged tree has cycles.
 final class BTreeWalk {
   private final TransactionManager transaction;
   private final int valueBytes;
   private final long begin;
   private final long end;
 
-  /// Over keys in `[begin, end)` of a tree with values of `valueBytes`.
+  /// Traverses the keys in `[begin, end)` of a tree with values of `valueBytes`.
   BTreeWalk(TransactionManager transaction, int valueBytes, long begin, long end) {
     this.transaction = transaction;
     this.valueBytes = valueBytes;
@@ -20,7 +20,8 @@ final class BTreeWalk {
     this.end = end;
   }
 
-  /// Tells the entries, ascending, until the visitor has enough. Throws at the first damage.
+  /// Visits the entries in ascending order until the visitor stops. Throws at the first damaged
+  /// node.
   void forEachEntry(long root, EntryVisitor visitor) throws IOException {
     if (begin < end) {
       forEachEntry(rootPlace(root), visitor);
@@ -53,7 +54,7 @@ final class BTreeWalk {
     return true;
   }
 
-  /// Shows the nodes, and what is damaged of them, from the root down.
+  /// Visits the nodes from the root down, and reports damaged nodes to the visitor.
   void forEachNode(long root, NodeVisitor visitor) throws IOException {
     forEachNode(rootPlace(root), visitor);
   }
@@ -81,7 +82,7 @@ final class BTreeWalk {
     return new Place(root, 0, Long.MAX_VALUE, 0);
   }
 
-  /// A node seen from its parent: where it is, and which keys may be below it.
+  /// A parent's reference to a node: its block and its permitted key range.
   private final class Place {
     final long block;
     final long keyBegin;

@@ -12,7 +12,7 @@ import java.lang.foreign.StructLayout;
 /// | bytes | field | |
 /// | --- | --- | --- |
 /// | 0..15 | | [BlockHeader] |
-/// | 16..4095 | `words` | 510 numbers of 64 bits, 32 entries in each |
+/// | 16..4095 | `entries` | 510 numbers of 64 bits, 32 entries in each |
 ///
 /// Entry i of a word sits in its bits 2i and 2i+1 with the *high* bit of the value at the lower
 /// position: a count of one is stored as binary `10`, a count of two as `01`.
@@ -23,15 +23,15 @@ final class Bitmap {
   /// Entries in one bitmap.
   static final int ENTRIES = WORDS * ENTRIES_PER_WORD;
 
-  /// The value that sends the reader to the overflow tree.
+  /// The value that indicates that the count is in the overflow tree.
   static final int OVERFLOW = 3;
 
   static final StructLayout LAYOUT =
       MemoryLayout.structLayout(
           BlockHeader.LAYOUT.withName("header"),
-          MemoryLayout.sequenceLayout(WORDS, U64).withName("words"));
+          MemoryLayout.sequenceLayout(WORDS, U64).withName("entries"));
 
-  private static final int WORDS_OFFSET = (int) LAYOUT.byteOffset(groupElement("words"));
+  private static final int WORDS_OFFSET = (int) LAYOUT.byteOffset(groupElement("entries"));
   static final long LOW_BITS = 0x5555_5555_5555_5555L;
 
   private Bitmap() {}
@@ -41,12 +41,12 @@ final class Bitmap {
     return (int) (word >>> shift(entry)) & 3;
   }
 
-  /// The entry of `block` in the one of [#words] that has it.
+  /// Extracts the entry of `block` from the element of [#words] that contains it.
   static int get(long word, long block) {
     return (int) (word >>> (2 * ((int) block & (ENTRIES_PER_WORD - 1)))) & 3;
   }
 
-  /// All words, with each entry as a plain number of two bits.
+  /// Returns the bitmap as longs in which each entry is a plain two-bit number.
   static long[] words(byte[] bitmap) {
     var words = LittleEndian.getLongs(bitmap, WORDS_OFFSET, WORDS);
     for (int i = 0; i < words.length; i++) {
@@ -94,12 +94,12 @@ final class Bitmap {
     return false;
   }
 
-  /// How many of all entries are zero.
+  /// Returns the number of zero entries.
   static int zeroCount(byte[] bitmap) {
     return ENTRIES - nonZeroCount(bitmap, 0);
   }
 
-  /// How many entries from `first` on are not zero.
+  /// Returns the number of non-zero entries at or after `first`.
   static int nonZeroCount(byte[] bitmap, int first) {
     var words = LittleEndian.getLongs(bitmap, WORDS_OFFSET, WORDS);
     words[first / ENTRIES_PER_WORD] &= -1L << shift(first);

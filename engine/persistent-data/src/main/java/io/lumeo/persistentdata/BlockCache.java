@@ -11,34 +11,33 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.jspecify.annotations.Nullable;
 
-/// The metadata blocks in memory: a bounded table of frames, and beside it, strongly held, the
-/// frames that are not on the device yet.
+/// The metadata block cache: a bounded table of frames, plus pinned frames that have not been
+/// written yet.
 ///
-/// The table is set-associative: a block may be in any of the eight ways of one set, and a pass
-/// with second chances picks the way to give up. A hit takes no lock, allocates nothing and writes
-/// at most a mark. It costs three cache lines before the block's own: the tags of the set, the
-/// references to the bytes, the marks.
+/// The table is 8-way set-associative with second-chance eviction. A hit takes no lock, allocates
+/// nothing and writes at most a reference bit. It touches three cache lines before the block
+/// itself: the set's tags, the byte array references and the reference bits.
 ///
-/// A full set takes in a block that was read only if it was also the last that it turned away.
-/// Random I/O over more than the table holds gains nothing by exchanging one block for another, and
-/// what is given up is garbage of the worst sort: the collector has long taken it for something
-/// that stays. A block that was turned away is gone with the next look at what is young.
+/// A full set admits a block read from disk only if that block was also the last one it rejected.
+/// Random I/O over a working set larger than the table gains nothing from replacement, and evicted
+/// frames are expensive garbage because they are already tenured. A rejected block dies in the next
+/// young collection.
 ///
-/// **Threads.** Everything else happens under the lock of the set: a reader that misses looks among
+/// **Thread safety.** Everything but a hit runs under the set's lock. On a miss, a reader checks
 /// the *dirty* frames (of the running transaction), then the *sealed* ones (being written), and
-/// only then reads the device and publishes the frame, all in one critical section. The one mutator
-/// publishes its frames under the same lock. So a slow reader can never put stale bytes over a
-/// newer frame: either it finishes first and is replaced, or it finds the newer frame.
+/// only then reads the device and publishes the frame, all in one critical section. The single
+/// writer publishes its frames under the same lock. A slow reader therefore never replaces a newer
+/// frame with stale bytes: it either finishes first and is replaced, or finds the newer frame.
 final class BlockCache {
   static final int WAYS = 8;
 
   private static final int MAX_LOCKS = 1024;
 
-  /// What a frame costs with its headers.
+  /// The heap size of a frame, including object headers.
   private static final int FRAME_BYTES = TransactionManager.BLOCK_BYTES + 64;
 
-  /// Block numbers are below [TransactionManager#MAX_BLOCKS], which leaves the upper bits of a tag
-  /// for the kind, which the low bits of its salt tell.
+  /// Block numbers are below [TransactionManager#MAX_BLOCKS], so the upper bits of a tag can hold
+  /// the kind, identified by the low bits of its salt.
   private static final int KIND_SHIFT = 24;
 
   private static final VarHandle BYTES = MethodHandles.arrayElementVarHandle(byte[][].class);
@@ -52,15 +51,15 @@ final class BlockCache {
   private final Source source;
   private final int sets;
 
-  /// Which block each way seems to hold. A hit believes only what the bytes say themselves, so that
-  /// tags, bytes and frames need not change as one.
+  /// A hint of the block in each way. A hit is confirmed against the block's own header, so tags,
+  /// bytes and frames need not be updated atomically.
   private final int[] tags;
 
   private final byte[][] bytes;
   private final boolean[] used;
   private final AtomicReferenceArray<@Nullable Frame> frames;
 
-  /// The tag of the block that each set turned away last; guarded by the set's lock.
+  /// The tag of the block that each set last rejected. Guarded by the set's lock.
   private final int[] turnedAway;
 
   private final Object[] locks;
@@ -83,7 +82,7 @@ final class BlockCache {
     }
   }
 
-  /// The block's bytes, from memory if they are there, else read from the device.
+  /// Returns the block's bytes, reading them from the device on a cache miss.
   ///
   /// @throws StorageException.Damaged if the block is of another kind
   byte[] bytes(long block, BlockKind kind) throws IOException {
@@ -91,7 +90,7 @@ final class BlockCache {
     return cached == null ? load(block, kind).bytes() : cached;
   }
 
-  /// The block's bytes if they are in the table; never waits.
+  /// Returns the block's bytes if cached, otherwise null. Never blocks.
   byte @Nullable [] bytesAtOnce(long block, BlockKind kind) {
     int tag = tag(block, kind);
     int first = set(block) * WAYS;
@@ -117,7 +116,7 @@ final class BlockCache {
     }
   }
 
-  /// As [#bytes], for the mutator, who must know which transaction made them.
+  /// Like [#bytes], for the writer, which needs to know the transaction that created the frame.
   Frame frame(long block, BlockKind kind) throws IOException {
     var frame = find(block);
     return frame != null && frame.kind() == kind ? frame : load(block, kind);
@@ -155,7 +154,7 @@ final class BlockCache {
       }
       if (frame.kind() != kind) {
         throw new StorageException.Damaged(
-            "metadata block %d holds %s where %s belongs".formatted(block, frame.kind(), kind),
+            "metadata block %d is %s, expected %s".formatted(block, frame.kind(), kind),
             Remedy.manual("check the metadata"));
       }
       return frame;
@@ -170,8 +169,8 @@ final class BlockCache {
     }
   }
 
-  /// Forgets a block that was freed. If it was made in the running transaction it need never be
-  /// written; a sealed one is written all the same.
+  /// Evicts a freed block. A block of the running transaction is then never written; a sealed one
+  /// is still written.
   void drop(long block) {
     synchronized (lock(block)) {
       dirty.remove(block);
@@ -186,24 +185,24 @@ final class BlockCache {
     }
   }
 
-  /// How many frames the running transaction has made.
+  /// Returns the number of frames that the running transaction has created.
   int dirtyCount() {
     return dirty.size();
   }
 
-  /// Turns the dirty frames into sealed ones, which nobody changes any more, and returns them.
+  /// Seals the dirty frames, which are immutable from then on, and returns them.
   Collection<Frame> seal() {
     sealed = dirty;
     dirty = new ConcurrentHashMap<>();
     return sealed.values();
   }
 
-  /// The sealed frames are on the device now: they may be evicted.
+  /// Unpins the sealed frames after they have been written.
   void complete() {
     sealed = Map.of();
   }
 
-  /// Under the set's lock: whether a frame that was looked up gets a place in the table.
+  /// Decides whether a loaded frame enters the table. Requires the set's lock.
   private boolean isWelcome(Frame frame) {
     int set = set(frame.block());
     int tag = tag(frame.block(), frame.kind());
@@ -223,8 +222,8 @@ final class BlockCache {
     return false;
   }
 
-  /// Under the set's lock: puts the frame in the way of the block's older frame, in an empty one,
-  /// or in that of a frame that was not used since the last pass.
+  /// Stores the frame in the way that holds the block's older frame, in an empty way, or in one not
+  /// used since the last pass. Requires the set's lock.
   private void publish(Frame frame) {
     int first = set(frame.block()) * WAYS;
     int free = -1;
@@ -241,8 +240,8 @@ final class BlockCache {
     put(free >= 0 ? free : victim(first, frame), frame);
   }
 
-  /// The search starts where the newcomer's number says, which is as good as a clock hand that
-  /// remembers.
+  /// Picks the way to evict. Starting from the incoming block's number works as well as keeping a
+  /// clock hand.
   private int victim(int first, Frame newcomer) {
     for (int i = (int) newcomer.block(); ; i++) {
       int way = first + i % WAYS;

@@ -12,11 +12,11 @@ import java.lang.foreign.ValueLayout;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/// Seals a metadata block before it is written and verifies it after it was read.
+/// Computes the checksum of a metadata block before a write and verifies it after a read.
 ///
 /// The checksum is CRC-32C over bytes 4..4095, starting from all ones and *without* the usual final
 /// inversion, XOR the salt of the block's [kind][BlockKind] (Linux,
-/// `drivers/md/persistent-data/dm-block-manager.c`). Stateless; any thread may call it.
+/// `drivers/md/persistent-data/dm-block-manager.c`). Thread-safe.
 public final class BlockChecksum {
   /// The first byte that the checksum covers.
   private static final int CHECKED = CHECKSUM + Integer.BYTES;
@@ -29,9 +29,9 @@ public final class BlockChecksum {
     block.set(U32, CHECKSUM, crc(block) ^ kind.salt());
   }
 
-  /// Checks that the block is what was once written at `blockNumber`.
+  /// Verifies a block read from `blockNumber`.
   ///
-  /// @throws StorageException.Damaged if the checksum, the kind or the block number is another
+  /// @throws StorageException.Damaged if the checksum, kind or block number does not match
   public static void verify(MemorySegment block, long blockNumber, BlockKind kind)
       throws StorageException.Damaged {
     verify(block.toArray(ValueLayout.JAVA_BYTE), blockNumber, kind);
@@ -47,27 +47,27 @@ public final class BlockChecksum {
       var found = kindOf(MemorySegment.ofArray(block));
       throw new StorageException.Damaged(
           found == null
-              ? "metadata block %d is damaged: its checksum is %08x and its bytes give %08x"
+              ? "metadata block %d is damaged: checksum mismatch (stored %08x, computed %08x)"
                   .formatted(blockNumber, stored, expected)
-              : "metadata block %d holds %s where %s belongs".formatted(blockNumber, found, kind),
+              : "metadata block %d is %s, expected %s".formatted(blockNumber, found, kind),
           Remedy.manual("check the metadata"));
     }
     long number = BlockHeader.blockNumber(block);
     if (number != blockNumber) {
       throw new StorageException.Damaged(
-          "metadata block %d holds what belongs in block %d, a misplaced write"
+          "metadata block %d has the content of block %d (misdirected write)"
               .formatted(blockNumber, number),
           Remedy.manual("check the metadata"));
     }
   }
 
-  /// The checksum in a block's header, whether it is right or not.
+  /// Returns the checksum in a block's header without verifying it.
   public static int stored(MemorySegment block) {
     return block.get(U32, CHECKSUM);
   }
 
-  /// What a block holds, told by the salt in its checksum; null if the checksum fits no kind. This
-  /// is how a repair finds nodes that nothing refers to any more.
+  /// Identifies a block's kind by the salt in its checksum; null if no kind matches. Repair uses
+  /// this to find unreferenced nodes.
   public static @Nullable BlockKind kindOf(MemorySegment block) {
     int salt = stored(block) ^ crc(block);
     for (var kind : BlockKind.values()) {

@@ -1,7 +1,7 @@
 package io.lumeo.persistentdata;
 
-/// What a checked metadata block holds. Each kind has its own salt in the checksum, so that a block
-/// of one kind is never taken for one of another.
+/// The type of a checksummed metadata block. Each kind has its own checksum salt, so blocks of
+/// different kinds cannot be confused.
 public enum BlockKind {
   SUPERBLOCK(160774, "a superblock"),
   BTREE_NODE(121107, "a B-tree node"),

@@ -2,10 +2,12 @@ package io.lumeo.persistentdata;
 
 import java.io.IOException;
 
-/// Receives the keys at which two [BTree]s with values of eight bytes differ, ascending.
+/// A visitor for the keys at which two [BTree]s with 8-byte values differ, in ascending order.
 @FunctionalInterface
 public interface DifferenceVisitor {
-  /// Takes one key with its value in either tree, or what stands for none. Returns whether to go
-  /// on.
+  /// Visits one key with its value, or the absent marker, in each tree. Returns whether to
+  /// continue.
+  ///
+  /// @throws IOException to abort the traversal
   boolean difference(long key, long olderValue, long newerValue) throws IOException;
 }

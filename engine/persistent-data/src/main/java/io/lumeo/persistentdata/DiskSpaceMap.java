@@ -12,14 +12,14 @@ import java.util.BitSet;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// Reference counts of blocks outside of the metadata, of a pool's data blocks: bitmaps found by a
-/// B-tree of [index entries][IndexEntry], and a B-tree for counts of three and more.
+/// The reference counts of a pool's data blocks. It consists of bitmaps, a B-tree of [index
+/// entries][IndexEntry] that locates them, and a B-tree for counts of three or more.
 ///
-/// The index entries are kept in memory, 16 bytes for every 16,320 blocks, and written to the tree
-/// by [#commit].
+/// The index entries are kept in memory, 16 bytes per 16,320 blocks, and written to the tree by
+/// [#commit].
 ///
-/// **Threads.** As [TransactionManager]: one thread changes; [#count] may be called by any, and one
-/// that races with a change of the same block may see the count before, after, or an exception.
+/// **Thread safety.** One writer, as for [TransactionManager]. Any thread may call [#count]; a call
+/// that races with an update of the same block may return the old or the new count, or throw.
 public final class DiskSpaceMap {
   private static final int ENTRIES = Bitmap.ENTRIES;
   private static final TreeCost INDEX_COST = TreeCost.ofValues(IndexEntry.BYTES);
@@ -35,29 +35,29 @@ public final class DiskSpaceMap {
   private volatile long blockCount;
   private long freeCount;
 
-  /// The index: where each bitmap is, how many of its entries are zero (the whole bitmap's, as on
-  /// disk), and how many at its start are not.
+  /// The index. For each bitmap: its block, its number of zero entries (over the entire bitmap, as
+  /// on disk), and its number of leading non-zero entries.
   private volatile long[] bitmaps = {};
 
   private int[] zeroes = {};
   private int[] noneFreeBefore = {};
   private final BitSet changed = new BitSet();
 
-  /// The bitmap that was changed last in this transaction; the next change often is of the same.
+  /// The bitmap last modified in this transaction. The next update often hits the same one.
   private @Nullable Frame lastShadow;
 
-  /// What was freed since the last seal, and what sealed transactions freed that is not released.
+  /// The blocks freed since the last seal, and the unreleased blocks freed by sealed transactions.
   private FreedBlocks freed = new FreedBlocks();
 
   private final List<FreedBlocks> sealedFreed = new ArrayList<>();
 
-  /// Blocks that lost a reference and have others, since the last seal and in the sealed
-  /// transaction: the last commit may still share them.
+  /// Blocks that lost a reference but still have others, in the running and in the sealed
+  /// transaction. The last commit may still share them.
   private volatile FreedBlocks dropped = new FreedBlocks();
 
   private volatile FreedBlocks sealedDropped = new FreedBlocks();
 
-  /// What was [set aside][#reserve]: free on disk, not to be found by the search.
+  /// [Reserved][#reserve] blocks: free on disk, but skipped by the allocator.
   private final FreedBlocks reserved = new FreedBlocks();
 
   private long cursor;
@@ -68,7 +68,10 @@ public final class DiskSpaceMap {
     this.overflow = new OverflowTree(transaction, "data");
   }
 
-  /// A new space map of `blockCount` free blocks.
+  /// Creates a space map of `blockCount` free blocks.
+  ///
+  /// @throws StorageException.OutOfSpace if the metadata is too small for the bitmaps
+  /// @throws StorageException.InvalidArgument if `blockCount` is out of range
   public static DiskSpaceMap create(TransactionManager transaction, long blockCount)
       throws IOException {
     var map = new DiskSpaceMap(transaction);
@@ -78,9 +81,9 @@ public final class DiskSpaceMap {
     return map;
   }
 
-  /// Opens the space map at `root`, as the superblock says.
+  /// Opens the space map at `root`, taken from the superblock.
   ///
-  /// @throws StorageException.Damaged if its index cannot be read or misses a bitmap
+  /// @throws StorageException.Damaged if its index is unreadable or lacks a bitmap
   public static DiskSpaceMap open(TransactionManager transaction, SpaceMapRoot root)
       throws IOException {
     var map = new DiskSpaceMap(transaction);
@@ -96,11 +99,11 @@ public final class DiskSpaceMap {
   private void load(SpaceMapRoot root) throws IOException {
     indexRoot = root.bitmapRoot();
     overflow.open(root.refCountRoot());
-    // Every bitmap takes a metadata block, so a number that is damaged is not believed.
+    // Each bitmap takes a metadata block, which bounds the plausible block count.
     if (root.blockCount() < 0
         || Math.ceilDiv(root.blockCount(), ENTRIES) > transaction.blockCount()) {
       throw new StorageException.Damaged(
-          "it claims %d blocks".formatted(root.blockCount()), Remedy.manual("repair the metadata"));
+          "invalid block count %d".formatted(root.blockCount()), Remedy.manual("repair the metadata"));
     }
     blockCount = root.blockCount();
     int bitmapCount = bitmapCount(blockCount);
@@ -121,11 +124,11 @@ public final class DiskSpaceMap {
         });
     if (found[0] != bitmapCount) {
       throw new StorageException.Damaged(
-          "it has %d of its %d bitmaps".formatted(found[0], bitmapCount),
+          "only %d of %d bitmaps were found".formatted(found[0], bitmapCount),
           Remedy.manual("repair the metadata"));
     }
     if (bitmapCount > 0) {
-      // Old tools write a last bitmap's number of free entries only as far as there are blocks.
+      // Old tools count the last bitmap's free entries only up to the last block.
       recount(bitmapCount - 1);
     }
     sumFree();
@@ -134,8 +137,10 @@ public final class DiskSpaceMap {
     }
   }
 
-  /// Reads every bitmap and corrects what the index says of its free entries; on the device with
-  /// the next [#commit].
+  /// Reads every bitmap and corrects the free-entry hints in the index. The next [#commit] writes
+  /// them.
+  ///
+  /// @throws IOException if a metadata block is unreadable or damaged
   public void rebuildHints() throws IOException {
     for (int bitmap = 0; bitmap < zeroes.length; bitmap++) {
       recount(bitmap);
@@ -157,7 +162,7 @@ public final class DiskSpaceMap {
     bitmaps = Arrays.copyOf(bitmaps, bitmapCount);
   }
 
-  /// Sets a bitmap's index entry to what the bitmap says.
+  /// Recomputes an index entry from its bitmap.
   private void recount(int bitmap) throws IOException {
     var bytes = transaction.bytes(bitmaps[bitmap], BlockKind.BITMAP);
     var counted = IndexEntry.of(bitmaps[bitmap], bytes);
@@ -180,7 +185,7 @@ public final class DiskSpaceMap {
     return zeroes[bitmap] - (ENTRIES - entriesOf(bitmap));
   }
 
-  /// The entries of a bitmap that stand for a block.
+  /// Returns the number of entries in a bitmap that correspond to existing blocks.
   private int entriesOf(int bitmap) {
     return (int) Math.min(ENTRIES, blockCount - (long) bitmap * ENTRIES);
   }
@@ -189,17 +194,19 @@ public final class DiskSpaceMap {
     return blockCount;
   }
 
-  /// The blocks with a count above zero.
+  /// Returns the number of blocks with a non-zero count.
   public long allocatedCount() {
     return blockCount - freeCount;
   }
 
-  /// The blocks with a count of zero, also those that may not be allocated yet.
+  /// Returns the number of blocks with a count of zero, including those not yet allocatable.
   public long freeCount() {
     return freeCount;
   }
 
-  /// How many pointers to a block are counted.
+  /// Returns the reference count of a block.
+  ///
+  /// @throws StorageException.Damaged if the block is out of range or the space map is damaged
   public int count(long block) throws IOException {
     requireExisting(block, block + 1);
     var bytes = transaction.bytes(bitmaps[(int) (block / ENTRIES)], BlockKind.BITMAP);
@@ -207,8 +214,10 @@ public final class DiskSpaceMap {
     return count < Bitmap.OVERFLOW ? count : overflow.count(block);
   }
 
-  /// How many of the blocks `[begin, end)` have a count above zero. Only the bitmaps at the ends
-  /// are looked into; of those between, the index says it.
+  /// Returns the number of blocks in `[begin, end)` with a non-zero count. Reads only the first and
+  /// last bitmap, and uses the index for the rest.
+  ///
+  /// @throws StorageException.Damaged if the range is out of bounds or a bitmap is damaged
   public long allocatedCount(long begin, long end) throws IOException {
     requireExisting(begin, end);
     long free = 0;
@@ -229,10 +238,12 @@ public final class DiskSpaceMap {
     return free;
   }
 
-  /// Whether more than one pointer to a block exists, or did in the last durable commit: what is
-  /// written to it may be seen through another pointer, now or after a crash.
+  /// Returns whether a block has more than one reference, or had in the last durable commit. If so,
+  /// a write to it may be visible through another reference, now or after a crash.
   ///
-  /// May be asked by any thread: it looks at two bits of a bitmap and at no tree.
+  /// Thread-safe: it reads two bits of a bitmap and no tree.
+  ///
+  /// @throws StorageException.Damaged if the block is out of range or its bitmap is damaged
   public boolean isSharedOrWas(long block) throws IOException {
     requireExisting(block, block + 1);
     int bitmap = (int) (block / ENTRIES);
@@ -240,15 +251,14 @@ public final class DiskSpaceMap {
     if (storedCount(bitmap, entry) > 1) {
       return true;
     }
-    // Pairs with the fence in decrement: who sees the lower count sees the mark as well.
+    // Pairs with the fence in decrement: a thread that sees the lower count also sees the mark.
     VarHandle.acquireFence();
-    // In this order: a transaction is sealed in the opposite one.
+    // Order matters: sealing updates these in the opposite order.
     return dropped.contains(bitmap, entry) || sealedDropped.contains(bitmap, entry);
   }
 
-  /// What the bitmap says of an entry, while others may change it. A bitmap that was shadowed since
-  /// its place was looked up may be gone from there, so what was read only counts, be it an error,
-  /// if the bitmap is there still.
+  /// Reads a bitmap entry concurrently with the writer. The bitmap may be shadowed and move during
+  /// the read, so the result or error is valid only if its location is unchanged afterwards.
   private int storedCount(int bitmap, int entry) throws IOException {
     while (true) {
       long place = (long) PLACE.getAcquire(bitmaps, bitmap);
@@ -268,13 +278,15 @@ public final class DiskSpaceMap {
   private void requireExisting(long begin, long end) throws StorageException {
     if (begin < 0 || end > blockCount || begin > end) {
       throw new StorageException.Damaged(
-          "data blocks %d to %d are referred to, but there are only %d"
+          "reference to data blocks %d to %d is out of range: the pool has %d blocks"
               .formatted(begin, end - 1, blockCount),
           Remedy.manual("check the metadata"));
     }
   }
 
-  /// Counts one more pointer to each of the blocks `[begin, end)`, free or not.
+  /// Increments the reference count of each block in `[begin, end)`, including free ones.
+  ///
+  /// @throws IOException if the metadata is full, unreadable or damaged
   public void increment(long begin, long end) throws IOException {
     requireExisting(begin, end);
     for (long from = begin, to; from < end; from = to) {
@@ -325,9 +337,9 @@ public final class DiskSpaceMap {
     }
   }
 
-  /// Counts one pointer less to each of the blocks `[begin, end)`.
+  /// Decrements the reference count of each block in `[begin, end)`.
   ///
-  /// @throws StorageException.Damaged if one of them has a count of zero
+  /// @throws StorageException.Damaged if a count is already zero
   public void decrement(long begin, long end) throws IOException {
     requireExisting(begin, end);
     for (long from = begin, to; from < end; from = to) {
@@ -345,7 +357,7 @@ public final class DiskSpaceMap {
     switch (Bitmap.get(bytes, entry)) {
       case 0 ->
           throw new StorageException.Damaged(
-              "data block %d is referred to but not counted".formatted(block),
+              "data block %d is in use but its reference count is 0".formatted(block),
               Remedy.manual("check the metadata"));
       case 1 -> {
         Bitmap.set(bytes, entry, 0);
@@ -368,8 +380,7 @@ public final class DiskSpaceMap {
     }
   }
 
-  /// Notes that in the last durable commit the blocks `[begin, end)` could be reached in another
-  /// way too.
+  /// Marks the blocks `[begin, end)` as shared in the last durable commit.
   public void markWereShared(long begin, long end) {
     for (long block = begin; block < end; block++) {
       markWasShared((int) (block / ENTRIES), (int) (block % ENTRIES));
@@ -381,9 +392,10 @@ public final class DiskSpaceMap {
     VarHandle.releaseFence();
   }
 
-  /// A free block, with a count of one from now on; the search goes on where the last one ended.
-  /// Returns -1 if nothing can be allocated now: what was freed and is not [released][#release], or
-  /// is [reserved][#reserve], does not count.
+  /// Allocates the next free block with a count of one. Returns -1 if none is available; blocks
+  /// that are [reserved][#reserve], or freed but not [released][#release], are unavailable.
+  ///
+  /// @throws IOException if the metadata is full, unreadable or damaged
   public long allocate() throws IOException {
     long block = reserve();
     if (block >= 0) {
@@ -392,17 +404,19 @@ public final class DiskSpaceMap {
     return block;
   }
 
-  /// Sets a free block aside, so that it can be filled before it is referred to: its count stays
-  /// zero, also on disk, but nobody else gets it until it is [taken][#take] or [given
-  /// back][#cancelReservation]. Returns -1 if nothing can be allocated now.
+  /// Reserves a free block so that it can be filled before it is referenced. Its count stays zero,
+  /// also on disk, but the allocator skips it until it is [claimed][#take] or the reservation is
+  /// [canceled][#cancelReservation]. Returns -1 if no block is available.
+  ///
+  /// @throws IOException if a metadata block is unreadable or damaged
   public long reserve() throws IOException {
     if (allocatableCount() <= 0) {
       return -1;
     }
     long block = search();
     if (block < 0) {
-      // Blocks are free but not found: index entries that somebody else wrote are wrong. Free
-      // blocks can be fewer than was thought, but none may stay hidden.
+      // Free blocks exist but were not found, so another tool wrote wrong hints. The rebuild may
+      // lower the free count, but no free block may stay hidden.
       rebuildHints();
       block = search();
     }
@@ -412,7 +426,9 @@ public final class DiskSpaceMap {
     return block;
   }
 
-  /// Counts the first pointer to a reserved block.
+  /// Sets the reference count of a reserved block to one.
+  ///
+  /// @throws IOException if the metadata is full, unreadable or damaged
   public void take(long block) throws IOException {
     int bitmap = (int) (block / ENTRIES);
     int entry = (int) (block % ENTRIES);
@@ -420,17 +436,18 @@ public final class DiskSpaceMap {
     take(shadow(bitmap), bitmap, entry);
   }
 
-  /// Lets a reserved block be found again.
+  /// Returns a reserved block to the allocator.
   public void cancelReservation(long block) {
     reserved.removeIfPresent((int) (block / ENTRIES), (int) (block % ENTRIES));
   }
 
-  /// The free blocks that can be allocated now, before any commit.
+  /// Returns the number of free blocks that can be allocated without a commit.
   public long allocatableCount() {
     return freeCount - unreleasedCount() - reserved.count();
   }
 
-  /// The free blocks that can be allocated when they are [released][#release], and not before.
+  /// Returns the number of free blocks that cannot be allocated until they are
+  /// [released][#release].
   public long unreleasedCount() {
     long count = freed.count();
     for (var sealed : sealedFreed) {
@@ -444,7 +461,7 @@ public final class DiskSpaceMap {
       cursor = 0;
     }
     int first = (int) (cursor / ENTRIES);
-    // The first bitmap has two turns: from the cursor on, and at last from its start.
+    // The first bitmap is searched twice: first from the cursor, and finally from its start.
     for (int turn = 0; turn <= zeroes.length; turn++) {
       int bitmap = (first + turn) % zeroes.length;
       if (freeIn(bitmap) > 0) {
@@ -478,13 +495,13 @@ public final class DiskSpaceMap {
     }
   }
 
-  /// The metadata blocks that counting so many blocks up and down takes at worst, wherever they
-  /// are.
+  /// Returns the worst-case metadata blocks needed for `up` increments and `down` decrements of
+  /// arbitrary blocks.
   public long blocksToCount(long up, long down) {
     return Math.min(up + down, bitmaps.length) + overflow.blocksToCount(up, down, blockCount);
   }
 
-  /// The metadata blocks that [#commit] takes at worst, if there are `blocks` then.
+  /// Returns the worst-case metadata blocks that [#commit] needs for a map of `blocks` blocks.
   public long blocksToCommit(long blocks) {
     long before = bitmapCount(blockCount);
     long after = Math.ceilDiv(blocks, ENTRIES);
@@ -493,25 +510,26 @@ public final class DiskSpaceMap {
         : INDEX_COST.toAdd(before, after, after - before, after);
   }
 
-  /// The metadata blocks that [extending][#extend] to `blocks` takes.
+  /// Returns the metadata blocks needed to [extend][#extend] the map to `blocks`.
   public long blocksToExtend(long blocks) {
     return Math.max(0, Math.ceilDiv(blocks, ENTRIES) - bitmaps.length);
   }
 
-  /// Adds free blocks at the end.
+  /// Appends free blocks.
   ///
-  /// @throws StorageException.OutOfSpace if there are too few metadata blocks to count them
+  /// @throws StorageException.OutOfSpace if the metadata is too small for the new bitmaps
   public void extend(long newBlockCount) throws IOException {
     if (newBlockCount < blockCount || Math.ceilDiv(newBlockCount, ENTRIES) > MAX_BITMAPS) {
       throw new StorageException.InvalidArgument(
-          "a space map of %d blocks cannot become one of %d".formatted(blockCount, newBlockCount));
+          "cannot resize a space map from %d to %d blocks".formatted(blockCount, newBlockCount));
     }
     int bitmap = zeroes.length;
     int bitmapCount = bitmapCount(newBlockCount);
     if (bitmapCount - bitmap > transaction.allocatableBlockCount()) {
-      // Before there is an index of so many in memory.
+      // Fail before allocating an index of that size in memory.
       throw new StorageException.OutOfSpace(
-          "counting %d data blocks takes %d metadata blocks more, and %d are free; make the metadata larger, or the data blocks"
+          ("tracking %d data blocks needs %d more metadata blocks, but only %d are free;"
+              + " use larger metadata or a larger data block size")
               .formatted(newBlockCount, bitmapCount - bitmap, transaction.allocatableBlockCount()));
     }
     if (bitmap > 0) {
@@ -527,7 +545,10 @@ public final class DiskSpaceMap {
     blockCount = newBlockCount;
   }
 
-  /// Writes the changed index entries to their tree. To be called before the transaction is sealed.
+  /// Writes the modified index entries to their tree. Must be called before the transaction is
+  /// sealed.
+  ///
+  /// @throws IOException if the metadata is full, unreadable or damaged
   public SpaceMapRoot commit() throws IOException {
     for (int i = changed.nextSetBit(0); i >= 0; i = changed.nextSetBit(i + 1)) {
       indexEntry(i).write(indexEntry, 0);
@@ -538,8 +559,8 @@ public final class DiskSpaceMap {
     return new SpaceMapRoot(blockCount, allocatedCount(), indexRoot, overflow.root());
   }
 
-  /// The blocks whose count fell to zero since the last call and is zero still. They cannot be
-  /// allocated until they are [released][#release].
+  /// Returns the blocks freed since the last call that are still free. They cannot be allocated
+  /// until they are [released][#release].
   public FreedBlocks sealFreed() {
     var result = freed;
     freed = new FreedBlocks();
@@ -551,13 +572,13 @@ public final class DiskSpaceMap {
     return result;
   }
 
-  /// The sealed transaction is durable: what it made exclusive is so for good. What it freed is
-  /// [released][#release] apart.
+  /// Clears the was-shared marks of the sealed transaction once it is durable. Its freed blocks are
+  /// [released][#release] separately.
   public void complete() {
     sealedDropped = new FreedBlocks();
   }
 
-  /// Lets blocks be allocated again, once the transaction that freed them is durable.
+  /// Returns blocks to the allocator once the transaction that freed them is durable.
   public void release(FreedBlocks released) {
     sealedFreed.remove(released);
   }

@@ -3,9 +3,11 @@ package io.lumeo.persistentdata;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 
-/// Receives the entries of a [BTree] in ascending order of their keys.
+/// A visitor for the entries of a [BTree], in ascending key order.
 @FunctionalInterface
 public interface EntryVisitor {
-  /// Takes one entry, whose value begins at `valueOffset` of `node`. Returns whether to go on.
+  /// Visits one entry, whose value starts at `valueOffset` in `node`. Returns whether to continue.
+  ///
+  /// @throws IOException to abort the traversal
   boolean entry(long key, MemorySegment node, long valueOffset) throws IOException;
 }

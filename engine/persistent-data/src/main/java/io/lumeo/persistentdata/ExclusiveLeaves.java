@@ -2,8 +2,8 @@ package io.lumeo.persistentdata;
 
 import java.io.IOException;
 
-/// Finds the leaves of a [BTree] that no other tree refers to, one stretch of neighbors at a time.
-/// Nodes that are shared are not read.
+/// Finds the next run of adjacent [BTree] leaves that no other tree references. Shared nodes are
+/// not read.
 final class ExclusiveLeaves {
   private final TransactionManager transaction;
   private final long begin;
@@ -11,20 +11,20 @@ final class ExclusiveLeaves {
   private long foundBegin = -1;
   private long foundEnd;
 
-  /// Looks from the key `begin` on for at most `maxKeys` keys.
+  /// Searches for at most `maxKeys` keys, starting at `begin`.
   ExclusiveLeaves(TransactionManager transaction, long begin, long maxKeys) {
     this.transaction = transaction;
     this.begin = begin;
     this.maxKeys = maxKeys;
   }
 
-  /// The keys of the first stretch; none when there is none.
+  /// Returns the key range of the first run, or an empty range.
   KeyRange find(long root) throws IOException {
     search(root, 0, Long.MAX_VALUE, 0);
     return foundBegin < 0 ? new KeyRange(begin, begin) : new KeyRange(foundBegin, foundEnd);
   }
 
-  /// Looks below a node that holds keys in `[keyBegin, keyEnd)`. Returns whether to look behind it.
+  /// Searches the subtree that covers `[keyBegin, keyEnd)`. Returns whether to continue after it.
   private boolean search(long block, long keyBegin, long keyEnd, int depth) throws IOException {
     if (depth == ShadowPath.MAX_DEPTH) {
       throw BTreeNode.tooDeep(block);
@@ -37,7 +37,7 @@ final class ExclusiveLeaves {
     if (BTreeNode.isLeaf(node)) {
       int first = BTreeNode.ceiling(node, begin);
       if (first < count) {
-        // As far as the leaf may reach, so that it can be dropped as a whole.
+        // Cover the leaf's entire key range, so that it can be dropped as a unit.
         long from = begin <= keyBegin ? keyBegin : BTreeNode.key(node, first);
         long to = keyEnd < Long.MAX_VALUE ? keyEnd : BTreeNode.key(node, count - 1) + 1;
         add(from, to);

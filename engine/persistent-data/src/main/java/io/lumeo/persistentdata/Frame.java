@@ -2,9 +2,9 @@ package io.lumeo.persistentdata;
 
 import java.lang.foreign.MemorySegment;
 
-/// One metadata block in memory. Its bytes belong to the block for ever and are left to the garbage
-/// collector when the frame is evicted: whoever still reads them sees that block and nothing else.
-/// They change only during the transaction that made the frame.
+/// An in-memory copy of one metadata block. Its byte array is never reused for another block, so a
+/// reader can safely keep using it after eviction. Only the transaction that created the frame
+/// modifies it.
 final class Frame {
   /// The [#transaction] of a frame that was read from the device.
   static final long COMMITTED = 0;
@@ -37,7 +37,7 @@ final class Frame {
     return MemorySegment.ofArray(bytes);
   }
 
-  /// The number of the transaction that made the frame and may change its bytes.
+  /// The number of the transaction that created the frame and may modify it.
   long transaction() {
     return transaction;
   }

@@ -7,15 +7,15 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentSkipListMap;
 import org.jspecify.annotations.Nullable;
 
-/// The blocks that one transaction freed. The last commit still refers to them until the
-/// transaction is durable, so nothing may be written to them before.
+/// The set of blocks that one transaction freed. The last commit still references them, so they
+/// must not be overwritten until the transaction is durable.
 ///
-/// One thread changes it; [#contains] may be asked by any.
+/// One writer; any thread may call [#contains].
 public final class FreedBlocks {
   private static final int WORDS = Bitmap.ENTRIES / Long.SIZE;
   private static final VarHandle WORD = MethodHandles.arrayElementVarHandle(long[].class);
 
-  /// One bit per entry, for the bitmaps in which something was freed.
+  /// One bit per entry, for each bitmap with freed blocks.
   private final Map<Integer, long[]> bitsByBitmap = new ConcurrentSkipListMap<>();
 
   private long count;
@@ -55,12 +55,14 @@ public final class FreedBlocks {
     return count == 0;
   }
 
-  /// How many blocks there are.
+  /// Returns the number of blocks.
   public long count() {
     return count;
   }
 
-  /// Tells `visitor` the blocks, in the longest possible runs.
+  /// Visits the blocks in maximal contiguous runs.
+  ///
+  /// @throws IOException if the visitor fails
   public void forEachRun(RunVisitor visitor) throws IOException {
     long begin = -1;
     long end = -1;
@@ -84,8 +86,8 @@ public final class FreedBlocks {
     }
   }
 
-  /// The first entry from `from` on whose bit is set, or with `inversion` -1 clear; the number of
-  /// entries if there is none.
+  /// Returns the first set bit at or after `from` (the first clear bit if `inversion` is -1), or
+  /// the entry count if there is none.
   private static int nextBit(long[] bits, int from, long inversion) {
     for (int word = from >>> 6; word < WORDS; word++) {
       long candidates = bits[word] ^ inversion;

@@ -9,7 +9,7 @@ import java.lang.foreign.MemorySegment;
 import java.lang.foreign.StructLayout;
 import java.util.List;
 
-/// What a space map's index knows about one [bitmap][Bitmap].
+/// The space map index entry of one [bitmap][Bitmap].
 ///
 /// | bytes | field | |
 /// | --- | --- | --- |
@@ -38,20 +38,20 @@ record IndexEntry(long block, int freeCount, int noneFreeBefore) {
   private static final long NONE_FREE_BEFORE = LAYOUT.byteOffset(groupElement("none_free_before"));
   private static final long ENTRIES = BLOCK_LAYOUT.byteOffset(groupElement("index"));
 
-  /// Where entry `bitmap` is in the metadata space map's index block.
+  /// Returns the offset of entry `bitmap` in the metadata space map's index block.
   static long offsetInBlock(int bitmap) {
     return ENTRIES + (long) bitmap * BYTES;
   }
 
-  /// The entry of the bitmap in `block`, with its hints counted anew.
+  /// Creates the entry for the bitmap in `block`, recomputing its hints.
   static IndexEntry of(long block, byte[] bitmap) {
     int firstZero = Bitmap.findZero(bitmap, 0, Bitmap.ENTRIES, List.of());
     return new IndexEntry(
         block, Bitmap.zeroCount(bitmap), firstZero < 0 ? Bitmap.ENTRIES : firstZero);
   }
 
-  /// Whether its hints contradict those that were `counted`. A search may begin earlier than it
-  /// needs to.
+  /// Returns whether these hints contradict the `counted` ones. A search start that is too low is
+  /// harmless.
   boolean misleads(IndexEntry counted) {
     return freeCount != counted.freeCount
         || Integer.compareUnsigned(noneFreeBefore, counted.noneFreeBefore) > 0;

@@ -6,11 +6,10 @@ import java.lang.invoke.VarHandle;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 
-/// Numbers as the format writes them: little endian, aligned to nothing.
+/// Accessors for the unaligned little-endian integers of the on-disk format.
 ///
 /// The layouts describe structures and read them from segments. Frames are plain byte arrays: a
-/// segment would be one more object between the cache and the bytes, and one more cache miss on
-/// every level of every look-up.
+/// segment would add an indirection, and a CPU cache miss at every level of every lookup.
 final class LittleEndian {
   static final ValueLayout.OfInt U32 =
       ValueLayout.JAVA_INT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
@@ -36,7 +35,7 @@ final class LittleEndian {
     return (long) LONG.get(bytes, offset);
   }
 
-  /// Many in one copy: a loop over them is quick even before it is compiled well.
+  /// Reads longs in bulk. A loop over the resulting array is fast even before JIT optimization.
   static long[] getLongs(byte[] bytes, int offset, int count) {
     var longs = new long[count];
     ByteBuffer.wrap(bytes)

@@ -2,9 +2,11 @@ package io.lumeo.persistentdata;
 
 import java.io.IOException;
 
-/// Receives the entries of a [BTree] with values of eight bytes, in ascending order of their keys.
+/// A visitor for the entries of a [BTree] with 8-byte values, in ascending key order.
 @FunctionalInterface
 public interface LongEntryVisitor {
-  /// Takes one entry. Returns whether to go on.
+  /// Visits one entry. Returns whether to continue.
+  ///
+  /// @throws IOException to abort the traversal
   boolean entry(long key, long value) throws IOException;
 }

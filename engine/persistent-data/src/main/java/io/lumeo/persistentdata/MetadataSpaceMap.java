@@ -11,21 +11,21 @@ import java.util.concurrent.ConcurrentHashMap;
 
 /// The reference counts of the metadata blocks themselves.
 ///
-/// A space map that lives in the space it manages could call itself without end: to count a block,
-/// change a bitmap; to change a bitmap, shadow it; to shadow it, count a block. The kernel queues
-/// operations while it recurses. Here all counts are in memory, one byte per block (4 MiB at the
-/// largest possible size), and the bitmaps are only made from them when the transaction is sealed.
-/// Counts of three and more are kept in the overflow tree as they change; its nodes are never
-/// shared, so keeping them never makes another such count.
+/// A space map stored in the space that it manages is recursive: updating a count modifies a
+/// bitmap, which must be shadowed, which updates a count. The kernel queues operations during the
+/// recursion. This class keeps all counts in memory, one byte per block (at most 4 MiB), and
+/// generates the bitmaps only when the transaction is sealed. Counts of three or more go to the
+/// overflow tree immediately; its nodes are never shared, so updating it never creates another such
+/// count.
 final class MetadataSpaceMap {
   private static final int ENTRIES = Bitmap.ENTRIES;
 
-  /// The bits of [#counts] that are the count: 0, 1, 2, or 3 for what [#overflow] knows better.
+  /// The mask of the count in [#counts]: 0, 1, 2, or 3 if the real count is in [#overflow].
   private static final int COUNT = 3;
 
-  /// The bits that say that the block has lost a reference and has others, in the running and in
-  /// the sealed transaction: the last commit may still share it. They are in one byte with the
-  /// count, so that who reads the lower count without a lock cannot miss the mark.
+  /// Marks for a block that lost a reference but still has others, in the running and in the sealed
+  /// transaction. The last commit may still share such a block. The marks are in the same byte as
+  /// the count, so a lock-free reader that sees the lower count cannot miss them.
   private static final int WAS_SHARED = 4;
 
   private static final int SEALED_WAS_SHARED = 8;
@@ -49,10 +49,10 @@ final class MetadataSpaceMap {
 
   private long allocatedCount;
 
-  /// Blocks with a count of two and more.
+  /// The number of blocks with a count of two or more.
   private long sharedCount;
 
-  /// The bitmaps that differ from what is on the device.
+  /// The dirty bitmaps.
   private final BitSet changed = new BitSet();
 
   /// Blocks whose count fell to zero in the running and in the sealed transaction: the last commit
@@ -94,7 +94,7 @@ final class MetadataSpaceMap {
     return zeroes;
   }
 
-  /// Begins with nothing in use but the superblock.
+  /// Initializes a map in which only the superblock is allocated.
   void create() throws IOException {
     changed.set(0, index.length);
     take(0);
@@ -102,7 +102,7 @@ final class MetadataSpaceMap {
     overflowTree.create();
   }
 
-  /// Reads the counts that the last commit left.
+  /// Loads the counts of the last commit.
   void load(SpaceMapRoot root) throws IOException {
     var counts = this.counts;
     indexBlock = root.bitmapRoot();
@@ -147,7 +147,7 @@ final class MetadataSpaceMap {
     return freeCount() - heldCount - sealedHeldCount;
   }
 
-  /// How many blocks have more than one pointer to them.
+  /// Returns the number of blocks with more than one reference.
   long sharedCount() {
     return sharedCount;
   }
@@ -188,7 +188,7 @@ final class MetadataSpaceMap {
     wasShared.clear((int) block);
   }
 
-  /// A free block, with a count of one from now on.
+  /// Allocates a free block with a count of one.
   long allocate() throws StorageException {
     if (allocatableCount() > 0) {
       var counts = this.counts;
@@ -209,7 +209,8 @@ final class MetadataSpaceMap {
     throw new StorageException.OutOfSpace(
         freeCount() == 0
             ? "all %d metadata blocks are in use; extend the metadata".formatted(blockCount())
-            : "all %d free metadata blocks were freed since the last commit; commit, or extend the metadata"
+            : ("the %d free metadata blocks cannot be reused before the next commit;"
+                + " commit, or extend the metadata")
                 .formatted(freeCount()));
   }
 
@@ -273,23 +274,24 @@ final class MetadataSpaceMap {
     int count = count(block);
     if (count == 0) {
       throw new StorageException.Damaged(
-          "metadata block %d is referred to but not counted".formatted(block),
+          "metadata block %d is in use but its reference count is 0".formatted(block),
           Remedy.manual("check the metadata"));
     }
     return count;
   }
 
-  /// The blocks that counting so many pointers up and down takes at worst, wherever they lead.
+  /// Returns the worst-case blocks needed for `up` increments and `down` decrements of arbitrary
+  /// blocks.
   long blocksToCount(long up, long down) {
     return overflowTree.blocksToCount(up, down, counts.length);
   }
 
-  /// The blocks that [#seal] takes at worst: every bitmap moves, and the index.
+  /// Returns the worst-case blocks that [#seal] needs: one per bitmap, plus the index.
   long blocksToSeal() {
     return index.length + 1L;
   }
 
-  /// Adds free blocks at the end. The bitmaps for them are made when the transaction is sealed.
+  /// Appends free blocks. Their bitmaps are created when the transaction is sealed.
   void extend(long newBlockCount) {
     long oldBlockCount = counts.length;
     var added = zeroes(oldBlockCount, newBlockCount);
@@ -300,7 +302,7 @@ final class MetadataSpaceMap {
     System.arraycopy(index, 0, newIndex, 0, index.length);
     changed.set(index.length, newIndex.length);
     if (newBlockCount > oldBlockCount) {
-      // A last bitmap written by old tools may say it has no free entries past the end.
+      // Old tools may not count the last bitmap's entries past the end as free.
       changed.set((int) ((oldBlockCount - 1) / ENTRIES));
     }
     zeroes = added;
@@ -308,8 +310,8 @@ final class MetadataSpaceMap {
     counts = Arrays.copyOf(counts, (int) newBlockCount);
   }
 
-  /// Moves every changed bitmap, and the index, to new blocks and fills them. Allocating for one
-  /// bitmap may change another, which then moves as well, until none is left: each at most once.
+  /// Writes every dirty bitmap, and the index, to new blocks. Allocating a block for one bitmap may
+  /// dirty another, which is then relocated too. Each bitmap moves at most once.
   SpaceMapRoot seal() throws IOException {
     if (isChanged() || hasStaleHints) {
       long newIndexBlock = moved(indexBlock);
@@ -347,7 +349,8 @@ final class MetadataSpaceMap {
     return missing.nextSetBit(0);
   }
 
-  /// A new place for what was in `block`, which is freed; 0 stands for what had no place yet.
+  /// Allocates a replacement for `block` and frees it. A `block` of 0 means that there is no
+  /// previous location.
   private long moved(long block) throws IOException {
     long place = allocate();
     if (block != 0) {
@@ -371,7 +374,7 @@ final class MetadataSpaceMap {
     indexBlock = block;
   }
 
-  /// The sealed transaction is durable: nothing refers to what it freed.
+  /// Releases the blocks freed by the sealed transaction once it is durable.
   void complete() {
     sealedFreed = new BitSet();
     sealedHeldCount = 0;

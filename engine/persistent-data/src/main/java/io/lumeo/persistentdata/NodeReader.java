@@ -8,13 +8,13 @@ import java.nio.ByteOrder;
 import java.nio.LongBuffer;
 import org.jspecify.annotations.Nullable;
 
-/// Reads B-tree nodes for those who need each once: without a cache, neighbors in one read, and
-/// into arrays that the next node overwrites. Not thread-safe; each thread takes its own.
+/// An uncached B-tree node reader for single-pass scans. It reads adjacent blocks together and
+/// reuses its arrays for each node. Not thread-safe.
 public final class NodeReader {
-  /// The most blocks in one read; they fit the processor's cache.
+  /// The maximum number of blocks per read, chosen to fit the CPU cache.
   public static final int MAX_READ_AHEAD = 32;
 
-  /// The most entries in a node with values of eight bytes.
+  /// The capacity of a node with 8-byte values.
   public static final int MAX_ENTRIES = BTreeNode.maxEntries(Long.BYTES);
 
   private static final int BLOCK_BYTES = TransactionManager.BLOCK_BYTES;
@@ -33,17 +33,19 @@ public final class NodeReader {
 
   private long end;
 
-  /// Of the first `blockCount` metadata blocks of a device that nobody writes to.
+  /// Creates a reader for the first `blockCount` metadata blocks. The device must not be written
+  /// concurrently.
   public NodeReader(BlockDevice device, long blockCount) {
     this.device = device;
     this.blockCount = blockCount;
   }
 
-  /// Reads and verifies a node with values of eight bytes. The view, [#keys] and [#values] hold
-  /// until the next call.
+  /// Reads and verifies a node with 8-byte values. The view, [#keys] and [#values] are valid until
+  /// the next call.
   ///
-  /// @param neighbors how many blocks from this one on will be asked for, at least 1
-  /// @throws StorageException.Damaged if there is no such block, or it is not such a node
+  /// @param neighbors the number of consecutive blocks that will be read, starting with this one;
+  ///     at least 1
+  /// @throws StorageException.Damaged if the block is out of range or is not such a node
   public NodeView read(long block, int neighbors) throws IOException {
     int offset = load(block, neighbors);
     BlockChecksum.verify(node, block, BlockKind.BTREE_NODE);
@@ -55,26 +57,26 @@ public final class NodeReader {
     return new NodeView(block, node);
   }
 
-  /// The keys of the node that was read last, as far as it has entries.
+  /// Returns the keys of the last node read, valid up to its entry count.
   public long[] keys() {
     return keys;
   }
 
-  /// The values or children of the node that was read last, as far as it has entries.
+  /// Returns the values or children of the last node read, valid up to its entry count.
   public long[] values() {
     return values;
   }
 
-  /// For a scan in ascending order: what the checksum of a block says it holds; null if nothing.
+  /// Identifies a block by its checksum during a sequential scan; null if no kind matches.
   ///
-  /// @throws IOException if there is no such block, or the device cannot read it
+  /// @throws IOException if the block is out of range or unreadable
   public @Nullable BlockKind kindOf(long block) throws IOException {
     return BlockChecksum.kindOf(segment.asSlice(load(block, MAX_READ_AHEAD), BLOCK_BYTES));
   }
 
-  /// For a scan in ascending order: a node of any tree. The view holds until the next call.
+  /// Reads a node of any tree during a sequential scan. The view is valid until the next call.
   ///
-  /// @throws StorageException.Damaged if there is no such block, or it is not a node
+  /// @throws StorageException.Damaged if the block is out of range or is not a node
   public NodeView readAny(long block) throws IOException {
     load(block, MAX_READ_AHEAD);
     BlockChecksum.verify(node, block, BlockKind.BTREE_NODE);
@@ -82,14 +84,14 @@ public final class NodeReader {
     return new NodeView(block, node);
   }
 
-  /// Copies a block to [#node]; returns where it is in the buffer.
+  /// Copies a block to [#node] and returns its offset in the buffer.
   private int load(long block, int neighbors) throws IOException {
     TransactionManager.requireExisting(block, blockCount);
     if (block < begin || block >= end) {
       try {
         fill(block, Math.min(Math.min(neighbors, MAX_READ_AHEAD), blockCount - block));
       } catch (IOException _) {
-        fill(block, 1); // the bad sector may be a neighbor's; if not, this fails again
+        fill(block, 1); // retry alone: the bad sector may be in an adjacent block
       }
     }
     int offset = (int) (block - begin) * BLOCK_BYTES;

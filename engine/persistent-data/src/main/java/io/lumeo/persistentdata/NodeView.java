@@ -2,7 +2,7 @@ package io.lumeo.persistentdata;
 
 import java.lang.foreign.MemorySegment;
 
-/// One node of a [BTree], to be read.
+/// A read-only view of a [BTree] node.
 public final class NodeView {
   private final long block;
   private final byte[] node;
@@ -12,12 +12,12 @@ public final class NodeView {
     this.node = node;
   }
 
-  /// Where the node is.
+  /// The node's metadata block number.
   public long block() {
     return block;
   }
 
-  /// Whether the values are the tree's, not children.
+  /// Whether the node holds values rather than child pointers.
   public boolean isLeaf() {
     return BTreeNode.isLeaf(node);
   }
@@ -26,7 +26,7 @@ public final class NodeView {
     return BTreeNode.entryCount(node);
   }
 
-  /// The number of entries there is room for.
+  /// The node's capacity in entries.
   public int maxEntries() {
     return BTreeNode.maxEntries(node);
   }
@@ -36,7 +36,7 @@ public final class NodeView {
     return BTreeNode.valueBytes(node);
   }
 
-  /// Whether the node has fewer entries than any but the root may have.
+  /// Whether the node has fewer entries than the minimum for a non-root node.
   public boolean isUnderfull() {
     return entryCount() < BTreeNode.minEntries(node);
   }
@@ -45,7 +45,7 @@ public final class NodeView {
     return BTreeNode.key(node, index);
   }
 
-  /// The value in a leaf of values of eight bytes.
+  /// Returns an 8-byte value of a leaf.
   public long longValue(int index) {
     return BTreeNode.longValue(node, index);
   }
@@ -60,7 +60,7 @@ public final class NodeView {
     return MemorySegment.ofArray(node).asReadOnly();
   }
 
-  /// Where in [#segment] a value begins.
+  /// Returns the offset of a value in [#segment].
   public long valueOffset(int index) {
     return BTreeNode.valueOffset(node, index);
   }

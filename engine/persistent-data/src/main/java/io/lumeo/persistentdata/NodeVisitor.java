@@ -2,13 +2,17 @@ package io.lumeo.persistentdata;
 
 import java.io.IOException;
 
-/// Receives the nodes of a [BTree], parents before their children.
+/// A pre-order visitor for the nodes of a [BTree].
 public interface NodeVisitor {
-  /// Takes one node; the root has depth 0. Returns whether to visit its children too; a node that
-  /// several others share is offered once for each.
+  /// Visits one node; the root has depth 0. Returns whether to visit its children. A shared node is
+  /// visited once per parent.
+  ///
+  /// @throws IOException to abort the traversal
   boolean visit(NodeView node, int depth) throws IOException;
 
-  /// Takes notice of a block that could not be read or is no node that fits in its place. Whatever
-  /// the keys in `[keyBegin, keyEnd)` were mapped to is lost to the walk.
+  /// Called for a block that is unreadable or is not a valid node for its position. The traversal
+  /// skips the keys in `[keyBegin, keyEnd)`.
+  ///
+  /// @throws IOException to abort the traversal
   void damaged(long block, long keyBegin, long keyEnd, IOException why) throws IOException;
 }

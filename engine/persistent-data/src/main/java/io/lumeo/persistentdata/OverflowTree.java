@@ -5,11 +5,11 @@ import io.lumeo.problem.Remedy;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 
-/// The counts of three and more of one space map, for which its bitmaps have no room: a B-tree from
-/// block to count. Its nodes are never shared.
+/// A B-tree from block to reference count for counts of three or more, which do not fit in a space
+/// map's bitmaps. Its nodes are never shared.
 ///
-/// **Threads.** One thread changes; [#count] may be called by any, and one that races with a change
-/// of the same block may see the count before, after, or an exception.
+/// **Thread safety.** One writer. Any thread may call [#count]; a call that races with an update of
+/// the same block may return the old or the new count, or throw.
 final class OverflowTree {
   private static final TreeCost COST = TreeCost.ofValues(Integer.BYTES);
 
@@ -18,11 +18,10 @@ final class OverflowTree {
   private final MemorySegment value = MemorySegment.ofArray(new byte[Integer.BYTES]);
   private volatile long root;
 
-  /// How many counts there can be at most. They are not counted when the tree is opened, since it
-  /// may be large.
+  /// An upper bound on the entry count. The tree may be large, so entries are not counted on open.
   private long mostEntries;
 
-  /// @param name what is counted, for messages: `data` or `metadata`
+  /// @param name the space map's name in messages: `data` or `metadata`
   OverflowTree(TransactionManager transaction, String name) {
     this.name = name;
     this.tree = new BTree(transaction, ValueType.plain(Integer.BYTES));
@@ -41,13 +40,13 @@ final class OverflowTree {
     return root;
   }
 
-  /// Takes each count.
+  /// A visitor for reference counts.
   @FunctionalInterface
   interface Visitor {
     void count(long block, int count) throws IOException;
   }
 
-  /// Tells the counts of blocks below `end`, ascending.
+  /// Visits the counts of blocks below `end` in ascending order.
   void forEach(long end, Visitor visitor) throws IOException {
     tree.forEach(
         root,
@@ -59,7 +58,7 @@ final class OverflowTree {
         });
   }
 
-  /// The count of a block that the bitmap says has one here.
+  /// Returns the count of a block that its bitmap marks as overflowed.
   int count(long block) throws IOException {
     var leaf = tree.leaf(root, block);
     int index = BTreeNode.find(leaf, block);
@@ -69,7 +68,7 @@ final class OverflowTree {
     return BTreeNode.intValue(leaf, index);
   }
 
-  /// A block is counted three times for the first time.
+  /// Adds a block whose count has just reached three.
   void add(long block) throws IOException {
     value.set(LittleEndian.U32, 0, Bitmap.OVERFLOW);
     root = tree.insert(root, block, value);
@@ -80,7 +79,7 @@ final class OverflowTree {
     change(block, 1);
   }
 
-  /// Returns the new count. One that a bitmap has room for is not kept here any longer.
+  /// Returns the new count, and removes the entry if the count now fits in a bitmap.
   int decrement(long block) throws IOException {
     int count = change(block, -1);
     if (count < Bitmap.OVERFLOW) {
@@ -90,8 +89,8 @@ final class OverflowTree {
     return count;
   }
 
-  /// Where it stands; counting the blocks of one leaf of a mapping tree comes back to the same few
-  /// leaves here, for which the tree remembers the way.
+  /// Updates a count in place. The blocks of one mapping leaf hit the same few leaves here, so the
+  /// tree's cached path is usually reused.
   private int change(long block, int difference) throws IOException {
     var leaf = tree.leafToChange(root, block);
     root = tree.changedRoot();
@@ -104,8 +103,8 @@ final class OverflowTree {
     return count;
   }
 
-  /// The metadata blocks that it takes here at worst to count so many of `blockCount` blocks up and
-  /// down, wherever they are.
+  /// Returns the worst-case metadata blocks that this tree needs for `up` increments and `down`
+  /// decrements among `blockCount` blocks.
   long blocksToCount(long up, long down, long blockCount) {
     long entries = Math.min(mostEntries, blockCount);
     return COST.toAdd(entries, Math.min(entries + up, blockCount), up, up + down);

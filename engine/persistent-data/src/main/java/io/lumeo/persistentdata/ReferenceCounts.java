@@ -1,7 +1,8 @@
 package io.lumeo.persistentdata;
 
-/// How often each of many blocks was seen. Like a [Bitmap] it has two bits for a block, so that 32
-/// blocks are counted, and [compared][StoredCounts#compare], in one step. Not thread-safe.
+/// The reference counts observed during a metadata check. Like a [Bitmap] it uses two bits per
+/// block, so 32 blocks are counted and [compared][StoredCounts#compare] in one step. Not
+/// thread-safe.
 public final class ReferenceCounts {
   private static final int WORD_SHIFT = 5;
   private static final int CHUNK_SHIFT = 16;
@@ -12,13 +13,13 @@ public final class ReferenceCounts {
   /// By how much a count exceeds [Bitmap#OVERFLOW].
   private final SparseCounts excess;
 
-  /// Counts of zero for the blocks `[0, blocks)`.
+  /// Creates zero counts for the blocks `[0, blocks)`.
   public ReferenceCounts(long blocks) {
     chunks = new long[Math.toIntExact((blocks >> CHUNK_SHIFT) + 1)][];
     excess = new SparseCounts(blocks);
   }
 
-  /// Counts one more reference to each of the blocks `[begin, end)`, which must exist.
+  /// Increments the count of each block in `[begin, end)`, which must be in range.
   public void increment(long begin, long end) {
     for (long from = begin, to; from < end; from = to) {
       long first = from & -Bitmap.ENTRIES_PER_WORD;
@@ -45,7 +46,7 @@ public final class ReferenceCounts {
     return count < Bitmap.OVERFLOW ? count : count + excess.get(block);
   }
 
-  /// The 32 counts among which is that of `block`, as [Bitmap#words] has them.
+  /// Returns the 32 packed counts that include `block`, in the format of [Bitmap#words].
   long word(long block) {
     var chunk = chunks[(int) (block >> CHUNK_SHIFT)];
     return chunk == null ? 0 : chunk[wordIndex(block)];

@@ -1,4 +1,4 @@
 package io.lumeo.persistentdata;
 
-/// The root of a tree after entries were removed, and how many were.
+/// The result of a B-tree removal: the new root and the number of entries removed.
 public record Removal(long root, long count) {}

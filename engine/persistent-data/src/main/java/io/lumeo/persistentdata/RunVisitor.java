@@ -2,9 +2,11 @@ package io.lumeo.persistentdata;
 
 import java.io.IOException;
 
-/// Receives runs of neighboring blocks, in ascending order.
+/// A visitor for contiguous block ranges, in ascending order.
 @FunctionalInterface
 public interface RunVisitor {
-  /// Takes the blocks `[begin, end)`.
+  /// Visits the blocks `[begin, end)`.
+  ///
+  /// @throws IOException to abort the traversal
   void run(long begin, long end) throws IOException;
 }

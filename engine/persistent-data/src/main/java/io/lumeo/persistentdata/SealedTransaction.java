@@ -6,10 +6,10 @@ import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.util.List;
 
-/// A transaction that has ended in memory and is on its way to the device: [#write] it without the
-/// metadata lock, then [#complete] it under the lock.
+/// A transaction that has ended in memory but is not yet durable. Call [#write] without the
+/// metadata lock, then [#complete] under the lock.
 public final class SealedTransaction {
-  /// The longest single write, in blocks.
+  /// The maximum size of one write, in blocks.
   private static final int MAX_RUN = 256;
 
   private final TransactionManager manager;
@@ -17,7 +17,7 @@ public final class SealedTransaction {
   private final SpaceMapRoot metadataRoot;
   private final List<Frame> frames;
 
-  /// Of `frames` in ascending order of their blocks.
+  /// @param frames sorted by block number
   SealedTransaction(
       TransactionManager manager,
       BlockDevice device,
@@ -34,17 +34,18 @@ public final class SealedTransaction {
     return metadataRoot;
   }
 
-  /// How many blocks are to be written, without the superblock.
+  /// Returns the number of blocks to write, excluding the superblock.
   public int blockCount() {
     return frames.size();
   }
 
   /// Makes the transaction durable: writes the sealed blocks and flushes, then writes the
-  /// superblock and flushes. The superblock's first sector is the commit: a crash before it is on
-  /// the device leaves the previous transaction, a crash after it this one.
+  /// superblock and flushes. The superblock's first sector is the commit point: a crash before it
+  /// is durable leaves the previous transaction, a later crash this one.
   ///
-  /// @param superblock [TransactionManager#BLOCK_BYTES] that the caller has filled; its checksum is
-  ///   set here
+  /// @param superblock [TransactionManager#BLOCK_BYTES] filled by the caller; this method sets the
+  ///     checksum
+  /// @throws IOException if a write or flush fails
   public void write(MemorySegment superblock) throws IOException {
     if (!frames.isEmpty()) {
       writeFrames();
@@ -55,7 +56,7 @@ public final class SealedTransaction {
     device.flush();
   }
 
-  /// In ascending order, neighbors in one write.
+  /// Writes the frames in ascending order, coalescing adjacent blocks.
   private void writeFrames() throws IOException {
     int longest = Math.min(frames.size(), MAX_RUN);
     try (var arena = Arena.ofConfined()) {
@@ -83,8 +84,8 @@ public final class SealedTransaction {
         neighbors.getFirst().block() * TransactionManager.BLOCK_BYTES, run.asSlice(0, length));
   }
 
-  /// Under the metadata lock, after [#write] returned: what the transaction freed can be allocated
-  /// again, and its blocks may leave the cache.
+  /// Releases the blocks that the transaction freed and unpins its frames. Call under the metadata
+  /// lock, after [#write] has returned.
   public void complete() {
     manager.complete(this);
   }

@@ -3,12 +3,12 @@ package io.lumeo.persistentdata;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 
-/// The way from a root to one leaf, every node of it ready to be changed.
+/// A root-to-leaf path in a B-tree on which every node is shadowed and writable.
 ///
-/// It is remembered after a change: who changes the same leaf again, as counting the blocks of a
-/// copied leaf does hundreds of times, need not walk again.
+/// The path is cached, so repeated updates of one leaf need no new traversal. Incrementing the
+/// blocks of a copied leaf causes hundreds of such updates.
 final class ShadowPath {
-  /// No tree is deeper; it stops a walk in circles through damaged nodes.
+  /// The maximum tree depth. It guards against cycles in damaged trees.
   static final int MAX_DEPTH = 64;
 
   private static final int NOWHERE = -1;
@@ -22,7 +22,7 @@ final class ShadowPath {
   private final int[] indexes = new int[MAX_DEPTH];
   private int leafLevel = NOWHERE;
 
-  /// The keys whose place is in the leaf, `[keyBegin, keyEnd)`.
+  /// The key range that the leaf covers, `[keyBegin, keyEnd)`.
   private long keyBegin;
 
   private long keyEnd;
@@ -32,16 +32,16 @@ final class ShadowPath {
     this.type = type;
   }
 
-  /// Leads to the leaf of `key`: shadows the nodes on the way, and lowers their first key to `key`
-  /// where it is greater.
+  /// Descends to the leaf of `key`, shadowing each node and lowering its first key to `key` if it
+  /// is greater.
   void follow(long root, long key) throws IOException {
     if (!leadsTo(root, key)) {
       walk(root, key);
     }
   }
 
-  /// Whether the path as it is can be used for `key`. A node on it may have become shared since, or
-  /// have been so for a while, which its children have to be told.
+  /// Returns whether the cached path can be reused for `key`. A node on it may have been shared in
+  /// the meantime, even briefly, which must be propagated to its children.
   private boolean leadsTo(long root, long key) {
     if (leafLevel == NOWHERE || nodes[0].block() != root || key < keyBegin || key >= keyEnd) {
       return false;
@@ -85,7 +85,7 @@ final class ShadowPath {
     throw BTreeNode.tooDeep(root);
   }
 
-  /// To be called by whoever moves entries between nodes of the path and others.
+  /// Must be called after entries are moved into or out of nodes on the path.
   void forget() {
     leafLevel = NOWHERE;
   }
@@ -111,7 +111,7 @@ final class ShadowPath {
     return indexes[level];
   }
 
-  /// The node, ready to be changed for one of its referrers.
+  /// Returns a writable version of the node for one of its references.
   Frame shadow(long block) throws IOException {
     boolean shared = transaction.isShared(block);
     boolean wasShared = !shared && transaction.isSharedOrWas(block);
@@ -124,22 +124,22 @@ final class ShadowPath {
     return node;
   }
 
-  /// The child of a node that may be changed, ready to be changed as well.
+  /// Shadows a child of a writable node.
   Frame shadowChild(byte[] parent, int index) throws IOException {
     var child = shadow(BTreeNode.longValue(parent, index));
     BTreeNode.setLongValue(parent, index, child.block());
     return child;
   }
 
-  /// As [#shadowChild], to exchange entries with `node`.
+  /// Like [#shadowChild], for a sibling that will exchange entries with `node`.
   Frame shadowSibling(byte[] parent, int index, byte[] node) throws IOException {
     var sibling = shadowChild(parent, index);
     BTreeNode.verifyAlike(node, sibling.bytes());
     return sibling;
   }
 
-  /// In the last durable commit another tree reached these children through the node. The node, or
-  /// its copy, no longer tells; its children have to, wherever they are moved.
+  /// Moves the was-shared mark from a node to its children. In the last durable commit another tree
+  /// reached them through the node, and they must keep the mark wherever they are moved.
   private void passOnSharing(Frame frame) throws IOException {
     var node = frame.bytes();
     int count = BTreeNode.entryCount(node);

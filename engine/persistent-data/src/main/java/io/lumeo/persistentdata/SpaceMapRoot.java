@@ -7,7 +7,7 @@ import java.lang.foreign.MemoryLayout;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.StructLayout;
 
-/// Where a space map is found, as the superblock says it.
+/// The root of a space map, as stored in the superblock.
 ///
 /// | bytes | field | |
 /// | --- | --- | --- |

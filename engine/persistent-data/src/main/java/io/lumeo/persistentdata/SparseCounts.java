@@ -3,8 +3,8 @@ package io.lumeo.persistentdata;
 import java.util.HashMap;
 import java.util.Map;
 
-/// A number for each of many blocks, zero for most: a byte for each, in chunks that exist once one
-/// of their blocks was set, and a map for what a byte cannot hold.
+/// A sparse array of per-block counts. It uses one byte per block in lazily allocated chunks, and a
+/// map for larger counts.
 final class SparseCounts {
   private static final int CHUNK_SHIFT = 14;
   private static final int CHUNK_BLOCKS = 1 << CHUNK_SHIFT;

@@ -5,25 +5,25 @@ import java.lang.foreign.MemorySegment;
 import java.util.BitSet;
 import java.util.List;
 
-/// The reference counts of a space map as they are on the device, read with suspicion: everything
-/// that is wrong with how they are kept is told, and what can be read is. For checkers; whoever
-/// only wants to use a space map opens it.
+/// Validates an on-disk space map and compares it with observed reference counts. It reports every
+/// structural problem and reads as much as it can. For metadata checks only; normal use opens the
+/// space map.
 ///
-/// What the index says of free entries is a hint: it follows from the bitmaps and is rebuilt from
-/// them, so one that is stale is counted and is no problem. Nor is a number of allocated metadata
-/// blocks that is one too high. thin-provisioning-tools 0.9.0 leaves both.
+/// The index's free-entry counts are hints that can be rebuilt from the bitmaps, so stale hints are
+/// counted but are not problems. Neither is a count of allocated metadata blocks that is one too
+/// high. thin-provisioning-tools 0.9.0 produces both.
 public final class StoredCounts {
-  /// How many blocks one metadata block can count.
+  /// The number of blocks that one bitmap tracks.
   public static final int BLOCKS_PER_BITMAP = Bitmap.ENTRIES;
 
   private static final int ENTRIES = Bitmap.ENTRIES;
 
-  /// Hears what is found.
+  /// Receives the results of the check.
   public interface Listener {
-    /// The space map refers to a metadata block for its own use.
+    /// Called for each metadata block that the space map itself references.
     void pointer(long block);
 
-    /// Something is wrong; one line.
+    /// Called with a one-line description of each problem.
     void problem(String problem);
   }
 
@@ -51,7 +51,9 @@ public final class StoredCounts {
 
   /// Reads the metadata space map.
   ///
-  /// @param transaction needs to know [no counts][TransactionManager#openUncounted]
+  /// @param transaction may be opened [without counts][TransactionManager#openUncounted]
+  /// @throws IOException if the traversal fails; unreadable blocks are reported to the listener
+  ///     instead
   public static StoredCounts ofMetadata(
       TransactionManager transaction, SpaceMapRoot root, Listener listener) throws IOException {
     var counts = new StoredCounts(transaction, "metadata", transaction.blockCount(), listener);
@@ -63,7 +65,9 @@ public final class StoredCounts {
 
   /// Reads a data space map.
   ///
-  /// @param root claims no more blocks than the metadata can count
+  /// @param root its block count must not exceed the number that the metadata can track
+  /// @throws IOException if the traversal fails; unreadable blocks are reported to the listener
+  ///     instead
   public static StoredCounts ofData(
       TransactionManager transaction, SpaceMapRoot root, Listener listener) throws IOException {
     var counts = new StoredCounts(transaction, "data", root.blockCount(), listener);
@@ -73,10 +77,11 @@ public final class StoredCounts {
     return counts;
   }
 
-  /// Tells a problem for each block that was `seen` more or less often than it is counted, as far
-  /// as the counts could be read.
+  /// Reports a problem for each block whose stored count is readable and differs from its count in
+  /// `seen`.
   ///
-  /// @param sawEverything if not, there may be more references than were seen
+  /// @param sawEverything false if there may be more references than were seen
+  /// @throws IOException if a metadata block is unreadable or damaged
   public void compare(ReferenceCounts seen, boolean sawEverything) throws IOException {
     for (int bitmap = 0; bitmap < bitmaps.length; bitmap++) {
       if (bitmaps[bitmap] != 0) {
@@ -100,7 +105,7 @@ public final class StoredCounts {
     }
   }
 
-  /// An entry of the bitmap sends the reader to the overflow tree exactly when there is one.
+  /// A bitmap entry must be marked as overflowed if and only if the overflow tree has the block.
   private void compareBlock(long block, int entry, int seen, boolean sawEverything) {
     int large = overflow.get(block);
     if (entry == Bitmap.OVERFLOW && large == 0) {
@@ -112,23 +117,23 @@ public final class StoredCounts {
     }
     if (entry != Bitmap.OVERFLOW && large != 0) {
       listener.problem(
-          "%s block %d has a count of %d and another in the overflow tree"
+          "%s block %d has a count of %d in its bitmap but is also in the overflow tree"
               .formatted(name, block, entry));
     }
     int counted = entry == Bitmap.OVERFLOW ? large : entry;
     if (sawEverything ? counted != seen : counted < seen) {
       listener.problem(
-          "%s block %d is referred to %d times and counted %d times"
+          "%s block %d has %d references but a reference count of %d"
               .formatted(name, block, seen, counted));
     }
   }
 
-  /// For how many bitmaps the index is wrong about the free entries.
+  /// Returns the number of bitmaps with wrong free-entry hints in the index.
   public int staleHints() {
     return staleHints;
   }
 
-  /// The blocks with a count above zero, as far as bitmaps could be read.
+  /// Returns the number of blocks with a non-zero count in the readable bitmaps.
   public long allocatedCount() {
     return allocated;
   }
@@ -144,11 +149,11 @@ public final class StoredCounts {
             int count = leaf.get(LittleEndian.U32, offset);
             if (key >= blockCount) {
               listener.problem(
-                  "the %s space map counts block %d, and there are only %d"
+                  "the %s space map has a count for block %d, but there are only %d blocks"
                       .formatted(name, key, blockCount));
             } else if (count < Bitmap.OVERFLOW) {
               listener.problem(
-                  "the overflow tree of the %s space map counts block %d only %d times"
+                  "the overflow tree of the %s space map lists block %d with a count of only %d"
                       .formatted(name, key, count));
             } else {
               overflow.set(key, count);
@@ -189,7 +194,7 @@ public final class StoredCounts {
               void entry(long key, MemorySegment leaf, long offset) throws IOException {
                 if (key >= bitmaps.length) {
                   listener.problem(
-                      "the data space map has a bitmap %d, and needs only %d"
+                      "the data space map has an unexpected bitmap %d; it needs only %d bitmaps"
                           .formatted(key, bitmaps.length));
                 } else {
                   found[(int) key] = true;
@@ -226,11 +231,11 @@ public final class StoredCounts {
     int stray = entries == ENTRIES ? 0 : Bitmap.nonZeroCount(bytes, entries);
     if (stray > 0) {
       listener.problem(
-          "bitmap %d of the %s space map counts %d blocks beyond the last one"
+          "bitmap %d of the %s space map has %d allocated blocks past the end of the device"
               .formatted(bitmap, name, stray));
     }
     int freeBlocks = zeroes - (ENTRIES - entries) + stray;
-    // Old tools count the free entries of the last bitmap only as far as there are blocks.
+    // Old tools count the last bitmap's free entries only up to the last block.
     boolean miscounts = entry.freeCount() != zeroes && entry.freeCount() != freeBlocks;
     int skipped = freeBlocks == 0 ? 0 : Math.min(entries, entry.noneFreeBefore());
     if (miscounts || Bitmap.findZero(bytes, 0, skipped, List.of()) >= 0) {
@@ -242,12 +247,12 @@ public final class StoredCounts {
   private void compareAllocated(long recorded, long tolerance) {
     if (isWhole && (recorded < allocated || recorded > allocated + tolerance)) {
       listener.problem(
-          "the %s space map says %d blocks are allocated, and %d are"
+          "the %s space map records %d allocated blocks, but its bitmaps have %d"
               .formatted(name, recorded, allocated));
     }
   }
 
-  /// Reads one of the space map's own trees, which nobody shares.
+  /// Reads one of the space map's own trees, which are never shared.
   private abstract class TreeReader implements NodeVisitor {
     abstract void entry(long key, MemorySegment leaf, long offset) throws IOException;
 

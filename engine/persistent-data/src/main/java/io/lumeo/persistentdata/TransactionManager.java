@@ -9,32 +9,30 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import org.jspecify.annotations.Nullable;
 
-/// All metadata changes between two commits: hands out metadata blocks to read, to fill and to
-/// change, counts who refers to them, and turns the changes into one atomic step on the device.
+/// Manages metadata transactions: reads, allocates and shadows metadata blocks, maintains their
+/// reference counts, and commits all changes atomically.
 ///
-/// **Shadowing.** A block of an earlier transaction is never changed in place. The first change in
-/// a transaction copies it to a free block; the blocks that refer to it are changed in turn, up to
-/// the superblock, and a single write of that one makes everything visible at once. A block that
-/// was freed is not allocated again before the transaction that freed it is durable, so the
-/// previous commit is intact on the device all the while.
+/// **Shadowing.** A block of an earlier transaction is never modified in place. The first change in
+/// a transaction copies it to a free block. The blocks that reference it are updated in turn, up to
+/// the superblock, whose single write publishes the transaction. A freed block is not reused until
+/// the transaction that freed it is durable, so the previous commit always stays intact.
 ///
-/// **Pipelined commit.** [#seal] ends the running transaction in memory and begins the next. The
-/// sealed blocks are written without the caller's lock while the next transaction goes on; it
-/// shadows sealed blocks like committed ones.
+/// **Pipelined commit.** [#seal] ends the running transaction in memory and starts the next. The
+/// sealed blocks are written without the caller's lock, concurrently with the next transaction,
+/// which shadows sealed blocks like committed ones.
 ///
-/// **Threads.** One thread at a time may change things (the caller holds its metadata lock);
-/// [#read] and [#count] may be called by any thread at any time, without a lock. A reader that
-/// follows pointers of a tree that is being changed meanwhile may get any block or an exception,
-/// and must check afterwards whether the tree was changed.
+/// **Thread safety.** One writer at a time (the caller holds its metadata lock). Any thread may
+/// call [#read] and [#count] without a lock. A reader that traverses a tree during a modification
+/// may get an arbitrary block or an exception, and must check afterwards whether the tree changed.
 ///
-/// **Failures.** If a changing method throws, the running transaction is half done. The caller must
-/// not seal it, but open the last commit again. Who must not run out of metadata space in the
-/// middle looks at [#freeBlockCount] first.
+/// **Failures.** If a mutating method throws, the running transaction is inconsistent. The caller
+/// must not seal it, and must reopen the last commit. To avoid running out of metadata space
+/// mid-operation, check [#freeBlockCount] first.
 public final class TransactionManager {
   /// The size of a metadata block.
   public static final int BLOCK_BYTES = 4096;
 
-  /// The most metadata blocks there can be, 15.875 GiB: what one index block can address.
+  /// The maximum number of metadata blocks (15.875 GiB), limited by the single index block.
   public static final long MAX_BLOCKS = (long) IndexEntry.PER_BLOCK * Bitmap.ENTRIES;
 
   private final BlockDevice device;
@@ -47,16 +45,19 @@ public final class TransactionManager {
       throws StorageException {
     if (blockCount < 1 || blockCount > MAX_BLOCKS) {
       throw new StorageException.InvalidArgument(
-          "metadata of %d blocks is not possible; use 1 to %d".formatted(blockCount, MAX_BLOCKS));
+          "invalid metadata size of %d blocks: expected 1 to %d".formatted(blockCount, MAX_BLOCKS));
     }
     this.device = device;
     this.cache = new BlockCache(this::readVerified, cacheBytes);
     this.space = new MetadataSpaceMap(this, blockCount);
   }
 
-  /// Begins metadata of `blockCount` blocks of [#BLOCK_BYTES] on `device`, with block 0, the
-  /// superblock, in use. Nothing is written before the first commit. About `cacheBytes` of memory
-  /// are spent on blocks that could be read again.
+  /// Creates metadata of `blockCount` blocks of [#BLOCK_BYTES] on `device`, with block 0 allocated
+  /// for the superblock. Nothing is written before the first commit. The cache of clean blocks uses
+  /// about `cacheBytes` of memory.
+  ///
+  /// @throws StorageException.InvalidArgument if `blockCount` is out of range or the device is too
+  ///     small
   public static TransactionManager create(BlockDevice device, long blockCount, long cacheBytes)
       throws IOException {
     requireRoom(device, blockCount);
@@ -65,22 +66,22 @@ public final class TransactionManager {
     return manager;
   }
 
-  /// Opens the metadata whose space map is at `root`, as the superblock says.
+  /// Opens the metadata whose space map is at `root`, taken from the superblock.
   ///
-  /// @throws StorageException.Damaged if the space map cannot be read or the device is too short
+  /// @throws StorageException.Damaged if the space map is unreadable or the device is too small
   public static TransactionManager open(BlockDevice device, SpaceMapRoot root, long cacheBytes)
       throws IOException {
     if (root.blockCount() < 1 || root.blockCount() > MAX_BLOCKS) {
       throw new StorageException.Damaged(
-          "the metadata space map claims %d blocks, possible are 1 to %d"
+          "the metadata space map has an invalid size of %d blocks: expected 1 to %d"
               .formatted(root.blockCount(), MAX_BLOCKS),
           Remedy.manual("repair the metadata"));
     }
     if (device.sizeBytes() / BLOCK_BYTES < root.blockCount()) {
       throw new StorageException.Damaged(
-          "the metadata has %d blocks but its device only has room for %d"
+          "the metadata has %d blocks but its device holds only %d"
               .formatted(root.blockCount(), device.sizeBytes() / BLOCK_BYTES),
-          Remedy.manual("give it back its full size"));
+          Remedy.manual("restore the device to its original size"));
     }
     var manager = new TransactionManager(device, root.blockCount(), cacheBytes);
     try {
@@ -92,8 +93,7 @@ public final class TransactionManager {
     return manager;
   }
 
-  /// Opens metadata to read blocks only, without knowing which are in use: for those who look at
-  /// damage.
+  /// Opens metadata for reading without loading the space map, for check and repair tools.
   ///
   /// @throws StorageException.InvalidArgument if the device has fewer than `blockCount` blocks
   public static TransactionManager openUncounted(
@@ -105,30 +105,30 @@ public final class TransactionManager {
   private static void requireRoom(BlockDevice device, long blockCount) throws StorageException {
     if (device.sizeBytes() / BLOCK_BYTES < blockCount) {
       throw new StorageException.InvalidArgument(
-          "the metadata device has room for %d blocks, not for %d; make it larger"
+          "the metadata device holds %d blocks, but %d are needed; extend it"
               .formatted(device.sizeBytes() / BLOCK_BYTES, blockCount));
     }
   }
 
-  /// The bytes of a block, to be read only. Verified when they were loaded: checksum, block number,
-  /// kind, and for a node also that its header is possible and its keys ascend.
+  /// Returns a read-only view of a block. Its checksum, block number and kind are verified on load,
+  /// and for a node also its header and key order.
   ///
-  /// @throws StorageException.Damaged if the block is not what it should be
+  /// @throws StorageException.Damaged if verification fails
   public MemorySegment read(long block, BlockKind kind) throws IOException {
     return MemorySegment.ofArray(bytes(block, kind)).asReadOnly();
   }
 
-  /// As [#read], for nodes, without the read-only wrapper: the hot path.
+  /// Like [#read], for nodes on the hot path, without the read-only wrapper.
   byte[] node(long block) throws IOException {
     return cache.bytes(block, BlockKind.BTREE_NODE);
   }
 
-  /// As [#node] if it is in memory, else null; never waits.
+  /// Like [#node], but returns null if the node is not cached. Never blocks.
   byte @Nullable [] nodeAtOnce(long block) {
     return cache.bytesAtOnce(block, BlockKind.BTREE_NODE);
   }
 
-  /// As [#node], of any kind.
+  /// Like [#node], for any kind of block.
   byte[] bytes(long block, BlockKind kind) throws IOException {
     return cache.bytes(block, kind);
   }
@@ -136,7 +136,7 @@ public final class TransactionManager {
   static void requireExisting(long block, long blockCount) throws StorageException.Damaged {
     if (block <= 0 || block >= blockCount) {
       throw new StorageException.Damaged(
-          "metadata block %d is referred to, but there are only blocks 1 to %d"
+          "reference to metadata block %d is out of range: expected 1 to %d"
               .formatted(block, blockCount - 1),
           Remedy.manual("check the metadata"));
     }
@@ -153,15 +153,15 @@ public final class TransactionManager {
     return new Frame(block, kind, bytes, Frame.COMMITTED);
   }
 
-  /// Reads a block that will not be needed again soon, around the cache.
+  /// Reads a block that will not be needed again soon, bypassing the cache.
   byte[] readOnce(long block, BlockKind kind) throws IOException {
     return readVerified(block, kind).bytes();
   }
 
-  /// Allocates a block with a count of one, filled with zeroes.
+  /// Allocates a zero-filled block with a count of one.
   ///
-  /// @throws StorageException.OutOfSpace if no block is free, or only such as were freed since the
-  ///   last completed commit
+  /// @throws StorageException.OutOfSpace if no block is free, other than those freed since the last
+  ///     completed commit
   public NewBlock newBlock(BlockKind kind) throws IOException {
     var frame = newFrame(kind);
     return new NewBlock(frame.block(), frame.segment());
@@ -171,7 +171,7 @@ public final class TransactionManager {
     return newFrame(space.allocate(), kind);
   }
 
-  /// The frame of a block that is already allocated.
+  /// Creates the frame for a block that is already allocated.
   Frame newFrame(long block, BlockKind kind) {
     return add(block, kind, new byte[BLOCK_BYTES]);
   }
@@ -183,10 +183,10 @@ public final class TransactionManager {
     return frame;
   }
 
-  /// Makes a block ready to be changed on behalf of one of those who refer to it: as it is, if it
-  /// was made in this transaction and nobody else refers to it, else as a copy, which takes over
-  /// this one reference. If the block [was shared][#isShared] the caller must count the copy's
-  /// references to its children.
+  /// Returns a writable version of a block for one of its references: the block itself if this
+  /// transaction created it and it is unshared, otherwise a copy that takes over that reference. If
+  /// the block [was shared][#isShared], the caller must increment the counts of the copy's
+  /// children.
   Frame shadow(long block, BlockKind kind) throws IOException {
     var original = cache.frame(block, kind);
     if (original.transaction() == transaction && count(block) == 1) {
@@ -198,29 +198,29 @@ public final class TransactionManager {
     return shadow;
   }
 
-  /// Whether the frame may be changed as it is, without a thought of others: it was made in this
-  /// transaction, and there never was more than one pointer to it.
+  /// Returns whether the frame can be modified in place: this transaction created it, and it has
+  /// never been shared.
   boolean isOwn(Frame frame) {
     return frame.transaction() == transaction && space.isOwn(frame.block());
   }
 
-  /// How many pointers to a block there are; 0 also for a block that does not exist.
+  /// Returns the reference count of a block; 0 if the block is out of range.
   public int count(long block) {
     return space.count(block);
   }
 
-  /// Whether more than one pointer to the block exists.
+  /// Returns whether the block has more than one reference.
   public boolean isShared(long block) {
     return count(block) > 1;
   }
 
-  /// Whether more than one pointer to the block exists, or did in the last durable commit. What
-  /// only the running transaction made exclusive is shared again after a crash.
+  /// Returns whether the block has more than one reference, or had in the last durable commit. A
+  /// block unshared only by the running transaction is shared again after a crash.
   public boolean isSharedOrWas(long block) {
     return space.isSharedOrWas(block);
   }
 
-  /// Notes that in the last durable commit the block could be reached in another way too.
+  /// Marks the block as shared in the last durable commit.
   void markWasShared(long block) {
     space.markWasShared(block);
   }
@@ -229,12 +229,17 @@ public final class TransactionManager {
     space.forgetWasShared(block);
   }
 
-  /// Counts one more pointer to a block that is in use.
+  /// Increments the reference count of an allocated block.
+  ///
+  /// @throws IOException if the metadata is full, unreadable or damaged
   public void increment(long block) throws IOException {
     space.increment(block);
   }
 
-  /// Counts one pointer less; with the last one the block is freed, whatever it refers to.
+  /// Decrements the reference count, and frees the block at zero. Does not recurse into its
+  /// children.
+  ///
+  /// @throws IOException if the metadata is full, unreadable or damaged
   public void decrement(long block) throws IOException {
     if (space.decrement(block)) {
       cache.drop(block);
@@ -246,57 +251,62 @@ public final class TransactionManager {
     return space.blockCount();
   }
 
-  /// The blocks nobody refers to, also those that can only be allocated after a commit.
+  /// Returns the number of unreferenced blocks, including those allocatable only after a commit.
   public long freeBlockCount() {
     return space.freeCount();
   }
 
-  /// The blocks that can be allocated now, before any commit.
+  /// Returns the number of blocks that can be allocated without a commit.
   public long allocatableBlockCount() {
     return space.allocatableCount();
   }
 
-  /// How many blocks have more than one pointer to them.
+  /// Returns the number of blocks with more than one reference.
   public long sharedBlockCount() {
     return space.sharedCount();
   }
 
-  /// The blocks that counting so many pointers up and down takes at worst, wherever they lead.
+  /// Returns the worst-case blocks needed for `up` increments and `down` decrements of arbitrary
+  /// blocks.
   public long blocksToCount(long up, long down) {
     return space.blocksToCount(up, down);
   }
 
-  /// The blocks that [#seal] takes at worst.
+  /// Returns the worst-case blocks that [#seal] needs.
   public long blocksToSeal() {
     return space.blocksToSeal();
   }
 
-  /// Makes use of a device that has grown: from the next commit on there are `newBlockCount`
-  /// blocks.
+  /// Extends the metadata to `newBlockCount` blocks after the device has grown. Durable after the
+  /// next commit.
+  ///
+  /// @throws StorageException.InvalidArgument if the count is below the current one, or exceeds
+  ///     [#MAX_BLOCKS] or the device
   public void extend(long newBlockCount) throws IOException {
     if (newBlockCount < blockCount() || newBlockCount > MAX_BLOCKS) {
       throw new StorageException.InvalidArgument(
-          "metadata of %d blocks cannot become %d blocks; use %d to %d"
+          "cannot resize the metadata from %d to %d blocks: expected %d to %d"
               .formatted(blockCount(), newBlockCount, blockCount(), MAX_BLOCKS));
     }
     requireRoom(device, newBlockCount);
     space.extend(newBlockCount);
   }
 
-  /// The blocks the running transaction would write if it were sealed now, without the space map's.
+  /// Returns the number of dirty blocks in the running transaction, excluding the space map's.
   public int dirtyBlockCount() {
     return cache.dirtyCount();
   }
 
-  /// Ends the running transaction and begins the next one. What is sealed is not durable before
-  /// [SealedTransaction#write] returned, and its freed blocks are not allocated before
+  /// Ends the running transaction and starts the next. The sealed transaction is durable once
+  /// [SealedTransaction#write] returns, and its freed blocks are reusable after
   /// [SealedTransaction#complete].
   ///
   /// @throws IllegalStateException if an earlier sealed transaction is not complete
+  /// @throws StorageException.OutOfSpace if no blocks are free for the space map
   public SealedTransaction seal() throws IOException {
     if (sealed != null) {
       throw new IllegalStateException(
-          "transaction %d is sealed while %d is not complete"
+          "cannot seal transaction %d: transaction %d is not complete"
               .formatted(transaction, transaction - 1));
     }
     var root = space.seal();
@@ -311,7 +321,7 @@ public final class TransactionManager {
   void complete(SealedTransaction completed) {
     if (sealed != completed) {
       throw new IllegalStateException(
-          "the transaction was completed before, or is not of this pool");
+          "the transaction is already complete or belongs to another pool");
     }
     sealed = null;
     cache.complete();

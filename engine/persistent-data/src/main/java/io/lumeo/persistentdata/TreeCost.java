@@ -1,13 +1,13 @@
 package io.lumeo.persistentdata;
 
-/// How many metadata blocks a change of a [BTree] takes at worst: the nodes it copies and the nodes
-/// it makes. Every node but the root is at least one third full, so a tree of so many entries has
-/// only so many levels, and a level only so many nodes, whatever was done to it.
+/// Computes the worst-case number of metadata blocks that a [BTree] update copies or creates. Every
+/// non-root node is at least one third full, so the entry count bounds both the height and the
+/// nodes per level, regardless of the tree's history.
 ///
-/// Counts the tree's own nodes. What a copied node refers to is counted up when others refer to the
-/// node as well: see [TransactionManager#blocksToCount] and [DiskSpaceMap#blocksToCount].
+/// Only the tree's own nodes are counted. Copying a shared node also increments the counts of its
+/// targets; see [TransactionManager#blocksToCount] and [DiskSpaceMap#blocksToCount].
 public final class TreeCost {
-  /// The most entries of a node, and so the most that are counted when one is copied.
+  /// The maximum entries per node, and thus the maximum increments when a node is copied.
   public static final int MAX_CHILDREN = BTreeNode.maxEntries(BTreeNode.CHILD_BYTES);
 
   private static final int MIN_CHILDREN = MAX_CHILDREN / 3;
@@ -20,12 +20,12 @@ public final class TreeCost {
     this.minLeafEntries = maxLeafEntries / 3;
   }
 
-  /// Of trees with values of `valueBytes`.
+  /// Returns the model for trees with values of `valueBytes`.
   public static TreeCost ofValues(int valueBytes) {
     return new TreeCost(BTreeNode.maxEntries(valueBytes));
   }
 
-  /// The levels that a tree of so many entries has at most; at least one.
+  /// Returns the maximum height of a tree with `entries` entries; at least one.
   public int levels(long entries) {
     int levels = 1;
     for (long nodes = leaves(entries); nodes > 1; nodes /= MIN_CHILDREN) {
@@ -34,7 +34,8 @@ public final class TreeCost {
     return levels;
   }
 
-  /// Giving `places` existing entries other values: each way from the root is copied.
+  /// Returns the cost of replacing the given number of existing entries: the path from the root to
+  /// each is copied.
   public long toReplace(long entries, long places) {
     long blocks = 1;
     for (long nodes = leaves(entries); nodes > 1; nodes /= MIN_CHILDREN) {
@@ -43,15 +44,15 @@ public final class TreeCost {
     return places == 0 ? 0 : blocks;
   }
 
-  /// Removing entries at `places`: beside each node on the way, a sibling may be copied to borrow
-  /// from it or to merge with it.
+  /// Returns the cost of removing entries at the given number of positions. For each node on a
+  /// path, a sibling may also be copied for rebalancing.
   public long toRemove(long entries, long places) {
     return toReplace(entries, 2 * places);
   }
 
-  /// Changing entries at `places`, some of which are removed and up to `added` are new, so that
-  /// there are `after` at most: beside copies of nodes and siblings there are nodes that were split
-  /// off, on each level no more than entries were added, nor than the level has in the end.
+  /// Returns the cost of updates at the given number of positions that may remove entries and add
+  /// up to `added`, leaving at most `after`. In addition to copies of nodes and siblings, splits
+  /// create nodes: on each level at most `added`, and at most the level's final node count.
   public long toAdd(long entries, long after, long added, long places) {
     long blocks = toRemove(entries, places);
     long levels = 0;
@@ -59,27 +60,27 @@ public final class TreeCost {
       blocks += Math.min(added, nodes);
       levels++;
     }
-    // A root that is split stays the root and has two new children, where others have one sibling.
+    // Splitting the root creates two new nodes; any other split creates one.
     return added == 0 ? blocks : blocks + levels;
   }
 
-  /// The leaves of a tree of so many entries at most; up to what fits in one it may have just that,
-  /// but need not.
+  /// Returns the maximum leaf count. Entries that would fit in one leaf may still occupy several.
   private long leaves(long entries) {
     return Math.max(1, entries / minLeafEntries);
   }
 
-  /// The nodes that a tree of so many entries has at most.
+  /// Returns the maximum node count of a tree with `entries` entries.
   public long nodes(long entries) {
     return Math.max(1, toReplace(entries, entries));
   }
 
-  /// The fewest entries that fill so many leaves.
+  /// Returns the minimum entry count of `leaves` leaves.
   public long fewestEntries(long leaves) {
     return leaves * minLeafEntries;
   }
 
-  /// The most entries that a tree can have whose root has so many, with so many levels below it.
+  /// Returns the maximum entry count of a tree, given its root's entry count and the number of
+  /// levels below the root.
   long entriesUnder(int rootEntries, int levelsBelow) {
     if (levelsBelow == 0) {
       return rootEntries;

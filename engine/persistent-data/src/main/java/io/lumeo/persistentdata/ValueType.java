@@ -3,26 +3,32 @@ package io.lumeo.persistentdata;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 
-/// What the values in the leaves of a [BTree] refer to, and so what must be counted when a leaf is
-/// copied or its values are removed.
+/// The type of a [BTree]'s values: their size, and the reference counting needed when a leaf is
+/// copied or values are removed.
 ///
-/// The methods are called in the middle of a change of the tree. They may change other trees and
-/// space maps, but not the tree that calls.
+/// The methods are called in the middle of a tree update. They may modify other trees and space
+/// maps, but not the calling tree.
 public interface ValueType {
   /// The size of one value, in bytes.
   int sizeBytes();
 
-  /// One more leaf holds these `count` consecutive values, the first at `offset`.
+  /// Adds a reference to each of `count` consecutive values, starting at `offset`.
+  ///
+  /// @throws IOException if the metadata is full, unreadable or damaged
   void increment(MemorySegment values, long offset, int count) throws IOException;
 
-  /// One leaf less holds these `count` consecutive values, the first at `offset`.
+  /// Drops a reference to each of `count` consecutive values, starting at `offset`.
+  ///
+  /// @throws IOException if the metadata is full, unreadable or damaged
   void decrement(MemorySegment values, long offset, int count) throws IOException;
 
-  /// In the last durable commit these consecutive values could be reached in another way too, which
-  /// this transaction removed. Matters only to who changes in place what the values refer to.
+  /// Marks consecutive values as shared in the last durable commit, through a path that this
+  /// transaction removed. Needed only if their targets are modified in place.
+  ///
+  /// @throws IOException if the targets cannot be marked
   default void markWereShared(MemorySegment values, long offset, int count) throws IOException {}
 
-  /// Values of `sizeBytes` that refer to nothing.
+  /// Returns a type for values of `sizeBytes` that need no reference counting.
   static ValueType plain(int sizeBytes) {
     return new ValueType() {
       @Override

@@ -15,7 +15,7 @@ import java.util.Random;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
-/// Where two trees differ, beside a comparison of all their entries.
+/// Tests the tree diff against a comparison of all entries.
 class BTreeDifferenceTest {
   private static final MiniPool.Shape SHAPE = MiniPool.Shape.of(8000, 1 << 20);
   private static final long ABSENT = -1;
@@ -53,8 +53,8 @@ class BTreeDifferenceTest {
         .toList();
   }
 
-  /// Trees of every depth that eight-byte values have here, and snapshots that drift apart from
-  /// them: parts are written again, removed, and added before, between and behind.
+  /// Uses trees of every depth, and snapshots that diverge by overwrites, removals and insertions
+  /// at the start, middle and end.
   @SeededTest(seeds = 3, nightly = 10)
   void whatIsToldIsWhatAComparisonOfAllEntriesFinds(Random random) throws IOException {
     var pool = MiniPool.create(device, SHAPE);
@@ -119,7 +119,7 @@ class BTreeDifferenceTest {
     assertThat(differences(pool, 0, 1, 0, Long.MAX_VALUE, Integer.MAX_VALUE)).hasSize(1200);
   }
 
-  /// A forged node that is a leaf for its header and lies where others have children.
+  /// A forged leaf at a level where its siblings are internal nodes.
   @Test
   void treesThatAreDamagedAreNotBelieved() throws IOException {
     var pool = MiniPool.create(device, SHAPE);
@@ -131,7 +131,7 @@ class BTreeDifferenceTest {
     long root = pool.roots.getFirst();
     var node = MemorySegment.ofArray(new byte[TransactionManager.BLOCK_BYTES]);
     device.read(root * TransactionManager.BLOCK_BYTES, node);
-    // Its last child is itself: a circle.
+    // Its last child is itself: a cycle.
     var bytes = (byte[]) node.heapBase().orElseThrow();
     BTreeNode.setLongValue(bytes, BTreeNode.entryCount(bytes) - 1, root);
     BlockChecksum.seal(node, root, BlockKind.BTREE_NODE);

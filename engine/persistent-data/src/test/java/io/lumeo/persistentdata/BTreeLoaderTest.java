@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// Trees that are loaded in bulk, read back from the device and counted as a checker does.
+/// Bulk-loads trees, reads them back and verifies their reference counts.
 class BTreeLoaderTest {
   private static final int BLOCKS = 1500;
   private static final ValueType PLAIN = ValueType.plain(Long.BYTES);
@@ -95,7 +95,7 @@ class BTreeLoaderTest {
 
     assertThat(miscounted(commit()))
         .containsExactly(
-            "metadata block %d is referred to 300 times and counted 301 times".formatted(root));
+            "metadata block %d has 300 references but a reference count of 301".formatted(root));
   }
 
   @Test

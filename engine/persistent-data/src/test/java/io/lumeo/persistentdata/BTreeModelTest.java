@@ -11,8 +11,8 @@ import java.util.OptionalLong;
 import java.util.Random;
 import java.util.TreeMap;
 
-/// Trees beside sorted maps: random changes of trees that share nodes, as snapshots do, with the
-/// count of every metadata block and every data block checked at each commit.
+/// Tests trees against sorted maps under random changes with shared nodes. Verifies every metadata
+/// and data reference count at each commit.
 class BTreeModelTest {
   private static final int BLOCKS = 20_000;
 
@@ -133,7 +133,7 @@ class BTreeModelTest {
       }
     }
 
-    /// As who deletes in steps.
+    /// Mimics an incremental deletion.
     private void removeExclusive(int tree) throws IOException {
       int most = 1 + random.nextInt(keyRange);
       long at = 0;

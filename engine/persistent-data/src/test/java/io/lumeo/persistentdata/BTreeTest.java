@@ -259,7 +259,7 @@ class BTreeTest {
         });
   }
 
-  /// Writes down what it is told.
+  /// Records its calls.
   private static final class Recorder implements ValueType {
     private final List<String> calls = new ArrayList<>();
 
@@ -325,7 +325,7 @@ class BTreeTest {
             () -> tree.forEach(root, 0, 9, (_, _) -> true))) {
       assertThatThrownBy(attempt::run)
           .isInstanceOf(StorageException.Damaged.class)
-          .hasMessageContaining("its values have 24 bytes instead of 8");
+          .hasMessageContaining("value size is 24 bytes, expected 8");
     }
   }
 
@@ -362,7 +362,8 @@ class BTreeTest {
 
     assertThat(damages)
         .containsExactly(
-            "B-tree node in metadata block %d is damaged: the tree below it is deeper than 64; check the metadata"
+            ("B-tree node in metadata block %d is damaged: its subtree is deeper than 64"
+                + " levels; check the metadata")
                 .formatted(root));
     for (var attempt :
         List.<ThrowingRunnable>of(
@@ -400,7 +401,7 @@ class BTreeTest {
               }
             })
         .isInstanceOf(StorageException.Damaged.class)
-        .hasMessageContaining("it is not like its sibling");
+        .hasMessageContaining("its type differs from that of its sibling");
   }
 
   @Test
@@ -410,18 +411,18 @@ class BTreeTest {
     BTreeNode.insert(sound, 0, 5);
     BTreeNode.insert(sound, 1, 6);
 
-    assertDamaged(sound, 4, 3, "its flags are 3");
-    assertDamaged(sound, 4, 0, "its flags are 0");
-    assertDamaged(sound, 16, 253, "it claims to hold 253 of 252 entries");
-    assertDamaged(sound, 16, -1, "it claims to hold -1 of 252 entries");
-    assertDamaged(sound, 20, 255, "it claims room for 255 values of 8 bytes");
-    assertDamaged(sound, 24, 0, "it claims room for 252 values of 0 bytes");
+    assertDamaged(sound, 4, 3, "invalid flags 3");
+    assertDamaged(sound, 4, 0, "invalid flags 0");
+    assertDamaged(sound, 16, 253, "invalid entry count 253 (capacity 252)");
+    assertDamaged(sound, 16, -1, "invalid entry count -1 (capacity 252)");
+    assertDamaged(sound, 20, 255, "invalid capacity of 255 values of 8 bytes");
+    assertDamaged(sound, 24, 0, "invalid capacity of 252 values of 0 bytes");
     assertDamaged(sound, 24, Integer.MAX_VALUE, "values of 2147483647 bytes");
-    assertDamaged(sound, 32, 6, "key 1 is 6 after 6");
-    assertDamaged(sound, 36, -1, "key 0 is -4294967291 after -1");
+    assertDamaged(sound, 32, 6, "key 1 is out of order: 6 follows 6");
+    assertDamaged(sound, 36, -1, "key 0 is out of order: -4294967291 follows -1");
     var childless = sound.clone();
     LittleEndian.setInt(childless, 16, 0);
-    assertDamaged(childless, 4, 1, "as an internal node it has 0 children of 8 bytes");
+    assertDamaged(childless, 4, 1, "invalid internal node with 0 children of 8 bytes");
   }
 
   private static void assertDamaged(byte[] sound, int offset, int value, String why) {

@@ -6,16 +6,16 @@ import java.io.IOException;
 import java.util.BitSet;
 import org.junit.jupiter.api.Test;
 
-/// However many blocks pass through it, the cache keeps no more clean ones than it was told, and
-/// dirty ones only until they are on the device or freed.
+/// Tests that the cache bounds its clean blocks, and pins dirty blocks only until they are written
+/// or freed.
 class BlockCacheBoundTest {
   private static final int CAPACITY = 512;
   private static final int BLOCKS = 20 * CAPACITY;
 
-  /// What a frame may cost with its headers.
+  /// Allows for each frame's object headers.
   private static final long CAPACITY_BYTES = CAPACITY * (TransactionManager.BLOCK_BYTES + 64L);
 
-  /// Whether the device gives what the cache does not have.
+  /// Whether a cache miss can read from the device.
   private boolean readable = true;
 
   private final BlockCache cache = new BlockCache(this::read, CAPACITY_BYTES);
@@ -43,7 +43,7 @@ class BlockCacheBoundTest {
     }
   }
 
-  /// The blocks that can be had without the device.
+  /// Returns the cached blocks.
   private BitSet held() throws IOException {
     readable = false;
     var held = new BitSet();
@@ -52,7 +52,7 @@ class BlockCacheBoundTest {
         cache.bytes(block, BlockKind.BTREE_NODE);
         held.set(block);
       } catch (Absent _) {
-        // Which is why it is not counted.
+        // Not cached, so not counted.
       }
     }
     readable = true;
@@ -100,7 +100,7 @@ class BlockCacheBoundTest {
     assertThat(held().cardinality()).isLessThanOrEqualTo(CAPACITY);
   }
 
-  /// As a large discard does: what it copied and then emptied it frees again.
+  /// Like a large discard, which frees the nodes that it copied and emptied.
   @Test
   void whatIsFreedIsNotHeldAtAll() throws IOException {
     for (long block = 0; block < BLOCKS; block++) {

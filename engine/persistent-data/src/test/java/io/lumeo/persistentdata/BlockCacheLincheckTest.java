@@ -16,8 +16,8 @@ import org.jetbrains.lincheck.datastructures.Param;
 import org.jetbrains.lincheck.datastructures.StressOptions;
 import org.junit.jupiter.api.Test;
 
-/// Readers beside the one mutator: whatever the interleaving, a read returns the bytes that were
-/// current at some moment while it ran, be they dirty, sealed, cached or only on the device.
+/// Tests readers concurrent with the single writer. In any interleaving, a read returns bytes that
+/// were current at some point during the read, whether dirty, sealed, cached or on the device.
 @Param(name = "block", gen = IntGen.class, conf = "1:3")
 public final class BlockCacheLincheckTest {
   private static final int VALUE = BlockHeader.BYTES;
@@ -71,7 +71,7 @@ public final class BlockCacheLincheckTest {
     cache.complete();
   }
 
-  /// What the cache must look like from outside.
+  /// The sequential specification.
   public static final class Sequential {
     private final Map<Integer, Integer> device = new HashMap<>();
     private final Map<Integer, Integer> dirty = new HashMap<>();
@@ -104,7 +104,7 @@ public final class BlockCacheLincheckTest {
   @Nightly
   void everyInterleavingReadsCurrentBytes() {
     new ModelCheckingOptions()
-        .invocationTimeout$lincheck(Timeouts.HANG.toMillis()) // its own is 20 s
+        .invocationTimeout$lincheck(Timeouts.HANG.toMillis()) // the default is 20 s
         .iterations(12)
         .invocationsPerIteration(300)
         .threads(3)
@@ -119,7 +119,7 @@ public final class BlockCacheLincheckTest {
   @Test
   void manyThreadsReadCurrentBytes() {
     new StressOptions()
-        .invocationTimeout$lincheck(Timeouts.HANG.toMillis()) // its own is 20 s
+        .invocationTimeout$lincheck(Timeouts.HANG.toMillis()) // the default is 20 s
         .iterations(Repetitions.of(2, 5))
         .invocationsPerIteration(500)
         .threads(3)

@@ -15,7 +15,7 @@ class BlockChecksumTest {
   private final MemorySegment block =
       MemorySegment.ofArray(new byte[TransactionManager.BLOCK_BYTES]);
 
-  /// The kernel's sums of 4092 zero bytes.
+  /// The kernel's checksums of 4092 zero bytes.
   @ParameterizedTest
   @CsvSource({
     "SUPERBLOCK, 58cfd397",
@@ -47,7 +47,7 @@ class BlockChecksumTest {
       flip(bit);
       assertThatThrownBy(() -> BlockChecksum.verify(block, 5, BlockKind.BITMAP))
           .isInstanceOf(StorageException.Damaged.class)
-          .hasMessageContaining("metadata block 5 is damaged: its checksum is");
+          .hasMessageContaining("metadata block 5 is damaged: checksum mismatch");
       flip(bit);
     }
   }
@@ -63,7 +63,7 @@ class BlockChecksumTest {
 
     assertThatThrownBy(() -> BlockChecksum.verify(block, 6, BlockKind.BTREE_NODE))
         .isInstanceOf(StorageException.Damaged.class)
-        .hasMessageContaining("metadata block 6 holds what belongs in block 5");
+        .hasMessageContaining("metadata block 6 has the content of block 5");
   }
 
   @Test
@@ -72,7 +72,7 @@ class BlockChecksumTest {
 
     assertThatThrownBy(() -> BlockChecksum.verify(block, 5, BlockKind.BTREE_NODE))
         .isInstanceOf(StorageException.Damaged.class)
-        .hasMessageContaining("holds a space-map index where a B-tree node belongs");
+        .hasMessageContaining("is a space-map index, expected a B-tree node");
   }
 
   @Test

@@ -13,8 +13,8 @@ import java.util.List;
 import java.util.Random;
 import java.util.SortedMap;
 
-/// Flips bits in metadata. With a checksum that tells, every answer is right or an exception; with
-/// a forged one an answer may be wrong, but every operation ends, and what it throws is a
+/// Flips bits in metadata. With a stale checksum, every operation returns the correct result or
+/// throws. With a forged one a result may be wrong, but every operation terminates and throws only
 /// [StorageException].
 class DamagedMetadataFuzzTest {
   private static final MiniPool.Shape SHAPE = new MiniPool.Shape(1024, 40_000, 24, 1 << 18);

@@ -133,12 +133,12 @@ class DiskSpaceMapTest {
       var wrong = new SpaceMapRoot(blocks, 0, root.bitmapRoot(), root.refCountRoot());
       assertThatThrownBy(() -> DiskSpaceMap.open(pool.transaction, wrong))
           .isInstanceOf(StorageException.Damaged.class)
-          .hasMessageContaining("claims %d blocks".formatted(blocks));
+          .hasMessageContaining("invalid block count %d".formatted(blocks));
     }
     var larger = new SpaceMapRoot(40_000, 0, root.bitmapRoot(), root.refCountRoot());
     assertThatThrownBy(() -> DiskSpaceMap.open(pool.transaction, larger))
         .isInstanceOf(StorageException.Damaged.class)
-        .hasMessageContaining("has 2 of its 3 bitmaps");
+        .hasMessageContaining("only 2 of 3 bitmaps");
     assertThatThrownBy(() -> pool.data.extend(19_999))
         .isInstanceOf(StorageException.InvalidArgument.class);
   }
@@ -167,10 +167,10 @@ class DiskSpaceMapTest {
 
     assertThatThrownBy(() -> data.decrement(7, 8))
         .isInstanceOf(StorageException.Damaged.class)
-        .hasMessage("data block 7 is referred to but not counted; check the metadata");
+        .hasMessage("data block 7 is in use but its reference count is 0; check the metadata");
     assertThatThrownBy(() -> data.increment(99, 101))
         .isInstanceOf(StorageException.Damaged.class)
-        .hasMessageContaining("there are only 100");
+        .hasMessageContaining("the pool has 100");
   }
 
   @SeededTest(seeds = 3, nightly = 10)

@@ -15,8 +15,8 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/// Readers of snapshots, without a lock, while the origin is changed and commits are written beside
-/// both: with a cache so small that blocks come and go all the time, every answer is right.
+/// Tests lock-free snapshot reads concurrent with origin updates and commits, using a tiny cache
+/// that evicts constantly.
 class LookUpConcurrencyTest {
   private static final MiniPool.Shape SHAPE = new MiniPool.Shape(8192, 100_000, 24, 1 << 17);
   private static final int SNAPSHOTS = 3;

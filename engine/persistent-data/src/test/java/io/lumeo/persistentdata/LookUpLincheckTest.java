@@ -18,9 +18,9 @@ import org.jetbrains.lincheck.datastructures.Param;
 import org.jetbrains.lincheck.datastructures.StressOptions;
 import org.junit.jupiter.api.Test;
 
-/// Look-ups without a lock in a tree that is being changed, validated as a pool does it; and in a
-/// snapshot of it, which needs no validation. The keys are where the first leaf ends, so that
-/// leaves split, share and merge; the cache is so small that nodes come and go.
+/// Tests lock-free lookups in a changing tree, validated as in a pool, and in a snapshot, which
+/// needs no validation. The keys are at the end of the first leaf, so leaves split, rebalance and
+/// merge; the tiny cache forces evictions.
 @Param(name = "key", gen = IntGen.class, conf = "250:256")
 public final class LookUpLincheckTest {
   private static final int FILLED = 253;
@@ -102,7 +102,7 @@ public final class LookUpLincheckTest {
     sealed.complete();
   }
 
-  /// What the tree must look like from outside.
+  /// The sequential specification.
   public static final class Sequential {
     private final Map<Integer, Long> entries = new HashMap<>();
 
@@ -137,7 +137,7 @@ public final class LookUpLincheckTest {
   @Nightly
   void everyInterleavingOfLookUpsAndAChangeIsRight() {
     new ModelCheckingOptions()
-        .invocationTimeout$lincheck(Timeouts.HANG.toMillis()) // its own is 20 s
+        .invocationTimeout$lincheck(Timeouts.HANG.toMillis()) // the default is 20 s
         .iterations(6)
         .invocationsPerIteration(40)
         .threads(2)
@@ -160,7 +160,7 @@ public final class LookUpLincheckTest {
   @Test
   void manyThreadsLookUpWhileATreeChanges() {
     new StressOptions()
-        .invocationTimeout$lincheck(Timeouts.HANG.toMillis()) // its own is 20 s
+        .invocationTimeout$lincheck(Timeouts.HANG.toMillis()) // the default is 20 s
         .iterations(Repetitions.of(2, 6))
         .invocationsPerIteration(100)
         .threads(3)

@@ -96,8 +96,8 @@ class MetadataSpaceMapTest {
     assertThatThrownBy(() -> transaction.newBlock(BlockKind.BITMAP))
         .isInstanceOf(StorageException.OutOfSpace.class)
         .hasMessage(
-            "all 1 free metadata blocks were freed since the last commit; commit, or extend the"
-                + " metadata");
+            "the 1 free metadata blocks cannot be reused before the next commit; commit,"
+                + " or extend the metadata");
   }
 
   @Test
@@ -109,7 +109,7 @@ class MetadataSpaceMapTest {
       assertThatThrownBy(() -> transaction.increment(block))
           .isInstanceOf(StorageException.Damaged.class)
           .hasMessageContaining(
-              "metadata block %d is referred to but not counted".formatted(block));
+              "metadata block %d is in use but its reference count is 0".formatted(block));
       assertThatThrownBy(() -> transaction.decrement(block))
           .isInstanceOf(StorageException.Damaged.class);
     }
@@ -207,7 +207,7 @@ class MetadataSpaceMapTest {
     assertThat(reopened.freeBlockCount()).isEqualTo(4_161_600 - 1 - 1 - 255 - 1);
     assertThatThrownBy(() -> reopened.extend(TransactionManager.MAX_BLOCKS + 1))
         .isInstanceOf(StorageException.InvalidArgument.class)
-        .hasMessageContaining("use 4161600 to 4161600");
+        .hasMessageContaining("expected 4161600 to 4161600");
   }
 
   @Test

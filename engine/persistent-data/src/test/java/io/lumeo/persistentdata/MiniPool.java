@@ -13,16 +13,16 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 
-/// The smallest thing with a superblock: some trees, and a space map of the data blocks that their
-/// values refer to.
+/// A minimal pool: a superblock, some trees, and a space map of the data blocks that their values
+/// reference.
 final class MiniPool {
   private static final long DATA_ROOT = 0x40;
   private static final long METADATA_ROOT = 0xC0;
   private static final long TREE_COUNT = 0x140;
   private static final long TREES = 0x148;
 
-  /// How large a pool is. Values begin with the number of a data block; leaves hold few large ones,
-  /// so that a tree of few entries is deep.
+  /// A pool's dimensions. Values start with a data block number; large values make even a small
+  /// tree deep.
   record Shape(long metadataBlocks, long dataBlocks, int valueBytes, long cacheBytes) {
     static Shape of(long metadataBlocks, long dataBlocks) {
       return new Shape(metadataBlocks, dataBlocks, Long.BYTES, 1 << 20);
@@ -163,7 +163,7 @@ final class MiniPool {
 
   // --- Commits ---
 
-  /// A commit under way: to be written, then completed.
+  /// A sealed commit, to be written and then completed.
   final class Commit {
     private final FreedBlocks freed;
     private final SealedTransaction sealed;
@@ -204,7 +204,7 @@ final class MiniPool {
     commit.complete();
   }
 
-  // --- Proofs ---
+  // --- Assertions ---
 
   /// Right after [#seal] or [#open]: the count of every metadata block and of every data block is
   /// the number of pointers to it, and no other block is in use. So nothing leaks, and nothing is

@@ -13,8 +13,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 
-/// Cuts the power at every write and flush of a random history: what is found afterwards is the
-/// last commit that completed, or the one that was being written, whole.
+/// Simulates a power failure at every write and flush of a random history. Recovery must find the
+/// last completed commit, or the one in progress, intact.
 class PoolCrashTest {
   private static final MiniPool.Shape SHAPE = new MiniPool.Shape(2048, 100_000, 500, 1 << 18);
   private static final long DISK_BYTES = SHAPE.metadataBlocks() * TransactionManager.BLOCK_BYTES;
@@ -64,7 +64,7 @@ class PoolCrashTest {
         committed = sealed;
         commit.complete();
         if (random.nextInt(4) == 0) {
-          // What was changed meanwhile is forgotten.
+          // Uncommitted changes are lost.
           pool = MiniPool.open(disk, SHAPE);
         }
       }

@@ -196,7 +196,7 @@ class TransactionManagerTest {
     for (var manager : new TransactionManager[] {transaction, reopened}) {
       assertThatThrownBy(() -> manager.read(block, BlockKind.BTREE_NODE))
           .isInstanceOf(StorageException.Damaged.class)
-          .hasMessageContaining("holds a space-map bitmap where a B-tree node belongs");
+          .hasMessageContaining("is a space-map bitmap, expected a B-tree node");
       assertThat(manager.read(block, BlockKind.BITMAP)).isNotNull();
     }
   }
@@ -208,7 +208,7 @@ class TransactionManagerTest {
     for (long block : new long[] {-1, 0, BLOCKS, Long.MAX_VALUE, (1L << 32) | 5}) {
       assertThatThrownBy(() -> transaction.read(block, BlockKind.BITMAP))
           .isInstanceOf(StorageException.Damaged.class)
-          .hasMessageContaining("but there are only blocks 1 to 1023");
+          .hasMessageContaining("out of range: expected 1 to 1023");
     }
   }
 
@@ -238,23 +238,23 @@ class TransactionManagerTest {
 
     assertThatThrownBy(() -> TransactionManager.create(small, 11, CACHE_BYTES))
         .isInstanceOf(StorageException.InvalidArgument.class)
-        .hasMessage("the metadata device has room for 10 blocks, not for 11; make it larger");
+        .hasMessage("the metadata device holds 10 blocks, but 11 are needed; extend it");
     assertThatThrownBy(() -> TransactionManager.create(small, 0, CACHE_BYTES))
         .isInstanceOf(StorageException.InvalidArgument.class);
     assertThatThrownBy(
             () -> TransactionManager.open(small, new SpaceMapRoot(11, 1, 1, 2), CACHE_BYTES))
         .isInstanceOf(StorageException.Damaged.class)
-        .hasMessageContaining("give it back its full size");
+        .hasMessageContaining("restore the device to its original size");
     assertThatThrownBy(
             () -> TransactionManager.open(small, new SpaceMapRoot(-1, 1, 1, 2), CACHE_BYTES))
         .isInstanceOf(StorageException.Damaged.class)
-        .hasMessageContaining("claims -1 blocks");
+        .hasMessageContaining("invalid size of -1 blocks");
     var transaction = create();
     assertThatThrownBy(() -> transaction.extend(BLOCKS - 1))
         .isInstanceOf(StorageException.InvalidArgument.class);
     assertThatThrownBy(() -> transaction.extend(BLOCKS + 1))
         .isInstanceOf(StorageException.InvalidArgument.class)
-        .hasMessageContaining("has room for 1024 blocks");
+        .hasMessageContaining("holds 1024 blocks");
   }
 
   @Test

@@ -11,7 +11,7 @@ import java.util.Random;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
-/// What is said of the cost of a change before it, beside what the change takes.
+/// Compares the estimated cost of updates with their actual cost.
 class TreeCostTest {
   private static final int BLOCKS = 16_384;
   private static final TreeCost COST = TreeCost.ofValues(Long.BYTES);
@@ -52,7 +52,7 @@ class TreeCostTest {
     return root;
   }
 
-  /// Commits to a superblock that nobody reads, so that all that follows has to copy.
+  /// Commits with a dummy superblock, so that later updates must copy.
   private static long newTransaction(TransactionManager transaction, long root) throws IOException {
     var sealed = transaction.seal();
     sealed.write(MemorySegment.ofArray(new byte[TransactionManager.BLOCK_BYTES]));

@@ -1,18 +1,19 @@
 package io.lumeo.thin;
 
-/// Growing the data file by itself when the low-water mark is crossed or space runs out.
+/// The settings for extending the data file automatically at the low-water mark or when space runs
+/// out.
 ///
-/// @param stepBytes how much is added at a time, rounded up to whole data blocks; positive
-/// @param maximumBytes the size the data file never passes
+/// @param stepBytes the size of each extension, rounded up to whole data blocks; positive
+/// @param maximumBytes the size limit of the data file
 public record AutoExtension(long stepBytes, long maximumBytes) {
   public AutoExtension {
     if (stepBytes <= 0 || maximumBytes <= 0) {
       throw new IllegalArgumentException(
-          "auto-extension by "
+          "auto-extend step and limit must be positive: step "
               + stepBytes
-              + " up to "
+              + ", limit "
               + maximumBytes
-              + " bytes: both must be positive");
+              + " bytes");
     }
   }
 }

@@ -4,8 +4,8 @@ import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.util.concurrent.ArrayBlockingQueue;
 
-/// Native buffers of one data block, or of 1 MiB when blocks are larger, kept for the next who
-/// copies or zeroes a block.
+/// A pool of native buffers for copying and zeroing data blocks. Each buffer holds one data block,
+/// up to 1 MiB. Thread-safe.
 final class BlockBuffers {
   static final long MAX_BYTES = 1 << 20;
   private static final int KEPT = 16;
@@ -18,14 +18,14 @@ final class BlockBuffers {
     this.bytes = Math.min(dataBlockBytes, MAX_BYTES);
   }
 
-  /// A buffer with any content; give it back with [#release].
+  /// Returns a buffer with undefined content. Return it with [#release].
   MemorySegment take() {
     var buffer = idle.poll();
     return buffer != null ? buffer : Arena.ofAuto().allocate(bytes, ALIGNMENT);
   }
 
   void release(MemorySegment buffer) {
-    // Beyond what is kept, the garbage collector has it.
+    // Excess buffers are left to the garbage collector.
     var _ = idle.offer(buffer);
   }
 }

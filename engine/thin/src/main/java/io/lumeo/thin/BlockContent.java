@@ -6,8 +6,8 @@ import io.lumeo.thin.metadata.Mapping;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 
-/// What the virtual blocks of one thin device hold, mapped or not, and so what a block that is
-/// newly mapped has to hold around what is written to it.
+/// Initializes newly mapped data blocks of a thin device, and reads the previous content of virtual
+/// blocks, mapped or not.
 final class BlockContent {
   private final Pool pool;
   private final DeviceState state;
@@ -21,7 +21,7 @@ final class BlockContent {
     this.data = pool.data();
   }
 
-  /// What is seen through a hole: the external origin as far as it reaches, zeroes else.
+  /// Reads an unmapped range: from the external origin up to its end, otherwise zeroes.
   void readHole(long offset, MemorySegment target) throws IOException {
     var origin = state.externalOrigin;
     long covered =
@@ -32,8 +32,8 @@ final class BlockContent {
     target.asSlice(covered).fill((byte) 0);
   }
 
-  /// Writes `source` into the new block and what else belongs there around it: the shared block's
-  /// bytes, the external origin's, or zeroes.
+  /// Writes `source` into the new block and fills the rest from the shared block, from the external
+  /// origin, or with zeroes.
   void fill(long newBlock, long mapping, long offset, MemorySegment source) throws IOException {
     long base = newBlock * blockBytes;
     long before = offset % blockBytes;
@@ -49,7 +49,7 @@ final class BlockContent {
       return;
     }
     if (leavesRestAlone(base, mapping, offset - before)) {
-      // A mapped block is told to clients as one that can be written without further space.
+      // Clients are told that a write to a mapped block needs no further space.
       data.allocate(base, blockBytes);
       data.write(base + before, source);
       return;
@@ -95,7 +95,7 @@ final class BlockContent {
     }
   }
 
-  /// What the block had at `inBlock` before the write.
+  /// Reads the block's previous content at offset `inBlock`.
   void load(long mapping, long blockOffset, long inBlock, MemorySegment target) throws IOException {
     if (target.byteSize() == 0) {
       return;

@@ -1,7 +1,7 @@
 package io.lumeo.thin;
 
-/// Which block an offset lies in, and where in it. A division takes as long as a look-up in a tree,
-/// so there is none where the blocks' size is a power of two, as it nearly always is.
+/// Converts byte offsets to block numbers and offsets within blocks. A division costs as much as a
+/// tree lookup, so it uses a shift in the common case of a power-of-two block size.
 final class BlockGrid {
   private static final int NO_SHIFT = -1;
 
@@ -18,7 +18,7 @@ final class BlockGrid {
     return shift == NO_SHIFT ? offset / blockBytes : offset >>> shift;
   }
 
-  /// How far into its block `offset` lies.
+  /// Returns the position of `offset` within its block.
   long within(long offset) {
     return offset - block(offset) * blockBytes;
   }

@@ -12,15 +12,16 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/// The roots of the last commit before a pool was closed, for a repair without the superblock.
+/// A record of the roots of the last commit before a pool was closed, used to repair a lost
+/// superblock.
 ///
-/// Others change a pool without a word to the catalog, and may leave the old roots as they are. So
-/// the note also has the checksums of the blocks that they write first: a commit takes the lowest
-/// free blocks, and a restore or repair begins after the superblock.
+/// Other tools can modify a pool without updating the catalog, and may leave the old roots intact.
+/// The record therefore includes checksums of the blocks that they write first: a commit takes the
+/// lowest free blocks, and a restore or repair starts after the superblock.
 ///
 /// @param checksums by metadata block
 public record ClosingNote(long mappingRoot, long detailsRoot, Map<Long, Integer> checksums) {
-  /// More than a small commit writes.
+  /// The number of free blocks to checksum; more than a small commit writes.
   public static final int FREE_BLOCKS = 16;
 
   private static final int FIRST_BLOCKS = 8;
@@ -29,9 +30,10 @@ public record ClosingNote(long mappingRoot, long detailsRoot, Map<Long, Integer>
     checksums = Map.copyOf(checksums);
   }
 
-  /// Creates the note for a commit.
+  /// Creates the record for a commit.
   ///
-  /// @param freeBlocks the lowest [#FREE_BLOCKS] that the commit leaves free
+  /// @param freeBlocks the lowest [#FREE_BLOCKS] blocks that the commit leaves free
+  /// @throws IOException if the device cannot be read
   public static ClosingNote of(
       BlockDevice device, long mappingRoot, long detailsRoot, Collection<Long> freeBlocks)
       throws IOException {
@@ -43,7 +45,7 @@ public record ClosingNote(long mappingRoot, long detailsRoot, Map<Long, Integer>
     return new ClosingNote(mappingRoot, detailsRoot, read(device, blocks));
   }
 
-  /// Whether the blocks are still what was noted.
+  /// Returns whether the blocks still have the recorded checksums.
   public boolean matches(BlockDevice device) {
     try {
       return checksums.equals(read(device, checksums.keySet()));

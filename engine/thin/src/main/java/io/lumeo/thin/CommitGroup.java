@@ -4,7 +4,8 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/// The callers who share one commit: its leader, and those who join before it begins. Thread-safe.
+/// The callers that share one group commit: its leader, and those that join before it starts.
+/// Thread-safe.
 final class CommitGroup {
   private final AtomicInteger size = new AtomicInteger(1);
   private final CompletableFuture<Boolean> gathered = new CompletableFuture<>();
@@ -23,7 +24,7 @@ final class CommitGroup {
     return durable.join();
   }
 
-  /// Lets the leader wait until the group has `members`, but no longer than `limit`.
+  /// Blocks the leader until the group has `members` callers, for at most `limit`.
   void gather(int members, Duration limit, PoolClock clock) {
     wantedSize = members;
     if (size.get() < members && limit.isPositive()) {
@@ -34,7 +35,7 @@ final class CommitGroup {
     }
   }
 
-  /// Answers all who joined.
+  /// Wakes all callers that joined.
   void end(boolean succeeded) {
     durable.complete(succeeded);
   }

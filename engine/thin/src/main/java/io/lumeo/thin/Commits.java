@@ -8,42 +8,45 @@ import java.time.Instant;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
-/// Makes the transactions of a pool durable, one after the other.
+/// Commits the transactions of a pool, one at a time.
 ///
-/// A commit runs in three steps so that writes go on meanwhile: under the metadata lock the running
-/// transaction is sealed in memory and the next begins; without it the data device is flushed, the
-/// sealed blocks, then the superblock are written; under it again the blocks the transaction freed
-/// become free to use. A mapping enters a transaction only after its data was written, so the flush
-/// of the data covers every mapping of the sealed transaction.
+/// A commit has three steps so that writes can continue. Under the metadata lock, it seals the
+/// running transaction and starts the next. Without the lock, it flushes the data device and writes
+/// the sealed blocks, then the superblock. Under the lock again, it releases the blocks that the
+/// transaction freed. A mapping enters a transaction only after its data was written, so the data
+/// flush covers every mapping of the sealed transaction.
 ///
-/// **Group commit.** The first to want the next commit leads it, and is the only one who waits for
-/// the commit lock. All who come before it begins wait for its end instead. Queued on the lock,
-/// they would be overtaken, and would sit through later commits although their writes are durable.
+/// **Group commit.** The first caller to request the next commit leads it, and is the only one to
+/// wait for the commit lock. Callers that arrive before it starts wait for its completion instead.
+/// If they queued on the lock they could be overtaken, and would wait through later commits
+/// although their writes are durable.
 ///
-/// **Gathering.** Those whom a commit answers often flush again at once, just too late for the next
-/// one: two halves take turns, and each pays for three syncs. So after a commit of metadata the
-/// leader waits a little.
+/// **Batching.** Callers released by a commit often flush again immediately and just miss the next
+/// one. Two groups then alternate, and each pays for three syncs. After a metadata commit the
+/// leader therefore waits briefly.
 final class Commits {
   private static final System.Logger LOG = System.getLogger(Pool.class.getName());
 
   /// Dirty metadata blocks beyond which a commit is started early, to bound memory: 32 MiB.
   private static final int MAX_DIRTY_BLOCKS = 8192;
 
-  /// Dirty metadata blocks beyond which whoever is to make more waits for a commit: one that was
-  /// started early may be slow, and what it writes is in memory as well until it is done.
+  /// The number of dirty metadata blocks above which writers wait for a commit. An early commit may
+  /// be slow, and its blocks also stay in memory until it completes.
   static final int MOST_DIRTY_BLOCKS = MAX_DIRTY_BLOCKS + MAX_DIRTY_BLOCKS / 2;
 
-  /// The longest that a leader waits for others; the default of ext4's `max_batch_time`.
+  /// The maximum time that a leader waits for other callers; the default of ext4's
+  /// `max_batch_time`.
   private static final Duration MAX_GATHERING = Duration.ofMillis(15);
 
   private final PoolState pool;
   private final SpaceQueue space;
   private final PoolClock clock;
 
-  /// The commit that has a leader and has not begun.
+  /// The commit that has a leader but has not started.
   private final AtomicReference<@Nullable CommitGroup> next = new AtomicReference<>();
 
-  // Under the commit lock: how many the next leader waits for, and until when.
+  // The number of callers that the next leader waits for, and its deadline. Guarded by the commit
+  // lock.
   private int expectedCallers;
   private Instant gatherUntil = Instant.EPOCH;
 
@@ -52,7 +55,7 @@ final class Commits {
   /// Null once it has run.
   private volatile @Nullable Runnable beforeFirstCommit;
 
-  // Under the metadata lock.
+  // Guarded by the metadata lock.
   private boolean scheduled;
   private boolean scheduledEarly;
 
@@ -67,16 +70,16 @@ final class Commits {
     beforeFirstCommit = action;
   }
 
-  /// Notes that the data device has something to flush.
+  /// Records that the data device needs a flush.
   void dataWritten() {
     if (!dataDirty) {
       dataDirty = true;
     }
   }
 
-  // By the clock; under the metadata lock
+  // Scheduled commits; all under the metadata lock
 
-  /// Something has changed: there is to be a commit within the commit period.
+  /// Schedules a commit within the commit period, after a change.
   void schedule() {
     if (!scheduled) {
       scheduled = true;
@@ -87,14 +90,14 @@ final class Commits {
     }
   }
 
-  /// The commit period is another: what is uncommitted waits no longer than the new one.
+  /// Reschedules a pending commit so that it runs within the new commit period.
   void periodChanged() {
     if (scheduled) {
       clock.schedule(pool.options().commitPeriod(), this::commitByClock);
     }
   }
 
-  /// There is to be a commit as soon as may be.
+  /// Schedules a commit as soon as possible.
   void scheduleEarly() {
     if (!scheduledEarly) {
       scheduledEarly = true;
@@ -114,24 +117,24 @@ final class Commits {
       return;
     }
     try {
-      commit(Leader.AT_ONCE); // a clock's thread must not wait for its clock
+      commit(Leader.AT_ONCE); // a timer thread must not wait for its own timer
     } catch (IOException e) {
-      // Closing commits by itself; a commit that comes just after it is refused and not missed.
+      // Closing the pool commits, so a commit rejected just afterwards loses nothing.
       if (!pool.isClosed()) {
         LOG.log(
-            System.Logger.Level.ERROR, "a periodic commit of the pool failed: {0}", e.getMessage());
+            System.Logger.Level.ERROR, "periodic pool commit failed: {0}", e.getMessage());
       }
     }
   }
 
-  // By whoever waits for it
+  // Synchronous commits
 
-  /// Makes everything durable that was done before the call: data and metadata.
+  /// Makes all earlier data and metadata changes durable.
   void commit() throws IOException {
     commit(Leader.GATHERS);
   }
 
-  /// What a caller does who comes to lead a commit.
+  /// Whether the leader of a commit waits for other callers.
   private enum Leader {
     GATHERS,
     AT_ONCE
@@ -145,15 +148,14 @@ final class Commits {
     }
   }
 
-  /// Waits for a commit if there is too much uncommitted for more to be begun. May be called by
-  /// those who hold stripes.
+  /// Waits for a commit if too much metadata is dirty. The caller may hold stripe locks.
   void awaitRoomInMemory() throws IOException {
     if (pool.metadata().dirtyBlockCount() > MOST_DIRTY_BLOCKS) {
       makeDurable();
     }
   }
 
-  /// As [#commit], for those who hold stripes, under which no listener may be called.
+  /// Like [#commit], but delivers no events, so the caller may hold stripe locks.
   void makeDurable() throws IOException {
     makeDurable(Leader.GATHERS);
   }
@@ -169,7 +171,7 @@ final class Commits {
       if (joined.join()) {
         return;
       }
-      pool.requireCommitted(); // if nothing was lost, the next try succeeds or says why not
+      pool.requireCommitted(); // if nothing was lost, the retry succeeds or reports the error
     }
   }
 
@@ -198,27 +200,26 @@ final class Commits {
     try {
       group.gather(callers, bounded(Duration.between(clock.now(), gatherUntil)), clock);
     } finally {
-      next.set(null); // what is written from here on may miss this commit
+      next.set(null); // later writes may miss this commit
     }
   }
 
-  /// Those who are answered now and those who wait already may share the next commit. Waiting for
-  /// them is worth half the time of this one.
+  /// Sets the size and deadline of the next batch. The callers just completed and those already
+  /// waiting may share it; waiting for them is worth half the duration of this commit.
   ///
-  /// @param took zero for a flush of the data alone: one sync is too little to wait for
+  /// @param took zero for a data-only flush, because a single sync does not justify waiting
   private void expectAgain(CommitGroup answered, Duration took) {
     var waiting = next.get();
     expectedCallers = answered.size() + (waiting == null ? 0 : waiting.size());
     gatherUntil = clock.now().plus(bounded(took.dividedBy(2)));
   }
 
-  /// Also where the time of day was set meanwhile.
+  /// Caps the wait, even if the wall clock has jumped.
   private static Duration bounded(Duration wait) {
     return wait.compareTo(MAX_GATHERING) < 0 ? wait : MAX_GATHERING;
   }
 
-  /// Data blocks that a durable transaction freed and that are to be punched before they are used
-  /// again.
+  /// Data blocks freed by a durable transaction that must be discarded before reuse.
   private record Freed(PoolMetadata owner, FreedBlocks blocks) {}
 
   private @Nullable Freed commitLocked(PoolMetadata.@Nullable Sealed sealed) throws IOException {
@@ -233,7 +234,7 @@ final class Commits {
       }
       return sealed == null ? null : complete(sealed);
     } catch (IOException | RuntimeException | Error e) {
-      // An error too, such as no memory left: what was sealed is in no later commit.
+      // Includes errors such as OutOfMemoryError: no later commit contains the sealed changes.
       dataDirty = true;
       pool.fail(e);
       throw e;
@@ -259,8 +260,8 @@ final class Commits {
     }
   }
 
-  /// Lets the blocks be used again that the transaction freed: those of the data device at once,
-  /// or, when their space is to be given back first, after that; they are then returned.
+  /// Releases the blocks that the transaction freed. If the data blocks must be discarded first,
+  /// returns them instead of releasing them.
   private @Nullable Freed complete(PoolMetadata.Sealed sealed) {
     pool.lock();
     try {
@@ -277,8 +278,8 @@ final class Commits {
     }
   }
 
-  /// Punches freed blocks out of the data device and lets them be used. Without the commit lock:
-  /// other commits need not wait.
+  /// Discards freed blocks on the data device and releases them. Runs without the commit lock, so
+  /// other commits are not delayed.
   private void giveBack(Freed freed) {
     long blockBytes = pool.dataBlockBytes;
     try {
@@ -289,7 +290,7 @@ final class Commits {
     } catch (IOException e) {
       LOG.log(
           System.Logger.Level.WARNING,
-          "giving freed blocks back to the data device failed: {0}",
+          "cannot discard freed blocks on the data device: {0}",
           e.getMessage());
     } finally {
       pool.lock();

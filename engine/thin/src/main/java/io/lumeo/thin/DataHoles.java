@@ -5,13 +5,15 @@ import io.lumeo.block.ExtentState;
 import java.io.IOException;
 import java.util.BitSet;
 
-/// The blocks of a data file that are holes. Freed blocks are punched, so a root that maps holes is
+/// A map of the holes in a pool's data file. Freed blocks are punched, so a root that maps holes is
 /// likely older than one that does not.
 public final class DataHoles {
-  /// The blocks with anything in them. Empty if the device tells nothing.
+  /// The blocks that contain data. Empty if the device reports none.
   private final BitSet written = new BitSet();
 
-  /// Asks the device for its extents; it reads no data.
+  /// Builds the map from the device's extents, without reading data.
+  ///
+  /// @throws IOException if the extents cannot be queried
   public DataHoles(BlockDevice data, long blockBytes) throws IOException {
     if (data.sizeBytes() > 0 && data.sizeBytes() / blockBytes < Integer.MAX_VALUE) {
       data.extents(
@@ -27,8 +29,8 @@ public final class DataHoles {
     }
   }
 
-  /// How many of `count` blocks from `first` on are holes. None of a file that is all hole, which
-  /// says nothing about any root.
+  /// Counts the holes among `count` blocks starting at `first`. Returns 0 for an entirely sparse
+  /// file, which gives no evidence about any root.
   public long within(long first, long count) {
     if (written.isEmpty()) {
       return 0;

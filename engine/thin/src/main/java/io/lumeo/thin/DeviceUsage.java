@@ -1,8 +1,8 @@
 package io.lumeo.thin;
 
-/// What a thin device holds of its pool, in bytes.
+/// The pool space that a thin device uses, in bytes.
 ///
-/// @param mappedBytes everything mapped
-/// @param exclusiveBytes what no other device refers to: what deleting the device frees
-/// @param sharedBytes what others refer to as well
+/// @param mappedBytes all mapped space
+/// @param exclusiveBytes the space that no other device references, which deleting the device frees
+/// @param sharedBytes the space that other devices also reference
 public record DeviceUsage(long mappedBytes, long exclusiveBytes, long sharedBytes) {}

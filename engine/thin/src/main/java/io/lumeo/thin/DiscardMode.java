@@ -1,12 +1,12 @@
 package io.lumeo.thin;
 
-/// What a pool does with discards, in the kernel's spelling.
+/// A pool's discard handling, named as in the kernel.
 public enum DiscardMode {
-  /// Unmap, and punch blocks that nobody refers to any more out of the data file.
+  /// Unmap, and punch unreferenced blocks out of the data file.
   PASSDOWN("discard_passdown"),
   /// Unmap only.
   NO_PASSDOWN("no_discard_passdown"),
-  /// Do nothing: discards succeed, and all stays as it is.
+  /// Discards succeed but have no effect.
   IGNORE("ignore_discard");
 
   private final String kernelName;
@@ -15,7 +15,7 @@ public enum DiscardMode {
     this.kernelName = kernelName;
   }
 
-  /// The word in the kernel's table and status lines.
+  /// The keyword in the kernel's table and status lines.
   public String kernelName() {
     return kernelName;
   }

@@ -4,13 +4,13 @@ import java.io.IOException;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
-/// Grows the data device in steps when the pool's options allow it.
+/// Extends the data device automatically, in steps, if the pool's options allow it.
 ///
-/// A step that fails (the disk below is full, say) is told once, and tried again after a pause that
-/// doubles from time to time: whoever waits for space looks often, and would fail and tell as
-/// often. Other options, or data that has grown in another way, end the pause.
+/// A failed step (for example on a full disk) is reported once and retried with exponential
+/// backoff, because writers that wait for space check often and would repeat the failure each time.
+/// An option change or a manual extension ends the backoff.
 ///
-/// What is kept here changes under the metadata lock. A step waits for a disk and is taken without.
+/// All state is guarded by the metadata lock. A step does disk I/O and runs without the lock.
 final class GrowthByItself {
   static final Duration FIRST_PAUSE = Duration.ofSeconds(1);
   static final Duration LONGEST_PAUSE = Duration.ofSeconds(30);
@@ -19,13 +19,13 @@ final class GrowthByItself {
   private final PoolClock clock;
   private final SpaceQueue.Growth growth;
 
-  /// What failed last, and with which options; null while nothing has.
+  /// The last failure and the options at that time, or null.
   private @Nullable Failure failure;
 
-  /// The end of the pause, while there is one.
+  /// The timer that ends the current backoff, if any.
   private PoolClock.@Nullable Scheduled retry;
 
-  /// Counts the pauses: one that was cancelled too late must not end the next.
+  /// Identifies the current backoff, so that a timer canceled too late cannot end the next one.
   private long pauses;
 
   private Duration pause = FIRST_PAUSE;
@@ -38,12 +38,12 @@ final class GrowthByItself {
     this.growth = growth;
   }
 
-  /// Whether a step is allowed now. Under the metadata lock.
+  /// Returns whether an extension is allowed now. Requires the metadata lock.
   boolean isDue() {
     return next() != null;
   }
 
-  /// Takes a step, if one is allowed still. Without any lock.
+  /// Extends by one step, if still allowed. The caller must hold no locks.
   void grow() {
     var step = nextNow();
     if (step == null) {
@@ -87,7 +87,7 @@ final class GrowthByItself {
     pool.lock();
     try {
       if (pool.isClosed()) {
-        return; // which is why, and nobody waits any more
+        return; // closing caused the failure, and no writer is waiting
       }
       if (!now.equals(failure)) {
         failure = now;
@@ -114,7 +114,7 @@ final class GrowthByItself {
     }
   }
 
-  /// From now on it is tried at once, and told again if it fails. Under the metadata lock.
+  /// Allows an immediate retry, whose failure is reported again. Requires the metadata lock.
   void forgetFailure() {
     failure = null;
     pause = FIRST_PAUSE;

@@ -20,17 +20,17 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// A pool: a metadata device and a data device that thin devices draw from, in the kernel's dm-thin
-/// format.
+/// A thin pool in the kernel's dm-thin format: a metadata device, and a data device from which thin
+/// devices allocate.
 ///
-/// Devices are known by number here, as in the kernel; [io.lumeo.thin.volume.Volumes] gives them
-/// names and sizes. All methods may be called by many threads. Its parts: [PoolState] is its
-/// metadata and its mode, [Commits] makes it durable, [SpaceQueue] waits for space.
+/// Devices are identified by number, as in the kernel; [io.lumeo.thin.volume.Volumes] adds names
+/// and sizes. [PoolState] holds the metadata and mode, [Commits] commits transactions, and
+/// [SpaceQueue] handles waiting for space. Thread-safe.
 ///
-/// **Locks**, in the order they are taken: a stripe ([Stripes]), the commit lock, the metadata
-/// lock, a device's own ([DeviceState#tree]).
+/// **Lock order:** stripe lock ([Stripes]), commit lock, metadata lock, device lock
+/// ([DeviceState#tree]).
 public final class Pool implements Closeable {
-  /// How many virtual blocks are looked at under one hold of the lock when usage is counted.
+  /// The number of virtual blocks scanned per lock acquisition when computing usage.
   private static final long USAGE_STEP_BLOCKS = 1 << 16;
 
   final Stripes stripes = new Stripes();
@@ -51,27 +51,30 @@ public final class Pool implements Closeable {
     this.buffers = new BlockBuffers(dataBlockBytes);
   }
 
-  /// Makes an empty pool on two devices. Whatever was on the metadata device is gone; the data
-  /// device is not touched.
+  /// Formats an empty pool on two devices. Overwrites the metadata device; the data device is not
+  /// touched.
   ///
-  /// @param dataBlockBytes 64 KiB to 1 GiB in steps of 64 KiB; fixed for the pool's life
-  /// @throws StorageException.InvalidArgument if a size is not possible
+  /// @param dataBlockBytes 64 KiB to 1 GiB in steps of 64 KiB; fixed for the pool's lifetime
+  /// @throws StorageException.InvalidArgument if a size is invalid
   public static void format(BlockDevice metadata, BlockDevice data, long dataBlockBytes)
       throws IOException {
     int sectors = DataBlocks.sectorsOf(dataBlockBytes);
     long blocks = data.sizeBytes() / dataBlockBytes;
     if (blocks == 0) {
       throw new StorageException.InvalidArgument(
-          "a data device of %d bytes holds no data block of %d; make it larger or the blocks smaller"
+          ("the data device (%d bytes) is smaller than one data block (%d bytes); use a"
+              + " larger device or a smaller block size")
               .formatted(data.sizeBytes(), dataBlockBytes));
     }
     PoolMetadata.format(metadata, sectors, blocks);
   }
 
-  /// Opens a pool. The devices stay the caller's: it locks them before and closes them after the
+  /// Opens a pool. The caller owns the devices: it locks them beforehand and closes them after the
   /// pool.
   ///
   /// A pool whose metadata needs a check opens in read-only mode.
+  ///
+  /// @throws StorageException.Damaged if the metadata is damaged or the data device is too small
   public static Pool open(
       BlockDevice metadataDevice, BlockDevice data, PoolOptions options, PoolClock clock)
       throws IOException {
@@ -81,13 +84,14 @@ public final class Pool implements Closeable {
     long needed = metadata.dataBlocks() * state.dataBlockBytes;
     if (data.sizeBytes() < needed) {
       throw new StorageException.Damaged(
-          "the data device has %d bytes and the pool needs %d; it was cut short or is not this pool's: give the right one"
+          ("the data device has %d bytes but the pool needs %d; it is truncated or belongs"
+              + " to another pool")
               .formatted(data.sizeBytes(), needed));
     }
     return new Pool(state, clock);
   }
 
-  // What a thin device asks of its pool
+  // Internal API for thin devices
 
   BlockDevice data() {
     return data;
@@ -101,32 +105,33 @@ public final class Pool implements Closeable {
     return state.metadata();
   }
 
-  /// Whether discards succeed and do nothing: because the options say so, or, as in the kernel,
-  /// because the pool needs a check. A discard promises nothing, so a file system that sends them
-  /// as it goes need not see errors for it.
+  /// Returns whether discards are no-ops: by configuration or, as in the kernel, because the pool
+  /// needs a check. A discard is advisory, so a file system that uses online discard need not see
+  /// errors.
   boolean ignoresDiscards() {
     return options().discard() == DiscardMode.IGNORE || state.mode() == PoolMode.READ_ONLY;
   }
 
-  /// Notes that the data device has something to flush.
+  /// Records that the data device needs a flush.
   void dataWritten() {
     commits.dataWritten();
   }
 
-  /// Refuses I/O when the pool is closed or has failed.
+  /// Rejects I/O if the pool is closed or has failed.
   void requireReadable() throws StorageException {
     state.requireReadable();
   }
 
-  /// A data block set aside for one write; nothing of it is on disk until it is mapped.
+  /// A data block reserved for one write. The on-disk metadata does not reflect it until it is
+  /// mapped.
   ///
-  /// @param additional whether the device will map one block more than before
+  /// @param additional whether the device's mapped block count will increase
   record Reservation(PoolMetadata owner, DeviceState device, boolean additional, long dataBlock) {}
 
-  /// Sets a data block aside for a write to `device`. Returns null when there is none now: the
-  /// caller lets go of its stripe, calls [#awaitSpace] and tries again.
+  /// Reserves a data block for a write to `device`. Returns null if none is available; the caller
+  /// then releases its stripe lock, calls [#awaitSpace] and retries.
   ///
-  /// @param additional whether the device will map one block more than before
+  /// @param additional whether the device's mapped block count will increase
   @Nullable Reservation reserve(DeviceState device, boolean additional) throws IOException {
     state.lock();
     try {
@@ -155,7 +160,7 @@ public final class Pool implements Closeable {
     }
   }
 
-  /// Gives a block back that was not mapped, for whoever waits for one.
+  /// Releases an unused reservation and wakes waiting writers.
   void cancel(Reservation reservation) {
     state.lock();
     try {
@@ -169,15 +174,16 @@ public final class Pool implements Closeable {
     }
   }
 
-  /// Maps the hole to the reserved block, whose content has been written. False, with nothing done,
-  /// when others have used up the metadata's room meanwhile: as when there is no reservation.
+  /// Maps a hole to the reserved block, whose content has been written. Returns false, with no
+  /// effect, if metadata space ran out in the meantime; the caller then proceeds as if the
+  /// reservation had failed.
   boolean provision(long virtualBlock, Reservation reservation) throws IOException {
     return map(
         reservation,
         now -> now.provision(reservation.device(), virtualBlock, reservation.dataBlock()));
   }
 
-  /// As [#provision], where a block was mapped that is shared.
+  /// Like [#provision], but replaces the mapping of a shared block.
   boolean unshare(long virtualBlock, Reservation reservation, long sharedBlock) throws IOException {
     return map(
         reservation,
@@ -207,12 +213,11 @@ public final class Pool implements Closeable {
     }
   }
 
-  /// Makes holes of whole blocks from `begin` on, as many of those before `end` as the metadata has
-  /// room for at a time. Returns where it stopped. The caller holds the stripes of all of them for
-  /// writing.
+  /// Unmaps as many blocks of `[begin, end)` as the free metadata space allows in one step, and
+  /// returns the block at which it stopped. The caller holds the write locks of all their stripes.
   ///
-  /// A pool that is out of metadata space does so as well, from what is held back of the metadata,
-  /// as long as that lasts: it is how metadata becomes free again.
+  /// This also works in out-of-metadata-space mode while the metadata reserve lasts, because
+  /// unmapping frees metadata.
   long unmap(DeviceState device, long begin, long end) throws IOException {
     return unmap(device, begin, end, PoolMetadata::roomToDiscard);
   }
@@ -228,7 +233,7 @@ public final class Pool implements Closeable {
     }
   }
 
-  /// Returns `begin`, with nothing done, when a commit may bring the room that is missing.
+  /// Returns `begin`, with no effect, if a commit may free the missing metadata space.
   private long tryUnmap(DeviceState device, long begin, long end, StepNeed need, int commitsLeft)
       throws IOException {
     state.lock();
@@ -249,7 +254,7 @@ public final class Pool implements Closeable {
     }
   }
 
-  /// How many of so many blocks there is room for, by halves; at least one.
+  /// Halves the requested block count until it fits in the free metadata space; at least one.
   private long step(long wanted, StepNeed need) {
     var metadata = state.metadata();
     long step = wanted;
@@ -262,50 +267,51 @@ public final class Pool implements Closeable {
   private static void requireNotLost(DeviceState device) throws StorageException {
     if (device.lost) {
       throw new StorageException.Failed(
-          "thin device %s was lost when the pool went back to its last commit; close it"
+          "thin device %s was lost when the pool rolled back to its last commit; close it"
               .formatted(device.id));
     }
   }
 
-  /// Finds room for a write that got no reservation: commits, so that what was freed can be used;
-  /// grows the data device when that is allowed; else waits for space, or fails when that is what
-  /// the pool's options say. Called without any lock.
+  /// Obtains space for a write whose reservation failed. It commits to release freed blocks,
+  /// extends the data device if allowed, and otherwise waits or fails according to the pool's
+  /// options. The caller must hold no locks.
   ///
-  /// @param writer asked before each wait; throws when the write is no longer wanted
+  /// @param writer checked before each wait; throws to abort the write
   void awaitSpace(SpaceQueue.Writer writer) throws IOException {
     space.await(writer, commits::commit);
   }
 
-  /// Tells the listeners what has happened, in its order. Called without any lock held.
+  /// Delivers pending events to the listeners, in order. The caller must hold no locks.
   public void deliverEvents() {
     state.events.deliver();
   }
 
-  /// Tells listeners nothing on a thread while `held` says so there: it has a lock of the caller's
-  /// own, and calls [#deliverEvents] after it.
+  /// Defers event delivery on any thread for which `held` returns true. Such a thread holds one of
+  /// the caller's locks, and calls [#deliverEvents] after releasing it.
   public void holdEventsWhile(BooleanSupplier held) {
     state.events.holdWhile(held);
   }
 
-  /// Fails writes that wait for space, now and until there is some: the process wants to stop.
+  /// Fails writes that wait for space, now and until space is available. Used at shutdown.
   public void refuseWaiting() {
     space.refuse();
   }
 
   // Devices
 
-  /// Opens a thin device. Several handles of one device may be open; they share its size and
-  /// origin.
+  /// Opens a thin device. A device may have several open handles, which share its size and origin.
   ///
-  /// @param sizeBytes the size it is given; nothing in the pool's metadata says it
-  /// @param externalOrigin what is read where the device has no mapping, or null for zeroes; stays
-  ///   the caller's
+  /// @param sizeBytes the device size, which the pool's metadata does not store
+  /// @param externalOrigin the source for reads of unmapped blocks, or null for zeroes; owned by
+  ///     the caller
+  /// @throws StorageException.NotFound if the device does not exist
+  /// @throws StorageException.InvalidArgument if the size is negative or the origin is in this pool
   public ThinDevice openDevice(
       ThinId id, long sizeBytes, boolean readOnly, @Nullable BlockDevice externalOrigin)
       throws IOException {
     if (sizeBytes < 0) {
       throw new StorageException.InvalidArgument(
-          "a thin device of %d bytes is not possible; give it a positive size"
+          "invalid thin device size of %d bytes: must not be negative"
               .formatted(sizeBytes));
     }
     if (externalOrigin instanceof ThinDevice origin && origin.isOf(this)) {
@@ -332,7 +338,7 @@ public final class Pool implements Closeable {
     state.lock();
     try {
       metadata().unpin(device);
-      // A write of this handle may wait for space.
+      // A write through this handle may be waiting for space.
       state.noteChange();
     } finally {
       state.unlock();
@@ -362,29 +368,36 @@ public final class Pool implements Closeable {
     }
   }
 
-  /// To be called before a block is mapped: waits for a commit if too much is uncommitted.
+  /// Waits for a commit if too much metadata is dirty. Call before mapping a block.
   void awaitRoomInMemory() throws IOException {
     commits.awaitRoomInMemory();
   }
 
   /// Creates an empty thin device. Durable after the next commit.
   ///
-  /// @throws StorageException.AlreadyExists if there is one with this id
+  /// @throws StorageException.AlreadyExists if the id is in use
   public void createThin(ThinId id) throws IOException {
     change(now -> now.createThin(id));
   }
 
-  /// Snapshots one device; as [#createSnapshots].
+  /// Snapshots one device; see [#createSnapshots].
+  ///
+  /// @throws StorageException.NotFound if the origin does not exist
+  /// @throws StorageException.AlreadyExists if the snapshot id is in use
   public void createSnapshot(ThinId snapshot, ThinId origin) throws IOException {
     createSnapshots(List.of(new SnapshotPair(snapshot, origin)));
   }
 
-  /// One snapshot to make.
+  /// The id of a snapshot to create, and its origin.
   public record SnapshotPair(ThinId snapshot, ThinId origin) {}
 
-  /// Snapshots many devices in one transaction on one tick of the snapshot clock: all or none, at
-  /// one moment for all. I/O to the origins waits meanwhile, for the time of a few tree inserts
-  /// each. Durable after the next commit.
+  /// Snapshots several devices atomically, in one transaction and one tick of the snapshot clock.
+  /// I/O to the origins pauses for a few tree inserts per device. Durable after the next commit.
+  ///
+  /// @throws StorageException.NotFound if an origin does not exist
+  /// @throws StorageException.AlreadyExists if a snapshot id is in use
+  /// @throws IOException if the pool is not writable, is out of metadata space, or an I/O error
+  ///     occurs
   public void createSnapshots(List<SnapshotPair> pairs) throws IOException {
     change(
         pairs.stream().map(SnapshotPair::origin).toList(),
@@ -392,18 +405,25 @@ public final class Pool implements Closeable {
         now -> now.createSnapshots(pairs));
   }
 
-  /// Makes the content of `target` that of `source`, which may be open or not. Durable after the
+  /// Replaces the content of `target` with that of `source`, whether open or not. Durable after the
   /// next commit.
+  ///
+  /// @throws StorageException.NotFound if either device does not exist
+  /// @throws IOException if the pool is not writable, is out of metadata space, or an I/O error
+  ///     occurs
   public void rollBack(ThinId target, ThinId source) throws IOException {
     rollBack(target, source, null, _ -> {});
   }
 
-  /// As [#rollBack(ThinId, ThinId)]; who has the device open sees the size and the external origin
-  /// that belong to its new content from the same moment on. Durable on return. When the commit
-  /// fails they are what they were, as is the content.
+  /// Like [#rollBack(ThinId, ThinId)], and atomically switches open handles to the size and
+  /// external origin of the new content. Durable on return. If the commit fails, the content, size
+  /// and origin are unchanged.
   ///
-  /// @param heir a new device that gets what `target` had, to be [deleted in
-  ///   steps][#deleteInSteps]; or null to drop it in the same change
+  /// @param heir a new device that receives the old content of `target`, to be [deleted
+  ///     incrementally][#deleteInSteps]; null drops that content in the same update
+  /// @throws StorageException.NotFound if either device does not exist
+  /// @throws IOException if the pool is not writable, is out of metadata space, or an I/O error
+  ///     occurs
   public void rollBack(
       ThinId target,
       ThinId source,
@@ -440,11 +460,14 @@ public final class Pool implements Closeable {
         });
   }
 
-  /// Deletes a device that nobody has open, in the time of what it alone has. Durable after the
-  /// next commit. A pool that is out of metadata space does so as well.
+  /// Deletes a closed device, in time proportional to its exclusive blocks. Durable after the next
+  /// commit. Also works in out-of-metadata-space mode.
   ///
-  /// Where the metadata has no room to do that in one change, it is done [in
-  /// steps][#deleteInSteps].
+  /// If the free metadata space is too small for a single update, the device is deleted
+  /// [incrementally][#deleteInSteps].
+  ///
+  /// @throws StorageException.NotFound if the device does not exist
+  /// @throws StorageException.Busy if it is open
   public void delete(ThinId id) throws IOException {
     try {
       commits.awaitRoomInMemory();
@@ -459,7 +482,7 @@ public final class Pool implements Closeable {
     }
   }
 
-  /// False, with nothing done, when there is no room.
+  /// Returns false, with no effect, if there is not enough metadata space.
   private boolean tryDelete(ThinId id) throws IOException {
     state.lock();
     try {
@@ -476,9 +499,14 @@ public final class Pool implements Closeable {
     }
   }
 
-  /// As [#delete], and others get between: what the device alone has is given back in steps first.
-  /// It can be deleted all the while, also after a crash, when it was stopped, or when there is no
-  /// room to go on, but no longer holds what it held. Returns false when it was stopped.
+  /// Like [#delete], but first unmaps the device's exclusive blocks in steps, so that other
+  /// operations can interleave. After a crash, a cancellation or a lack of metadata space the
+  /// device can still be deleted, but its content is lost. Returns false if canceled.
+  ///
+  /// @throws StorageException.NotFound if the device does not exist
+  /// @throws StorageException.Busy if it is open
+  /// @throws IOException if the pool is not writable, is out of metadata space, or an I/O error
+  ///     occurs
   public boolean deleteInSteps(ThinId id, Progress progress) throws IOException {
     var device = underMetadataLock(now -> now.condemn(id));
     try {
@@ -497,8 +525,8 @@ public final class Pool implements Closeable {
     }
   }
 
-  /// Unmaps what lies in leaves that are the device's own; then little is left to do to delete it.
-  /// Returns false when it was stopped.
+  /// Unmaps the device's unshared leaves, which leaves little work for the deletion. Returns false
+  /// if canceled.
   private boolean giveBackExclusive(DeviceState device, Progress progress) throws IOException {
     long end = underMetadataLock(now -> now.highestMapped(device)) + 1;
     for (long at = 0; ; ) {
@@ -518,7 +546,10 @@ public final class Pool implements Closeable {
     }
   }
 
-  /// Refuses what [#deleteInSteps] would refuse.
+  /// Checks the preconditions of [#deleteInSteps].
+  ///
+  /// @throws StorageException.Busy if the device is open
+  /// @throws StorageException.ReadOnly if the pool is read-only
   public void requireDeletable(ThinId id) throws IOException {
     state.lock();
     try {
@@ -529,7 +560,7 @@ public final class Pool implements Closeable {
     }
   }
 
-  /// Unmaps the first blocks that a condemned device maps.
+  /// Unmaps the first mapped blocks of a device that is being deleted.
   private void emptyStep(DeviceState device) throws IOException {
     long first = underMetadataLock(now -> now.lowestMapped(device));
     if (first < 0) {
@@ -565,12 +596,16 @@ public final class Pool implements Closeable {
     }
   }
 
-  /// Whether there is such a device.
+  /// Returns whether the device exists.
+  ///
+  /// @throws IOException if the pool is closed or has failed, or its metadata cannot be read
   public boolean exists(ThinId id) throws IOException {
     return underMetadataLock(now -> now.exists(id));
   }
 
-  /// All devices in ascending order of id.
+  /// Returns all devices, sorted by id.
+  ///
+  /// @throws IOException if the pool is closed or has failed, or its metadata cannot be read
   public List<DeviceDetails> devices() throws IOException {
     return underMetadataLock(now -> {
       var devices = new ArrayList<DeviceDetails>(now.deviceCount());
@@ -579,18 +614,26 @@ public final class Pool implements Closeable {
     });
   }
 
-  /// What the metadata says of one device.
+  /// Returns the details of a device.
+  ///
+  /// @throws StorageException.NotFound if the device does not exist
+  /// @throws IOException if the pool is closed or has failed, or its metadata cannot be read
   public DeviceDetails details(ThinId id) throws IOException {
     return underMetadataLock(now -> now.device(id).details());
   }
 
-  /// The highest mapped virtual block of a device, or -1 when it maps none.
+  /// Returns the highest mapped virtual block of a device, or -1 if none is mapped.
+  ///
+  /// @throws StorageException.NotFound if the device does not exist
+  /// @throws IOException if the pool is closed or has failed, or its metadata cannot be read
   public long highestMappedBlock(ThinId id) throws IOException {
     return underMetadataLock(now -> now.highestMapped(now.device(id)));
   }
 
   /// The parameters of the kernel's `dmsetup status` line for a `thin` target: mapped sectors and
   /// the highest mapped sector.
+  ///
+  /// @throws StorageException.NotFound if the device does not exist
   public String thinStatusLine(ThinId id) throws IOException {
     if (state.mode() == PoolMode.FAIL) {
       return PoolMode.FAIL.kernelName();
@@ -606,8 +649,11 @@ public final class Pool implements Closeable {
     });
   }
 
-  /// What a device holds of the pool. Walks what is exclusive, a piece at a time, so that writes go
-  /// on meanwhile.
+  /// Computes a device's space usage. Scans its exclusive blocks in steps so that writes can
+  /// continue.
+  ///
+  /// @throws StorageException.NotFound if the device does not exist
+  /// @throws InterruptedIOException if `progress` cancels the scan
   public DeviceUsage usage(ThinId id, Progress progress) throws IOException {
     long highest = highestMappedBlock(id);
     long exclusive = 0;
@@ -625,6 +671,9 @@ public final class Pool implements Closeable {
         mapped * dataBlockBytes, exclusive * dataBlockBytes, (mapped - exclusive) * dataBlockBytes);
   }
 
+  /// Reports progress and checks for cancellation.
+  ///
+  /// @throws InterruptedIOException if `progress` cancels the operation
   public static void stopIfAsked(Progress progress, long done, long total, String what)
       throws InterruptedIOException {
     if (!progress.update(done, total)) {
@@ -632,11 +681,12 @@ public final class Pool implements Closeable {
     }
   }
 
-  // The pool
+  // Pool-wide operations
 
-  /// How many bytes of each part of the data device are used, from its beginning to its end, in at
-  /// most `parts` parts of equal length; the last may be shorter. The lock is held for one of them
-  /// at a time.
+  /// Divides the data device into at most `parts` equal regions (the last may be shorter) and
+  /// returns the used bytes of each, in order. Holds the lock for one region at a time.
+  ///
+  /// @throws IOException if the pool is closed or has failed, or its metadata cannot be read
   public List<Long> usedBytes(int parts) throws IOException {
     var found = new ArrayList<Long>(parts);
     long length = Math.ceilDiv(status().dataTotalBlocks(), parts);
@@ -655,7 +705,9 @@ public final class Pool implements Closeable {
     }
   }
 
-  /// How many of the data blocks `[begin, end)` are used.
+  /// Returns the number of used data blocks in `[begin, end)`.
+  ///
+  /// @throws IOException if the pool is closed or has failed, or its metadata cannot be read
   public long usedDataBlocks(long begin, long end) throws IOException {
     state.lock();
     try {
@@ -666,7 +718,7 @@ public final class Pool implements Closeable {
     }
   }
 
-  /// The state now, without a commit.
+  /// Returns the current status without committing.
   public PoolStatus status() {
     state.lock();
     try {
@@ -693,22 +745,24 @@ public final class Pool implements Closeable {
     }
   }
 
-  /// As in [#status], without waiting for what is being done.
+  /// Returns the current mode without blocking.
   public PoolMode mode() {
     return state.mode();
   }
 
-  /// As in [#status], without waiting for what is being done.
+  /// Returns the needs-check flag without blocking.
   public boolean needsCheck() {
     return metadata().needsCheck();
   }
 
-  /// About how much metadata the next commit has to write, without waiting for what is being done.
+  /// Estimates the metadata bytes that the next commit will write, without blocking.
   public long uncommittedMetadataBytes() {
     return (long) metadata().dirtyBlockCount() * Superblock.BLOCK_BYTES;
   }
 
-  /// The kernel's status line, after a commit as the kernel does it.
+  /// Commits, as the kernel does, and returns the kernel's status line.
+  ///
+  /// @throws IOException if the commit fails
   public String statusLine() throws IOException {
     if (state.mode() == PoolMode.WRITE || state.mode() == PoolMode.OUT_OF_DATA_SPACE) {
       commit();
@@ -716,13 +770,13 @@ public final class Pool implements Closeable {
     return status().kernelLine();
   }
 
-  /// How the pool behaves now.
+  /// Returns the current options.
   public PoolOptions options() {
     return state.options();
   }
 
-  /// Changes how the pool behaves from now on. Whether it is read-only and how much it caches stay
-  /// as they were at opening.
+  /// Updates the options. The read-only flag and the cache size keep the values that the pool was
+  /// opened with.
   public void setOptions(PoolOptions wanted) {
     state.lock();
     try {
@@ -739,28 +793,26 @@ public final class Pool implements Closeable {
     }
   }
 
-  /// Adds someone who hears of events, on whatever thread raised them and without any lock held.
+  /// Adds an event listener. It is called on a thread that raised events, with no locks held.
   public void listen(Consumer<PoolEvent> listener) {
     state.events.listen(listener);
   }
 
-  /// Sets the number a volume manager keeps here, if it still is `current`. Durable after the next
-  /// commit.
+  /// Compares and sets the volume manager's transaction id. Durable after the next commit.
   ///
-  /// @throws StorageException.InvalidArgument if it is another
+  /// @throws StorageException.InvalidArgument if the id is not `current`
   public void setTransactionId(long current, long next) throws IOException {
     change(now -> now.setTransactionId(current, next));
   }
 
-  /// Keeps the trees as they are now for tools that read a live pool. Durable after the next
-  /// commit.
+  /// Creates a metadata snapshot for tools that read a live pool. Durable after the next commit.
   ///
-  /// @throws StorageException.Busy if the pool has a metadata snapshot already
+  /// @throws StorageException.Busy if the pool already has one
   public void reserveMetadataSnapshot() throws IOException {
     change(PoolMetadata::reserveMetadataSnapshot);
   }
 
-  /// Gives back what only the metadata snapshot holds. Durable after the next commit.
+  /// Releases the metadata snapshot and frees its exclusive blocks. Durable after the next commit.
   ///
   /// @throws StorageException.NotFound if the pool has none
   public void releaseMetadataSnapshot() throws IOException {
@@ -770,8 +822,12 @@ public final class Pool implements Closeable {
         PoolMetadata::releaseMetadataSnapshot);
   }
 
-  /// Grows the data device to `newBytes`, rounded down to whole blocks, and lets queued writes go
-  /// on. Durable on return.
+  /// Extends the data device to `newBytes`, rounded down to whole blocks, and resumes queued
+  /// writes. Durable on return.
+  ///
+  /// @throws StorageException.InvalidArgument if the data would shrink
+  /// @throws IOException if the pool is not writable, is out of metadata space, or an I/O error
+  ///     occurs
   public void extendData(long newBytes) throws IOException {
     space.beginGrowing();
     try {
@@ -783,9 +839,9 @@ public final class Pool implements Closeable {
     commit();
   }
 
-  /// Makes the device larger first, for whose disk nobody else waits, and then lets the pool use
-  /// it. A power cut in between leaves a device that is larger than the pool needs. Called without
-  /// any lock, by one thread at a time.
+  /// Extends the device first, without blocking other threads, and then the space map. A power
+  /// failure in between only leaves the device larger than needed. Called with no locks held, by
+  /// one thread at a time.
   private void growData(long newBytes) throws IOException {
     withCommits(commitsLeft -> canExtendData(newBytes, commitsLeft));
     long wholeBytes = newBytes / dataBlockBytes * dataBlockBytes;
@@ -795,7 +851,7 @@ public final class Pool implements Closeable {
     withCommits(commitsLeft -> tryExtendData(newBytes, commitsLeft));
   }
 
-  /// False when a commit may bring the room that is missing.
+  /// Returns false if a commit may free the missing metadata space.
   private boolean canExtendData(long newBytes, int commitsLeft) throws IOException {
     long blocks = newBytes / dataBlockBytes;
     state.lock();
@@ -804,7 +860,7 @@ public final class Pool implements Closeable {
       long before = metadata().dataBlocks();
       if (blocks < before) {
         throw new StorageException.InvalidArgument(
-            "the pool's data has %d bytes and cannot shrink to %d; give a larger size"
+            "cannot shrink the pool's data from %d to %d bytes; specify a larger size"
                 .formatted(before * dataBlockBytes, newBytes));
       }
       return blocks == before || hasRoom(now -> now.roomToExtendData(blocks), commitsLeft);
@@ -813,7 +869,7 @@ public final class Pool implements Closeable {
     }
   }
 
-  /// False, with nothing done, when a commit may bring the room that is missing.
+  /// Returns false, with no effect, if a commit may free the missing metadata space.
   private boolean tryExtendData(long newBytes, int commitsLeft) throws IOException {
     long blocks = newBytes / dataBlockBytes;
     state.lock();
@@ -834,8 +890,11 @@ public final class Pool implements Closeable {
     }
   }
 
-  /// Grows the metadata device to `newBytes`, rounded down to whole metadata blocks and to what the
-  /// format can address. Durable on return.
+  /// Extends the metadata device to `newBytes`, rounded down to whole metadata blocks and capped at
+  /// the format's limit. Durable on return.
+  ///
+  /// @throws StorageException.InvalidArgument if the metadata would shrink
+  /// @throws IOException if the pool is not writable or an I/O error occurs
   public void extendMetadata(long newBytes) throws IOException {
     try {
       extendMetadataTo(
@@ -853,7 +912,7 @@ public final class Pool implements Closeable {
       long from = metadata().metadataBlocks();
       if (blocks < from) {
         throw new StorageException.InvalidArgument(
-            "the pool's metadata has %d bytes and cannot shrink to %d; give a larger size"
+            "cannot shrink the pool's metadata from %d to %d bytes; specify a larger size"
                 .formatted(from * Superblock.BLOCK_BYTES, newBytes));
       }
       if (blocks > from) {
@@ -870,23 +929,23 @@ public final class Pool implements Closeable {
     }
   }
 
-  /// Carries out one of the kernel's message strings, and commits.
+  /// Executes a dm-thin pool message and commits.
   ///
-  /// @throws StorageException.InvalidArgument if it is not one, or its arguments are not acceptable
+  /// @throws StorageException.InvalidArgument if the message is unknown or has invalid arguments
   public void message(String message) throws IOException {
     PoolMessage.parse(message).applyTo(this);
     commit();
   }
 
-  // Changes
+  // Metadata updates
 
-  /// Something done to the metadata under its lock.
+  /// An update that runs under the metadata lock.
   @FunctionalInterface
   interface Change {
     void apply(PoolMetadata metadata) throws IOException;
   }
 
-  /// Something asked of the metadata under its lock.
+  /// A query that runs under the metadata lock.
   @FunctionalInterface
   private interface Question<T> {
     T ask(PoolMetadata metadata) throws IOException;
@@ -902,13 +961,13 @@ public final class Pool implements Closeable {
     }
   }
 
-  /// How many metadata blocks a change can take at worst, the commit after it included.
+  /// The worst-case metadata blocks that an update needs, including its commit.
   @FunctionalInterface
   private interface Need {
     long blocks(PoolMetadata metadata) throws IOException;
   }
 
-  /// The same for a step of a change that can be made in smaller ones.
+  /// The worst-case metadata blocks for one step of a divisible update.
   @FunctionalInterface
   private interface StepNeed {
     long blocks(PoolMetadata metadata, long virtualBlocks);
@@ -918,8 +977,8 @@ public final class Pool implements Closeable {
     change(List.of(), PoolMetadata::roomForAChange, change);
   }
 
-  /// Makes a change that is not part of a write, with I/O to `heldOff` held off. A pool that is out
-  /// of metadata space, read-only or failed takes none, as in the kernel.
+  /// Applies an update that is not part of a write, with I/O to the given devices paused. As in the
+  /// kernel, a pool that is out of metadata space, read-only or failed rejects it.
   private void change(Collection<ThinId> heldOff, Need need, Change change) throws IOException {
     state.requireChangeable();
     commits.awaitRoomInMemory();
@@ -930,7 +989,8 @@ public final class Pool implements Closeable {
     }
   }
 
-  /// Something that returns false, with nothing done, when a commit may bring the room it misses.
+  /// An operation that returns false, with no effect, if a commit may free the metadata space that
+  /// it needs.
   @FunctionalInterface
   private interface Attempt {
     boolean succeeds(int commitsLeft) throws IOException;
@@ -942,7 +1002,7 @@ public final class Pool implements Closeable {
     }
   }
 
-  /// False, with nothing done, when a commit may bring the room that is missing.
+  /// Returns false, with no effect, if a commit may free the missing metadata space.
   private boolean tryChange(Need need, Change change, int commitsLeft) throws IOException {
     state.lock();
     try {
@@ -957,10 +1017,11 @@ public final class Pool implements Closeable {
     }
   }
 
-  /// Whether there is room now; false when a commit may bring it. Under the metadata lock.
+  /// Returns true if enough metadata space is free, and false if a commit may free it. Requires the
+  /// metadata lock.
   ///
-  /// @param commitsLeft how often a commit may still be tried: others may use what it brings
-  /// @throws StorageException.OutOfSpace if there is none and will not be any
+  /// @param commitsLeft the remaining commit attempts; other threads may consume the freed space
+  /// @throws StorageException.OutOfSpace if a commit cannot help
   private boolean hasRoom(Need need, int commitsLeft) throws IOException {
     var metadata = state.metadata();
     if (metadata.hasRoom(need.blocks(metadata))) {
@@ -995,19 +1056,22 @@ public final class Pool implements Closeable {
     commits.schedule();
   }
 
-  /// Makes everything durable that was done before the call: data and metadata. All who wait share
-  /// one commit.
+  /// Makes all earlier data and metadata changes durable. Concurrent callers share one commit.
+  ///
+  /// @throws IOException if the pool is closed, or this or an earlier commit failed
   public void commit() throws IOException {
     commits.commit();
   }
 
-  /// Runs `action` before the first commit writes any metadata. It must not call the pool, nor wait
-  /// for anybody who does.
+  /// Runs `action` before the first commit writes any metadata. It must not call the pool or wait
+  /// for a thread that does.
   public void beforeFirstCommit(Runnable action) {
     commits.beforeFirstCommit(action);
   }
 
-  /// The last commit of a pool that was closed without a failure.
+  /// Returns the shutdown record of a cleanly closed pool.
+  ///
+  /// @throws IOException if the metadata device cannot be read
   public ClosingNote closingNote() throws IOException {
     return metadata().closingNote(state.metadataDevice);
   }
@@ -1026,8 +1090,8 @@ public final class Pool implements Closeable {
     return zeroed[0];
   }
 
-  /// Finishes I/O, commits and lets go of the devices, which stay the caller's to close. Handles
-  /// that are still open fail from then on.
+  /// Waits for in-flight I/O, commits and stops using the devices, which the caller must close.
+  /// Handles that are still open fail afterwards.
   @Override
   public void close() throws IOException {
     refuseWaiting();

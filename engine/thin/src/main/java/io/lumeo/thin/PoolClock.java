@@ -3,24 +3,23 @@ package io.lumeo.thin;
 import java.time.Duration;
 import java.time.Instant;
 
-/// The time a pool lives in. Tests give it a simulated one, so that a minute's timeout takes no
-/// minute.
+/// A pool's clock and timer. Tests supply a simulated one to avoid waiting for timeouts.
 public interface PoolClock {
 
-  /// The time of day, for creation times.
+  /// Returns the wall-clock time, used for creation times.
   Instant now();
 
-  /// Runs `action` once after `delay`, on a thread of the clock's; the action must not throw.
-  /// Cancelling does not stop an action that has begun.
+  /// Runs `action` once after `delay`, on a thread owned by the clock. The action must not throw.
+  /// Canceling does not stop an action that has started.
   Scheduled schedule(Duration delay, Runnable action);
 
-  /// Something that will happen.
+  /// A handle to a scheduled action.
   interface Scheduled {
-    /// Makes it not happen, unless it has begun.
+    /// Cancels the action unless it has started.
     void cancel();
   }
 
-  /// The machine's own time; actions run on virtual threads.
+  /// Returns the system clock, which runs actions on virtual threads.
   static PoolClock system() {
     return SystemPoolClock.INSTANCE;
   }

@@ -1,12 +1,12 @@
 package io.lumeo.thin;
 
-/// Something an operator wants to hear of, raised by a pool.
+/// An event that a pool raises for operators.
 public sealed interface PoolEvent {
   /// Free data blocks fell to the low-water mark; raised once per crossing.
   record DataLow(long freeBlocks, long lowWaterBlocks) implements PoolEvent {}
 
-  /// The metadata blocks that are left for changes, which are fewer than are free, fell to the
-  /// metadata low-water mark; raised once per crossing, and always before a change is refused.
+  /// The metadata blocks available for updates (fewer than the free blocks) fell to the metadata
+  /// low-water mark. Raised once per crossing, and always before an update is rejected.
   record MetadataLow(long blocksLeft, long lowWaterBlocks) implements PoolEvent {}
 
   /// The pool's mode changed; `reason` is one line.
@@ -18,6 +18,6 @@ public sealed interface PoolEvent {
   /// The metadata device grew.
   record MetadataExtended(long fromBlocks, long toBlocks) implements PoolEvent {}
 
-  /// Automatic extension was due and did not succeed.
+  /// An automatic extension failed.
   record ExtensionFailed(String reason) implements PoolEvent {}
 }

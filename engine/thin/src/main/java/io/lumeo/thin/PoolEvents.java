@@ -7,8 +7,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
-/// What has happened to a pool and has not been told to its listeners yet. Events are added under
-/// locks and told without, in their order.
+/// Queues pool events and dispatches them to listeners. Events are added under locks and delivered
+/// in order outside them.
 final class PoolEvents {
   private static final System.Logger LOG = System.getLogger(Pool.class.getName());
 
@@ -21,8 +21,8 @@ final class PoolEvents {
     listeners.add(listener);
   }
 
-  /// From now on nothing is told on a thread while `held` says so there: it has a lock of the
-  /// pool's user, and delivers once more when it has let go.
+  /// Defers delivery on any thread for which `held` returns true. Such a thread holds a lock of the
+  /// pool's client, and delivers again after releasing it.
   void holdWhile(BooleanSupplier held) {
     this.held = held;
   }
@@ -31,9 +31,8 @@ final class PoolEvents {
     waiting.add(event);
   }
 
-  /// Tells the listeners what has happened. Called without any lock held, since a listener may do
-  /// anything with the pool; when one is being told already, that thread goes on to tell what has
-  /// come since.
+  /// Delivers pending events. The caller must hold no locks, because a listener may call back into
+  /// the pool. If another thread is already delivering, it also delivers the new events.
   void deliver() {
     if (held.getAsBoolean()) {
       return;
@@ -49,7 +48,7 @@ final class PoolEvents {
     }
   }
 
-  /// What a listener does wrong must not fail the write that raised the event.
+  /// A failing listener must not fail the write that raised the event.
   private void tell(PoolEvent event) {
     for (var listener : listeners) {
       try {

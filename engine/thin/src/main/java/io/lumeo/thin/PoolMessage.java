@@ -5,7 +5,7 @@ import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// One of the kernel's messages to a `thin-pool` target, as `dmsetup message` sends them.
+/// A message to the kernel's `thin-pool` target, as sent by `dmsetup message`.
 public sealed interface PoolMessage {
   record CreateThin(ThinId id) implements PoolMessage {}
 
@@ -13,17 +13,16 @@ public sealed interface PoolMessage {
 
   record Delete(ThinId id) implements PoolMessage {}
 
-  /// Its numbers are of 64 bits without a sign, as in the kernel.
+  /// Both ids are unsigned 64-bit numbers, as in the kernel.
   record SetTransactionId(long current, long next) implements PoolMessage {}
 
   record ReserveMetadataSnapshot() implements PoolMessage {}
 
   record ReleaseMetadataSnapshot() implements PoolMessage {}
 
-  /// Reads a message.
+  /// Parses a message.
   ///
-  /// @throws StorageException.InvalidArgument if it is none of them, or has the wrong number of
-  ///   arguments or a bad one
+  /// @throws StorageException.InvalidArgument if the message is unknown or has invalid arguments
   static PoolMessage parse(String message) throws StorageException {
     var words = List.of(message.strip().split("\\s+"));
     return switch (words.getFirst()) {
@@ -42,12 +41,15 @@ public sealed interface PoolMessage {
       }
       default ->
           throw new StorageException.InvalidArgument(
-              "'%s' is not a pool message; send create_thin, create_snap, delete, set_transaction_id, reserve_metadata_snap or release_metadata_snap"
+              ("unknown pool message '%s': expected create_thin, create_snap, delete,"
+                  + " set_transaction_id, reserve_metadata_snap or release_metadata_snap")
                   .formatted(words.getFirst()));
     };
   }
 
-  /// Does it; not durable before the next commit.
+  /// Executes the message. Durable after the next commit.
+  ///
+  /// @throws IOException if the pool rejects the operation or an I/O error occurs
   default void applyTo(Pool pool) throws IOException {
     switch (this) {
       case CreateThin(var id) -> pool.createThin(id);
@@ -89,7 +91,7 @@ public sealed interface PoolMessage {
       List<String> words, int index, @Nullable Throwable cause) {
     var bad =
         new StorageException.InvalidArgument(
-            "'%s' in message %s is not a number; give one from 0 on"
+            "invalid argument '%s' in message %s: expected a non-negative integer"
                 .formatted(words.get(index), words.getFirst()));
     if (cause != null) {
       bad.initCause(cause);
@@ -100,7 +102,7 @@ public sealed interface PoolMessage {
   private static void checkCount(List<String> words, int count) throws StorageException {
     if (words.size() != count + 1) {
       throw new StorageException.InvalidArgument(
-          "message %s takes %d arguments and was given %d"
+          "message %s takes %d arguments, got %d"
               .formatted(words.getFirst(), count, words.size() - 1));
     }
   }

@@ -1,17 +1,16 @@
 package io.lumeo.thin;
 
-/// What a pool can still do, best first, as the kernel's modes.
+/// The operating mode of a pool, as in the kernel, from best to worst.
 public enum PoolMode {
-  /// All is well.
+  /// Normal operation.
   WRITE("rw"),
-  /// No data block is free: what is mapped and unshared is written as ever, the rest waits or
-  /// fails.
+  /// No data block is free. Writes to mapped, unshared blocks succeed; other writes wait or fail.
   OUT_OF_DATA_SPACE("out_of_data_space"),
-  /// No metadata block is free: reads go on; ends when the metadata grows.
+  /// No metadata block is free. Reads succeed. Extending the metadata ends this mode.
   OUT_OF_METADATA_SPACE("ro"),
-  /// Reads go on, nothing changes; asked for, or after a failed commit.
+  /// Reads succeed and changes are rejected. Entered on request or after a failed commit.
   READ_ONLY("ro"),
-  /// Nothing goes on.
+  /// All I/O fails.
   FAIL("Fail");
 
   private final String kernelName;
@@ -20,7 +19,7 @@ public enum PoolMode {
     this.kernelName = kernelName;
   }
 
-  /// The word in the kernel's status line.
+  /// The keyword in the kernel's status line.
   public String kernelName() {
     return kernelName;
   }

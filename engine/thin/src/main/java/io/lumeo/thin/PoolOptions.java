@@ -3,21 +3,21 @@ package io.lumeo.thin;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
-/// How a pool behaves: the kernel's table features and what Lumeo adds. Nothing of it is in the
-/// pool's metadata; as with the kernel, whoever opens the pool says it
-/// ([io.lumeo.thin.volume.Volumes] keeps it in the catalog).
+/// The runtime options of a pool: the kernel's table features plus Lumeo's extensions. As with the
+/// kernel, they are not stored in the pool's metadata but supplied on open
+/// ([io.lumeo.thin.volume.Volumes] keeps them in the catalog).
 ///
 /// @param lowWaterBlocks free data blocks below which an event is raised, once per crossing
-/// @param zeroNewBlocks whether a partly written new block is zeroed first (the kernel's
-///   `skip_block_zeroing` is the opposite)
-/// @param discard what discards do
-/// @param readOnly open without ever writing
-/// @param errorIfNoSpace fail writes that need space at once instead of queueing them
-/// @param noSpaceTimeout how long a write waits for space before it fails; zero waits for ever
-/// @param autoExtension how the data file grows by itself, or null when it does not
-/// @param metadataCacheBytes bound of the cache of clean metadata blocks
-/// @param commitPeriod how long a change of the metadata may stay uncommitted when nobody flushes;
-///   1 to 300 seconds
+/// @param zeroNewBlocks whether a partly written new block is zeroed first (the opposite of the
+///     kernel's `skip_block_zeroing`)
+/// @param discard how discards are handled
+/// @param readOnly whether to open the pool read-only
+/// @param errorIfNoSpace whether writes to a full pool fail immediately instead of queueing
+/// @param noSpaceTimeout how long a write waits for space before it fails; zero waits indefinitely
+/// @param autoExtension the auto-extend settings of the data file, or null if disabled
+/// @param metadataCacheBytes the size limit of the cache of clean metadata blocks
+/// @param commitPeriod how long a metadata change may stay uncommitted without a flush; 1 to 300
+///     seconds
 public record PoolOptions(
     long lowWaterBlocks,
     boolean zeroNewBlocks,
@@ -47,13 +47,13 @@ public record PoolOptions(
   public PoolOptions {
     if (lowWaterBlocks < 0 || metadataCacheBytes < 0 || noSpaceTimeout.isNegative()) {
       throw new IllegalArgumentException(
-          "negative pool option: low water %d, cache %d, timeout %s"
+          "pool options must not be negative: low water %d, cache %d, timeout %s"
               .formatted(lowWaterBlocks, metadataCacheBytes, noSpaceTimeout));
     }
     long seconds = commitPeriod.toSeconds();
     if (seconds < 1 || seconds > LONGEST_COMMIT_PERIOD_SECONDS) {
       throw new IllegalArgumentException(
-          "a commit period of %d s is not possible; give 1 to %d"
+          "invalid commit period of %d s: expected 1 to %d"
               .formatted(seconds, LONGEST_COMMIT_PERIOD_SECONDS));
     }
   }

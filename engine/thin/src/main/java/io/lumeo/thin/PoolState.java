@@ -11,16 +11,16 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
-/// What the parts of a pool have in common: its metadata and the lock around it, its options, its
-/// mode, and the way back to the last commit when a change or a commit fails.
+/// The state shared by a pool's components: metadata, locks, options and mode. It also rolls back
+/// to the last commit when an update or a commit fails.
 ///
 /// **Modes** follow the kernel's:
 ///
 /// ```
-/// write ⇄ out of data space      no data block is free / some are again
-/// write ⇄ out of metadata space  no metadata block is free / the metadata has grown
-/// any   → read only              a commit or a change failed; needs_check is set, the last commit is in force
-/// any   → fail                   not even the last commit can be read
+/// write ⇄ out of data space      no data block is free / blocks are free again
+/// write ⇄ out of metadata space  no metadata block is free / the metadata was extended
+/// any   → read only              a commit or update failed; rolled back, needs_check is set
+/// any   → fail                   the last commit is unreadable
 /// ```
 final class PoolState {
   private static final System.Logger LOG = System.getLogger(Pool.class.getName());
@@ -30,13 +30,13 @@ final class PoolState {
   final long dataBlockBytes;
   final PoolEvents events = new PoolEvents();
 
-  /// Held while one commit is on its way; taken before the metadata lock.
+  /// Held for the duration of a commit. Acquired before the metadata lock.
   final ReentrantLock commitLock = new ReentrantLock();
 
   private final ReentrantLock metadataLock = new ReentrantLock();
   private final Condition changed = metadataLock.newCondition();
 
-  /// How often those who wait for something had reason to look again.
+  /// The number of times that waiters have been signaled.
   private long changes;
 
   private volatile PoolMetadata metadata;
@@ -44,8 +44,8 @@ final class PoolState {
   private volatile PoolMode mode = PoolMode.WRITE;
   private volatile boolean closed;
 
-  /// Why the running transaction cannot be committed; set under the metadata lock, cleared when the
-  /// last commit is in force again.
+  /// The failure that aborted the running transaction. Set under the metadata lock, and cleared
+  /// after the rollback to the last commit.
   private volatile @Nullable Exception broken;
 
   private volatile @Nullable Exception lastFailure;
@@ -61,11 +61,12 @@ final class PoolState {
       mode = PoolMode.READ_ONLY;
     } else if (metadata.needsCheck()) {
       mode = PoolMode.READ_ONLY;
-      LOG.log(System.Logger.Level.WARNING, "the pool needs a check and is read-only until then");
+      LOG.log(System.Logger.Level.WARNING, "the pool is read-only until its metadata is checked");
     }
   }
 
-  /// The metadata now; another object after a failure. Changed under the [lock][#lock] only.
+  /// Returns the current metadata, which is replaced after a failure. Modify it only under the
+  /// [lock][#lock].
   PoolMetadata metadata() {
     return metadata;
   }
@@ -74,7 +75,7 @@ final class PoolState {
     return options;
   }
 
-  /// Whether the pool is read-only and how much it caches stay as they were at opening.
+  /// Updates the options, except for the read-only flag and the cache size.
   void setOptions(PoolOptions wanted) {
     options =
         wanted
@@ -90,8 +91,8 @@ final class PoolState {
     return closed;
   }
 
-  /// From now on nothing is done; who waits is told so. A commit that is on its way is over on
-  /// return, since the devices may be closed then.
+  /// Marks the pool closed and wakes all waiters. Waits for a running commit, so the devices can be
+  /// closed on return.
   void close() {
     commitLock.lock();
     lock();
@@ -104,30 +105,30 @@ final class PoolState {
     }
   }
 
-  // The metadata lock, and waiting under it
+  // The metadata lock and its condition
 
   void lock() {
     metadataLock.lock();
   }
 
-  /// If what was done under the lock has failed halfway, the last commit is in force on return.
+  /// Releases the lock, and rolls back to the last commit if an update under it failed midway.
   void unlock() {
     metadataLock.unlock();
     recoverIfBroken();
   }
 
-  /// Lets those look again who wait. Under the lock.
+  /// Wakes all waiters. Requires the lock.
   void noteChange() {
     changes++;
     changed.signalAll();
   }
 
-  /// How often there was a change. Under the lock.
+  /// Returns the change counter. Requires the lock.
   long changes() {
     return changes;
   }
 
-  /// Waits until there was a change since there had been so many. Without the lock.
+  /// Waits until the change counter differs from `seen`. Call without the lock.
   void awaitChange(long seen) throws InterruptedIOException {
     metadataLock.lock();
     try {
@@ -145,7 +146,8 @@ final class PoolState {
     }
   }
 
-  /// Waits until `done` says so, which is asked under the lock at each change. Without the lock.
+  /// Waits until `done` returns true; it is evaluated under the lock after each change. Call
+  /// without the lock.
   void awaitUntil(BooleanSupplier done) {
     metadataLock.lock();
     try {
@@ -157,9 +159,9 @@ final class PoolState {
     }
   }
 
-  // What is allowed
+  // Mode checks
 
-  /// Refuses I/O when the pool is closed or has failed.
+  /// Rejects I/O if the pool is closed or has failed.
   void requireReadable() throws StorageException {
     if (closed) {
       throw new StorageException.Failed("the pool is closed; open it again");
@@ -184,7 +186,7 @@ final class PoolState {
       case WRITE, OUT_OF_DATA_SPACE -> {}
       case OUT_OF_METADATA_SPACE ->
           throw new StorageException.Unsupported(
-              "the pool is out of metadata space and takes no changes but deletions and discards",
+              "the pool is out of metadata space and allows only deletions and discards",
               RemedyAction.EXTEND_POOL_METADATA
                   .of("", "+SIZE")
                   .withInstruction("extend its metadata with '{command}'"));
@@ -199,7 +201,7 @@ final class PoolState {
             "the pool is read-only because its metadata needs a check",
             RemedyAction.CLEAR_NEEDS_CHECK
                 .of()
-                .withInstruction("stop what uses it and run '{command}'"));
+                .withInstruction("stop all users of the pool and run '{command}'"));
   }
 
   void setMode(PoolMode wanted, String reason) {
@@ -213,15 +215,15 @@ final class PoolState {
     mode = wanted;
   }
 
-  // Failure
+  // Failure handling
 
-  /// Something that may leave the transaction half done when it fails.
+  /// An operation whose failure may leave the transaction inconsistent.
   interface Work<T extends @Nullable Object> {
     T run() throws IOException;
   }
 
-  /// Runs it under the lock; when it fails the pool stops writing before it guesses. What a caller
-  /// can have asked wrongly is refused before anything has changed and does no harm.
+  /// Runs an operation under the lock. If it fails, the transaction is aborted and the pool becomes
+  /// read-only. Invalid requests are exempt, because they are rejected before anything is modified.
   <T extends @Nullable Object> T guarded(Work<T> work) throws IOException {
     try {
       return work.run();
@@ -233,7 +235,7 @@ final class PoolState {
       throw refused;
     } catch (IOException | RuntimeException | Error e) {
       broken = asException(e);
-      setMode(PoolMode.READ_ONLY, "a change of the metadata failed: " + e.getMessage());
+      setMode(PoolMode.READ_ONLY, "a metadata update failed: " + e.getMessage());
       throw e;
     }
   }
@@ -246,7 +248,7 @@ final class PoolState {
     return broken != null;
   }
 
-  /// A commit failed.
+  /// Aborts the transaction after a failed commit.
   void fail(Throwable cause) {
     lock();
     try {
@@ -261,15 +263,15 @@ final class PoolState {
     var failure = lastFailure;
     if (failure != null) {
       throw new StorageException.Failed(
-          "the pool went back to its last commit and is read-only: what was written since may be lost",
+          "the pool rolled back to its last commit and is read-only: later writes may be lost",
           failure,
           RemedyAction.CHECK_POOL.of().withInstruction("run '{command}'"));
     }
   }
 
-  /// After a change or commit failed: drops what is in memory, takes up the last commit, marks the
-  /// pool as needing a check. Waits for a commit that is being written, whose outcome decides which
-  /// commit is the last.
+  /// Recovers from a failed update or commit: discards the in-memory state, reloads the last commit
+  /// and sets the needs-check flag. Waits for a running commit first, because its outcome
+  /// determines which commit is the last.
   private void recoverIfBroken() {
     if (broken == null || metadataLock.isHeldByCurrentThread()) {
       return;
@@ -303,8 +305,9 @@ final class PoolState {
     }
   }
 
-  /// Once the mark is durable, so is the commit. If it cannot be, the commit was perhaps read from
-  /// a cache that could not be flushed, and the device has the one before.
+  /// Sets the needs-check flag. Once the flag is durable, so is the reloaded commit. If it cannot
+  /// be written, the commit may have been read from an unflushed cache, and the disk may hold the
+  /// previous one.
   private static void markAsNeedingCheck(PoolMetadata committed) {
     try {
       committed.setNeedsCheck(true);
@@ -315,7 +318,7 @@ final class PoolState {
       committed.doubt();
       LOG.log(
           System.Logger.Level.ERROR,
-          "the pool could not be marked as needing a check, and takes no writes at all: {0}",
+          "cannot set the needs-check flag, so the pool rejects all writes: {0}",
           e.getMessage());
     }
   }

@@ -2,13 +2,13 @@ package io.lumeo.thin;
 
 import org.jspecify.annotations.Nullable;
 
-/// The state of a pool at one moment. Counts are blocks: metadata blocks of 4 KiB, data blocks of
-/// [#dataBlockBytes].
+/// The status of a pool at one point in time. Counts are in blocks: metadata blocks of 4 KiB, data
+/// blocks of [#dataBlockBytes].
 ///
-/// @param transactionId a number of 64 bits without a sign
-/// @param heldRoot the block of the metadata snapshot, or null when there is none
-/// @param snapshotTicksLeft how many more snapshots (or batches of them) the 24-bit snapshot clock
-///   allows
+/// @param transactionId an unsigned 64-bit number
+/// @param heldRoot the block of the metadata snapshot, or null if there is none
+/// @param snapshotTicksLeft how many more snapshots (or snapshot batches) the 24-bit snapshot clock
+///     allows
 public record PoolStatus(
     PoolMode mode,
     boolean needsCheck,

@@ -1,13 +1,13 @@
 package io.lumeo.thin;
 
-/// Watches long work and can stop it.
+/// A callback that receives the progress of a long pool operation and can cancel it.
 @FunctionalInterface
 public interface Progress {
-  /// Watches nothing and never stops.
+  /// Ignores progress and never cancels.
   Progress NONE = (done, total) -> true;
 
-  /// Takes how much of `total` is done (same unit, whichever fits the work). Returns whether to go
-  /// on; after false the work stops at its next safe point, having lost nothing: with an
-  /// [java.io.InterruptedIOException], unless what is left can as well be done later.
+  /// Reports that `done` of `total` is complete, in a unit chosen by the operation. Returns whether
+  /// to continue. After false, the operation stops at its next safe point without data loss, and
+  /// throws [java.io.InterruptedIOException] unless the remaining work can be done later.
   boolean update(long done, long total);
 }

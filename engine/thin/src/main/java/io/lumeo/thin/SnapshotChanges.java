@@ -8,30 +8,30 @@ import io.lumeo.thin.metadata.PoolMetadata;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/// Tells where a snapshot may hold something else than another one, merging neighbors. It is seen
-/// by where their blocks lie: what both map to the same data block they have in common.
+/// Finds the extents in which two snapshots may differ, merging adjacent ones. It compares
+/// mappings: virtual blocks that map to the same data block are identical.
 ///
-/// No lock is held: whoever asks has both open, so they are not deleted, and nobody writes to them,
-/// so their trees stay as they are.
+/// No lock is held. The caller has both snapshots open, so they cannot be deleted, and they are not
+/// written, so their trees are stable.
 final class SnapshotChanges {
   private final PoolMetadata metadata;
   private final DeviceState snapshot;
   private final long blockBytes;
   private final long end;
 
-  /// Up to which virtual block an external origin shows through holes.
+  /// The number of virtual blocks that the external origin covers.
   private final long coveredBlocks;
 
   private final ExtentVisitor visitor;
 
-  /// The extent that was found and not told yet; all before its end is done with.
+  /// The pending extent, not yet reported. Everything before its end has been scanned.
   private long runBegin;
 
   private long runEnd;
   private @Nullable ExtentState runState;
   private boolean wanted = true;
 
-  /// From the byte `begin` on.
+  /// Scans from byte offset `begin`.
   SnapshotChanges(Pool pool, DeviceState snapshot, long begin, ExtentVisitor visitor) {
     this.metadata = pool.metadata();
     this.snapshot = snapshot;
@@ -45,8 +45,8 @@ final class SnapshotChanges {
         origin == null ? 0 : Math.ceilDiv(Math.min(origin.sizeBytes(), end), blockBytes);
   }
 
-  /// Compares it with another snapshot, over the same external origin if there is one; or, where
-  /// that is null, with a volume that never held anything.
+  /// Compares the snapshot with `older`, which has the same external origin, if any. If `older` is
+  /// null, compares it with an empty volume.
   void tell(@Nullable DeviceState older) throws IOException {
     long first = runEnd / blockBytes;
     if (older == null) {
@@ -81,7 +81,7 @@ final class SnapshotChanges {
             Mapping.dataBlock(was) == Mapping.dataBlock(is)
                 || add(block, block + 1, shows(block, is) ? ExtentState.DATA : ExtentState.HOLE));
     if (common < end) {
-      // The block in which the older one ended is among them: it may have shown only a part of it.
+      // Include the older snapshot's last block, which it may have exposed only in part.
       addAllFrom(Math.max(first, common / blockBytes));
     }
   }
@@ -102,7 +102,7 @@ final class SnapshotChanges {
         (block, _, _) -> add(block, block + 1, ExtentState.DATA));
   }
 
-  /// Returns whether more is wanted.
+  /// Returns whether to continue.
   private boolean add(long firstBlock, long endBlock, ExtentState state) throws IOException {
     long from = Math.max(firstBlock * blockBytes, runEnd);
     long to = Math.min(endBlock * blockBytes, end);

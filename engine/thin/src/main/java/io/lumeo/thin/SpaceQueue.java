@@ -6,15 +6,14 @@ import java.io.IOException;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
-/// The free space of a pool: who waits for it, who hears that it gets low, and when the data device
-/// grows by itself.
+/// Manages a pool's free space: queues writers when the pool is full, raises low-water events and
+/// triggers auto-extension.
 ///
-/// A write that finds no data block waits until one is free, at most as long as the pool's options
-/// say. When the time is over all who wait fail, and later writes fail at once, until there is
-/// space again.
+/// A write that finds no free data block waits up to the configured timeout. When it expires, all
+/// waiting writes fail, and later writes fail immediately until space is available.
 final class SpaceQueue {
-  /// How often one commit more is made for what others take away in the meantime. Each time it was
-  /// used for something, so this is seldom more than once or twice.
+  /// The maximum number of extra commits when other threads consume the freed space. Each retry
+  /// means that another thread made progress, so more than one or two are rare.
   static final int MOST_COMMITS = 16;
 
   private static final long SPACE_FOUND = -1;
@@ -25,26 +24,26 @@ final class SpaceQueue {
   private final PoolClock clock;
   private final GrowthByItself growth;
 
-  // All under the metadata lock.
+  // All guarded by the metadata lock.
 
-  /// How many lots of freed blocks are being given back to the data device and can be used soon.
+  /// The number of batches of freed blocks that are being discarded and will soon be reusable.
   private int punching;
 
-  /// Whether somebody makes the data device larger, which one does at a time.
+  /// Whether a thread is extending the data device. Only one may do so at a time.
   private boolean growing;
 
   private boolean waitingRefused;
 
-  /// The end of the wait, while somebody waits.
+  /// The no-space timer, while a writer is waiting.
   private PoolClock.@Nullable Scheduled timeout;
 
-  /// Counts the waits: the end of one that was cancelled too late must not be that of the next.
+  /// Identifies the current wait, so that a timer canceled too late cannot end the next one.
   private long waits;
 
   private boolean dataLowRaised;
   private boolean metadataLowRaised;
 
-  /// Grows the data device. Called without any lock, by one thread at a time.
+  /// Extends the data device. Called with no locks held, by one thread at a time.
   @FunctionalInterface
   interface Growth {
     void growTo(long newBytes) throws IOException;
@@ -56,22 +55,22 @@ final class SpaceQueue {
     this.growth = new GrowthByItself(pool, clock, growth);
   }
 
-  /// Who waits for space.
+  /// A writer that waits for space.
   @FunctionalInterface
   interface Writer {
     void requireOpen() throws StorageException;
   }
 
-  /// Makes what was freed usable, as far as it can be.
+  /// Commits, so that freed blocks become reusable.
   @FunctionalInterface
   interface Commit {
     void run() throws IOException;
   }
 
-  /// Returns when there is space; commits, so that what was freed can be used; grows the data
-  /// device when that is allowed; fails when there is nothing to wait for. Called without any lock.
+  /// Waits until space is available. It commits to release freed blocks, extends the data device if
+  /// allowed, and fails if waiting cannot help. The caller must hold no locks.
   ///
-  /// @param writer asked before each wait; throws when the write is no longer wanted
+  /// @param writer checked before each wait; throws to abort the write
   void await(Writer writer, Commit commit) throws IOException {
     commit.run();
     int commitsLeft = MOST_COMMITS;
@@ -85,17 +84,17 @@ final class SpaceQueue {
         growByItself();
         continue;
       }
-      // Who listens hears that the pool is out of space while it is.
+      // Notify listeners while the pool is still out of space.
       pool.events.deliver();
-      // After the number of changes was read: who is closed from here on makes another.
+      // Checked after reading the change counter: a later close increments it again.
       writer.requireOpen();
       pool.awaitChange(seen);
     }
   }
 
-  /// Returns [#SPACE_FOUND], or [#COMMIT_FIRST] when others have freed something since the last
-  /// commit, or [#GROW_FIRST] when it is the caller's turn to let the data device grow, or how
-  /// often there had been a change when there was no space.
+  /// Returns [#SPACE_FOUND]; [#COMMIT_FIRST] if blocks were freed since the last commit;
+  /// [#GROW_FIRST] if the caller must extend the data device; or else the change counter to wait
+  /// on.
   private long look(int commitsLeft) throws IOException {
     pool.lock();
     try {
@@ -133,7 +132,7 @@ final class SpaceQueue {
             "the pool has no free data block",
             RemedyAction.EXTEND_POOL_DATA
                 .of("", "+SIZE")
-                .withInstruction("extend it with '{command}' or delete what is not needed"));
+                .withInstruction("extend it with '{command}' or delete unneeded volumes"));
       }
       startTimeout();
       return pool.changes();
@@ -144,13 +143,13 @@ final class SpaceQueue {
 
   static StorageException outOfMetadataSpace() {
     return new StorageException.OutOfSpace(
-        "the pool has not enough free metadata blocks for this",
+        "the pool does not have enough free metadata blocks for this operation",
         RemedyAction.EXTEND_POOL_METADATA
             .of("", "+SIZE")
             .withInstruction("extend its metadata with '{command}'"));
   }
 
-  /// Whether writes that need space fail now: asked for, or because others have waited in vain.
+  /// Returns whether writes that need space fail immediately: by configuration, or after a timeout.
   boolean errorIfNoSpace() {
     return pool.options().errorIfNoSpace() || waitingRefused;
   }
@@ -167,12 +166,12 @@ final class SpaceQueue {
     pool.lock();
     try {
       if (timeout == null || begun != waits) {
-        return; // space came while this was on its way
+        return; // space became available while the timer was firing
       }
       switch (pool.mode()) {
-        // Who waits for data does so too after another has found no metadata.
+        // Writers keep waiting for data space after another has run out of metadata space.
         case OUT_OF_DATA_SPACE, OUT_OF_METADATA_SPACE -> refuse();
-        // Nobody waits any more.
+        // No writer is waiting.
         case WRITE, READ_ONLY, FAIL -> {}
       }
     } finally {
@@ -180,7 +179,7 @@ final class SpaceQueue {
     }
   }
 
-  /// Fails who waits, now and until there is space.
+  /// Fails waiting writers, now and until space is available.
   void refuse() {
     pool.lock();
     try {
@@ -192,18 +191,18 @@ final class SpaceQueue {
     }
   }
 
-  // What brings space; all under the metadata lock
+  // Events that add space; all under the metadata lock
 
   void dataGrown() {
     growth.forgetFailure();
-    resumeIfDataIsFree("the data device has grown");
+    resumeIfDataIsFree("the data device was extended");
   }
 
   void metadataGrown() {
-    resumeIfMetadataIsFree("the metadata device has grown");
+    resumeIfMetadataIsFree("the metadata device was extended");
   }
 
-  /// A transaction that freed blocks is durable, and they can be used.
+  /// Called when the blocks freed by a durable transaction become reusable.
   void released() {
     resumeIfDataIsFree("data blocks were freed");
     resumeIfMetadataIsFree("metadata blocks were freed");
@@ -239,7 +238,7 @@ final class SpaceQueue {
     }
   }
 
-  /// Freed blocks are being given back to the data device and can be used after that.
+  /// Records that a batch of freed blocks is being discarded and will then be reusable.
   void beginPunching() {
     punching++;
   }
@@ -248,15 +247,15 @@ final class SpaceQueue {
     punching--;
   }
 
-  /// Waits for others who give blocks back or make the data device larger, so that it may be
-  /// closed. Without the lock.
+  /// Waits for running discards and extensions, so that the data device can be closed. Call without
+  /// the lock.
   void awaitDataDevice() {
     pool.awaitUntil(() -> punching == 0 && !growing);
   }
 
-  // Growing, which waits for a disk: without the lock, so that others need not
+  // Extension; does disk I/O, so it runs without the lock
 
-  /// Waits until nobody else makes the data device larger; nobody else does until [#endGrowing].
+  /// Acquires the exclusive right to extend the data device, until [#endGrowing].
   void beginGrowing() {
     pool.awaitUntil(() -> {
       boolean free = !growing;
@@ -275,7 +274,7 @@ final class SpaceQueue {
     }
   }
 
-  /// With `growing` set by the caller.
+  /// The caller must have set `extending`.
   private void growByItself() {
     try {
       growth.grow();
@@ -284,7 +283,7 @@ final class SpaceQueue {
     }
   }
 
-  /// Grows before there is no space, unless there is more again or somebody else is at it.
+  /// Extends before space runs out, unless space has been freed or another extension is running.
   private void growByClock() {
     pool.lock();
     try {
@@ -305,7 +304,7 @@ final class SpaceQueue {
 
   // Low water
 
-  /// Raises an event when free space has crossed its mark, once for each time.
+  /// Raises an event each time free space falls to a low-water mark.
   void checkLowWater() {
     var metadata = pool.metadata();
     long mark = pool.options().lowWaterBlocks();

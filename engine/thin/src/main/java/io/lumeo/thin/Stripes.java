@@ -3,16 +3,16 @@ package io.lumeo.thin;
 import java.util.Arrays;
 import java.util.concurrent.locks.StampedLock;
 
-/// The locks under which I/O holds its mappings still: a fixed number of them, shared by all
-/// virtual blocks of the pool.
+/// Striped locks that keep mappings stable during I/O. All virtual blocks of a pool share a fixed
+/// number of stripes.
 ///
-/// I/O to a mapped block holds its stripe for reading from the look-up until the data is moved, so
-/// that the data block cannot be freed, unshared or snapshotted in between. Provisioning, unsharing
-/// and discarding hold it for writing: two first writes to one block provision it once. A snapshot
-/// holds all stripes its origin can use, so what is written after it went elsewhere.
+/// I/O to a mapped block holds its stripe's read lock from the lookup until the transfer ends, so
+/// the data block cannot be freed, unshared or snapshotted in between. Provisioning, unsharing and
+/// discarding hold the write lock, so two concurrent first writes provision a block once. A
+/// snapshot locks all stripes that its origin can use, so later writes go to new blocks.
 ///
-/// **Order.** A thread holds one stripe, or takes several in ascending order having held none.
-/// Stripes come before the pool's commit and metadata locks, never after.
+/// **Lock order.** A thread holds one stripe, or acquires several in ascending order starting with
+/// none. Stripes are always acquired before the pool's commit and metadata locks.
 final class Stripes {
   /// How many stripes the blocks of one device are spread over.
   static final int WINDOW = 64;
@@ -34,21 +34,21 @@ final class Stripes {
     return ((device.value() * 0x9E3779B9) >>> 28) * WINDOW;
   }
 
-  /// Holds off all I/O to the devices until [Held#close].
+  /// Blocks all I/O to the devices until [Held#close].
   Held hold(Iterable<ThinId> devices) {
     boolean[] windows = new boolean[WINDOWS];
     devices.forEach(device -> windows[window(device) / WINDOW] = true);
     return new Held(windows);
   }
 
-  /// Holds off all I/O of the pool.
+  /// Blocks all I/O to the pool.
   Held holdAll() {
     boolean[] windows = new boolean[WINDOWS];
     Arrays.fill(windows, true);
     return new Held(windows);
   }
 
-  /// Stripes held for writing; released in any thread.
+  /// A set of write-locked stripes. Any thread may release it.
   final class Held implements AutoCloseable {
     private final long[] stamps = new long[locks.length];
 

@@ -5,7 +5,7 @@ import java.time.Instant;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
-/// One daemon thread that keeps time and hands each action to a virtual thread.
+/// The real-time pool clock. One daemon timer thread dispatches each action to a virtual thread.
 final class SystemPoolClock implements PoolClock {
   static final SystemPoolClock INSTANCE = new SystemPoolClock();
 
@@ -14,7 +14,7 @@ final class SystemPoolClock implements PoolClock {
           1, Thread.ofPlatform().name("lumeo-pool-clock").daemon().factory());
 
   private SystemPoolClock() {
-    timer.setRemoveOnCancelPolicy(true); // else what was cancelled keeps its pool in memory
+    timer.setRemoveOnCancelPolicy(true); // otherwise a canceled task retains its pool
   }
 
   @Override
@@ -29,7 +29,7 @@ final class SystemPoolClock implements PoolClock {
             () -> {
               Thread.ofVirtual().name("lumeo-pool-action").start(action);
             },
-            TimeUnit.NANOSECONDS.convert(delay), // or 292 years, which is the longest it knows
+            TimeUnit.NANOSECONDS.convert(delay), // saturates at 292 years
             TimeUnit.NANOSECONDS);
     return () -> future.cancel(false);
   }

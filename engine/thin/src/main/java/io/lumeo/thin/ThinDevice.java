@@ -15,14 +15,14 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.StampedLock;
 import org.jspecify.annotations.Nullable;
 
-/// A virtual disk that takes its blocks from a pool when they are first written.
+/// A virtual disk that allocates blocks from a pool on first write. Thread-safe.
 ///
-/// Reads and overwrites of mapped blocks of its own take one stripe for reading and no lock of the
-/// pool. A first write, or a write to a shared block, writes its data to a block set aside and maps
-/// it then, so that after a crash there is the old content or the new, never somebody else's.
-/// Discarded ranges read as zeroes, or as the external origin where there is one.
+/// Reads, and overwrites of unshared blocks, take one stripe's read lock and no pool-wide lock. A
+/// first write, or a write to a shared block, writes to a reserved block and then maps it, so a
+/// crash leaves the old or the new content, never another device's data. Discarded ranges read as
+/// zeroes, or from the external origin if there is one.
 public final class ThinDevice implements BlockDevice {
-  /// How many virtual blocks are unmapped in one change, to bound how long I/O is held off.
+  /// The number of virtual blocks unmapped per update, which bounds how long I/O is paused.
   public static final long UNMAP_STEP_BLOCKS = 16_384;
 
   private static final MemorySegment ZEROES =
@@ -37,7 +37,7 @@ public final class ThinDevice implements BlockDevice {
   private final BlockContent content;
   private final AtomicBoolean closed = new AtomicBoolean();
 
-  /// What is required of writes from outside.
+  /// The check applied to client writes.
   private final Admission stillInside = this::requireStillInside;
 
   ThinDevice(Pool pool, DeviceState state, boolean readOnly) {
@@ -94,7 +94,7 @@ public final class ThinDevice implements BlockDevice {
     var stripe = stripe(virtualBlock);
     long stamp = stripe.readLock();
     try {
-      var metadata = pool.metadata(); // in this order: see exclusiveMapping
+      var metadata = pool.metadata(); // order matters: see exclusiveMapping
       requireOpen();
       long mapping = metadata.lookup(state, virtualBlock);
       if (mapping == Mapping.HOLE) {
@@ -131,14 +131,14 @@ public final class ThinDevice implements BlockDevice {
       return false;
     }
     try {
-      var metadata = pool.metadata(); // in this order: see exclusiveMapping
+      var metadata = pool.metadata(); // order matters: see exclusiveMapping
       requireOpen();
       long mapping = metadata.lookupAtOnce(state, virtualBlock);
       if (mapping == Mapping.UNKNOWN) {
         return false;
       }
       if (mapping == Mapping.HOLE) {
-        // Looked at under the stripe: a rollback may just have brought the hole and the origin.
+        // Checked under the stripe lock: a rollback may just have set both the hole and the origin.
         if (state.externalOrigin != null) {
           return false;
         }
@@ -157,7 +157,7 @@ public final class ThinDevice implements BlockDevice {
   public void write(long offset, MemorySegment source) throws IOException {
     checkWritable(offset, source.byteSize());
     if (source.byteSize() == 0) {
-      return; // else a hole would be provisioned for it, at the end even one outside the device
+      return; // would otherwise provision a block, possibly past the end of the device
     }
     if (grid.isInOneBlock(offset, source.byteSize())) {
       writePiece(offset, source);
@@ -170,8 +170,8 @@ public final class ThinDevice implements BlockDevice {
     }
   }
 
-  /// Whether a write is still to be done; asked under the stripe, since much may have happened
-  /// while it was held off.
+  /// Revalidates a write under the stripe lock, because the device may have changed while the write
+  /// was blocked.
   @FunctionalInterface
   private interface Admission {
     void require(long offset, long lengthBytes) throws StorageException;
@@ -196,8 +196,8 @@ public final class ThinDevice implements BlockDevice {
     }
   }
 
-  /// Writes where a block is mapped that is this device's alone; false, with nothing done, anywhere
-  /// else.
+  /// Overwrites a mapped, unshared block in place. Returns false, with no effect, for any other
+  /// block.
   private boolean overwritePiece(long offset, MemorySegment source, Admission admission)
       throws IOException {
     long virtualBlock = grid.block(offset);
@@ -217,8 +217,8 @@ public final class ThinDevice implements BlockDevice {
     }
   }
 
-  /// Looked at under the stripe: while a write was held off, a rollback or a shrink may have made
-  /// the device smaller.
+  /// Checked under the stripe lock: a rollback or shrink may have reduced the size while the write
+  /// was blocked.
   private void requireStillInside(long offset, long lengthBytes) throws StorageException {
     long size = sizeBytes();
     if (offset > size - lengthBytes) {
@@ -229,7 +229,7 @@ public final class ThinDevice implements BlockDevice {
   /// The mapping of a block that can be overwritten in place, or [Mapping#HOLE]. The caller holds
   /// the stripe.
   private long exclusiveMapping(long virtualBlock) throws IOException {
-    // In this order: a device that an abort has lost must not be judged by the commit it is not in.
+    // Order matters: a device lost in an abort must not be looked up in a commit that lacks it.
     var metadata = pool.metadata();
     requireOpen();
     long mapping = metadata.lookup(state, virtualBlock);
@@ -238,8 +238,8 @@ public final class ThinDevice implements BlockDevice {
         : mapping;
   }
 
-  /// Provisions or unshares the block and writes to it; false, with nothing done, when the pool has
-  /// no room for that now. Looks again first: another may have come before.
+  /// Provisions or unshares the block and writes to it. Returns false, with no effect, if the pool
+  /// has no space. Rechecks the mapping first, because another writer may have won the race.
   private boolean writeToNewBlock(long offset, MemorySegment source, Admission admission)
       throws IOException {
     long virtualBlock = grid.block(offset);
@@ -287,10 +287,9 @@ public final class ThinDevice implements BlockDevice {
 
   // Discarding and zeroing
 
-  /// Frees the whole blocks in the range, and zeroes its edges where they lie in blocks that are
-  /// this device's alone. In a shared block an edge keeps what it holds: to zero it would take a
-  /// new block, and nobody discards to use more space. Does nothing when the pool ignores discards
-  /// or needs a check.
+  /// Frees the whole blocks in the range, and zeroes partial blocks at its edges if they are
+  /// unshared. A shared partial block is left unchanged, because zeroing it would allocate space.
+  /// Does nothing if the pool ignores discards or needs a check.
   @Override
   public void discard(long offset, long lengthBytes) throws IOException {
     checkWritable(offset, lengthBytes);
@@ -309,21 +308,21 @@ public final class ThinDevice implements BlockDevice {
     }
   }
 
-  /// Where the external origin would show through, zeroes have to be written.
+  /// Ranges covered by the external origin need explicit zeroes.
   @Override
   public boolean zeroesByPunching(long offset, long lengthBytes) {
     return !content.originCovers(offset / blockBytes * blockBytes);
   }
 
-  /// Something done to a range in bytes, or to a range of virtual blocks.
+  /// An action on a range of bytes or virtual blocks.
   @FunctionalInterface
   private interface RangeAction {
     void apply(long from, long to) throws IOException;
   }
 
-  /// Splits a range into the whole blocks and the edges before and after them, each inside one
-  /// block, given in bytes. The edges come last: zeroes in a shared block need space, which the
-  /// whole blocks may just have brought.
+  /// Splits a range into whole blocks and the partial blocks at its edges, which are passed in
+  /// bytes. The edges come last: zeroing a shared block needs space, which unmapping the whole
+  /// blocks may have freed.
   private void overBlocks(long offset, long lengthBytes, RangeAction edge, RangeAction blocks)
       throws IOException {
     long end = offset + lengthBytes;
@@ -350,7 +349,7 @@ public final class ThinDevice implements BlockDevice {
     unmap(begin, end, this::requireOpen);
   }
 
-  /// Something to be so, asked under the stripes.
+  /// A precondition that is checked under the stripe locks.
   @FunctionalInterface
   private interface Requirement {
     void check() throws StorageException;
@@ -363,7 +362,7 @@ public final class ThinDevice implements BlockDevice {
     }
   }
 
-  /// Returns where it stopped.
+  /// Returns the block at which it stopped.
   private long unmapStep(long begin, long end, Requirement requirement) throws IOException {
     if (end - begin == 1) {
       var stripe = stripe(begin);
@@ -399,9 +398,9 @@ public final class ThinDevice implements BlockDevice {
     return found[0];
   }
 
-  /// Unmaps; but where an external origin would show through, the blocks have to be written. So are
-  /// those that the metadata has no room to unmap: whoever was told that a range is no hole does
-  /// not expect to find too little space there.
+  /// Unmaps the blocks, but writes zeroes where the external origin would become visible. It also
+  /// writes zeroes if there is no metadata space to unmap, because a client does not expect an
+  /// out-of-space error in an allocated range.
   private void unmapOrZero(long begin, long end) throws IOException {
     var origin = state.externalOrigin;
     long covered =
@@ -444,9 +443,10 @@ public final class ThinDevice implements BlockDevice {
     return pool.metadata().lookup(state, from / blockBytes) == Mapping.HOLE || unmapLast(from, to);
   }
 
-  /// Unmaps the last block if the range is all that the device has of it; else returns false. Looks
-  /// at the size again with I/O held off: what was written since the device grew is not in the
-  /// range. Returns false also where the metadata has no room to unmap: zeroes will do.
+  /// Unmaps the last block if the range covers all of it that lies within the device; otherwise
+  /// returns false. Rechecks the size with I/O paused, because data written after a concurrent
+  /// extension is outside the range. Also returns false if there is no metadata space to unmap; the
+  /// caller then writes zeroes.
   private boolean unmapLast(long from, long to) throws IOException {
     try {
       return from % blockBytes == 0
@@ -482,21 +482,21 @@ public final class ThinDevice implements BlockDevice {
     }
   }
 
-  /// As many as there are at hand, and not more than the range takes.
+  /// Returns zeroes for the range, limited to the size of the zero buffer.
   private static MemorySegment zeroes(long from, long to) {
     return ZEROES.asSlice(0, Math.min(to - from, ZEROES.byteSize()));
   }
 
-  /// Makes the device smaller for all its handles. What lies beyond the new end is given back,
-  /// whatever the pool does with discards; should the device grow again, it reads as zeroes there,
-  /// or as the external origin where there is one.
+  /// Shrinks the device for all its handles. Blocks past the new end are freed regardless of the
+  /// discard mode. If the device grows again, that range reads as zeroes, or from the external
+  /// origin if there is one.
   ///
-  /// @return what is to be recorded while it [is in force][#requireInForce]
-  /// @throws StorageException.Busy if another changed the size or the content meanwhile, which then
-  ///   are left alone
+  /// @return a token; the caller records the new size while it [is current][#requireInForce]
+  /// @throws StorageException.Busy if a concurrent operation changed the size or content, which are
+  ///     then left unchanged
   public Shrink shrink(long newSizeBytes) throws IOException {
     Shrink shrink;
-    // I/O that was let through before is over, so that what it mapped is found.
+    // Wait for in-flight I/O, so that all of its mappings are visible.
     try (var _ = pool.stripes.hold(List.of(state.id))) {
       checkWritable(newSizeBytes, sizeBytes() - newSizeBytes);
       shrink = state.shrink(newSizeBytes);
@@ -515,18 +515,21 @@ public final class ThinDevice implements BlockDevice {
     return shrink;
   }
 
-  /// Refuses to go on with a shrink after another has changed the size or the content: what is
-  /// there now is not what it was to give back.
+  /// Checks that a shrink has not been superseded, in which case it must not free any more blocks.
+  ///
+  /// @throws StorageException.Busy if another operation changed the size or content
+  /// @throws StorageException.Failed if the device is closed or lost
   public void requireInForce(Shrink shrink) throws StorageException {
     requireOpen();
     if (state.shrink != shrink) {
       throw new StorageException.Busy(
-          "thin device %s was resized or rolled back meanwhile; look at its size and resize it again if it is still to be"
+          ("thin device %s was resized or rolled back concurrently; check its size and"
+              + " retry if needed")
               .formatted(state.id));
     }
   }
 
-  /// A shrink failed: the device is as large again as it was, if nobody has said otherwise since.
+  /// Restores the size after a failed shrink, unless another operation has changed it since.
   public void takeBack(Shrink shrink, long sizeBytes) {
     pool.changeSettings(
         state.id,
@@ -537,7 +540,10 @@ public final class ThinDevice implements BlockDevice {
         });
   }
 
-  /// Gives back whole blocks that hold only zeroes. Returns the bytes unmapped.
+  /// Unmaps blocks that contain only zeroes. Returns the bytes unmapped.
+  ///
+  /// @throws StorageException.ReadOnly if the device is read-only
+  /// @throws IOException if `progress` cancels the operation or an I/O error occurs
   public long trimZeroes(Progress progress) throws IOException {
     checkWritable(0, 0);
     long end = Math.ceilDiv(sizeBytes(), blockBytes);
@@ -558,13 +564,13 @@ public final class ThinDevice implements BlockDevice {
         && unmapIf(virtualBlock, () -> isZero(virtualBlock)); // it may have been written meanwhile
   }
 
-  /// Something about a block that I/O to it can change.
+  /// A condition on a block that concurrent I/O can change.
   @FunctionalInterface
   private interface Condition {
     boolean holds() throws IOException;
   }
 
-  /// Unmaps the block if the condition holds while I/O to the block is held off.
+  /// Unmaps the block if the condition holds while I/O to it is paused.
   private boolean unmapIf(long virtualBlock, Condition condition) throws IOException {
     var stripe = stripe(virtualBlock);
     long stamp = stripe.writeLock();
@@ -613,10 +619,10 @@ public final class ThinDevice implements BlockDevice {
     }
   }
 
-  /// The virtual blocks that this device or `other`, of the same pool, maps, and that the two do
-  /// not map to the same data block. I/O to both is held off meanwhile.
+  /// Returns the virtual blocks that this device and `other`, of the same pool, map differently.
+  /// Pauses I/O to both.
   ///
-  /// @throws ArithmeticException if the device has more blocks than an `int` counts
+  /// @throws ArithmeticException if the block count overflows an `int`
   public BitSet unsharedBlocks(ThinDevice other) throws IOException {
     int end = Math.toIntExact(Math.ceilDiv(sizeBytes(), blockBytes));
     var found = new BitSet();
@@ -637,22 +643,27 @@ public final class ThinDevice implements BlockDevice {
     return found;
   }
 
-  /// As [io.lumeo.thin.volume.Volumes#changes], of two devices that nobody writes to.
+  /// Implements [io.lumeo.thin.volume.Volumes#changes]. Neither device may be written concurrently.
+  ///
+  /// @throws StorageException.OutOfRange if `begin` is outside the device
+  /// @throws IOException if a node is unreadable or damaged, or the visitor fails
   public void changes(@Nullable ThinDevice since, long begin, ExtentVisitor visitor)
       throws IOException {
     checkReadable(begin, 0);
     new SnapshotChanges(pool, state, begin, visitor).tell(since == null ? null : since.state);
   }
 
-  /// See [io.lumeo.thin.volume.Volumes#inherited].
+  /// Implements [io.lumeo.thin.volume.Volumes#inherited].
+  ///
+  /// @throws IOException if a node is unreadable or damaged, or the visitor fails
   public void inherited(ExtentVisitor visitor) throws IOException {
     requireOpen();
     new SnapshotChanges(pool, state, 0, visitor).tellInherited();
   }
 
-  // Common
+  // Helpers
 
-  /// Where in the data device a byte of a mapped virtual block is.
+  /// Translates an offset in a mapped virtual block to an offset on the data device.
   private long dataOffset(long mapping, long virtualBlock, long offset) {
     return (Mapping.dataBlock(mapping) - virtualBlock) * blockBytes + offset;
   }
@@ -666,8 +677,8 @@ public final class ThinDevice implements BlockDevice {
     requireOpen();
   }
 
-  /// Looked at under the stripe by whatever moves data: who closes a device or pool waits for that,
-  /// so that nothing is done on behalf of a handle that is gone.
+  /// Every data transfer checks this under the stripe lock. Closing a device or pool waits for that
+  /// lock, so no I/O runs for a closed handle.
   private void requireOpen() throws StorageException {
     pool.requireReadable();
     if (closed.get()) {
@@ -676,7 +687,7 @@ public final class ThinDevice implements BlockDevice {
     }
     if (state.lost) {
       throw new StorageException.Failed(
-          "thin device %s was lost when the pool went back to its last commit; close it"
+          "thin device %s was lost when the pool rolled back to its last commit; close it"
               .formatted(state.id));
     }
   }
@@ -689,7 +700,7 @@ public final class ThinDevice implements BlockDevice {
     }
   }
 
-  /// Waits for I/O that is under way; a write that waits for space fails.
+  /// Waits for in-flight I/O. Writes that are waiting for space fail.
   @Override
   public void close() {
     if (closed.compareAndSet(false, true)) {
@@ -699,10 +710,9 @@ public final class ThinDevice implements BlockDevice {
     }
   }
 
-  /// One shrink, from when the device is smaller until that is recorded. Known by itself: two of
-  /// the same size are not the same.
+  /// A token for a shrink that has taken effect but is not yet recorded. Compared by identity.
   public static final class Shrink {
-    /// Up to where there may be something to give back.
+    /// The end of the range that may still have blocks to free, in bytes.
     public final long fromBytes;
 
     public Shrink(long fromBytes) {

@@ -6,10 +6,10 @@ import io.lumeo.thin.metadata.DeviceState;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/// Tells the extents of one range of a thin device, merging neighbors of the same state, a limited
-/// number of mappings at a time so that no lock is held while the visitor works.
+/// Reports the extents in a range of a thin device, merging adjacent ones of equal state. It reads
+/// mappings in batches so that no lock is held while the visitor runs.
 final class ThinExtents {
-  /// How many mappings are looked at under one hold of the device's lock.
+  /// The number of mappings read per acquisition of the device lock.
   private static final int STEP = 1024;
 
   private final Pool pool;
@@ -72,7 +72,8 @@ final class ThinExtents {
         : ExtentState.DATA;
   }
 
-  /// What an unmapped block is: a write there needs space, and with an external origin it has data.
+  /// The state of an unmapped block: a write needs space, and with an external origin the block has
+  /// data.
   private ExtentState hole() {
     return state.externalOrigin == null ? ExtentState.HOLE : ExtentState.SHARED;
   }

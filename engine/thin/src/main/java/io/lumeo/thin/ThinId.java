@@ -2,7 +2,7 @@ package io.lumeo.thin;
 
 import io.lumeo.block.StorageException;
 
-/// The number of a thin device in its pool: 24 bits, as the kernel's.
+/// The 24-bit id of a thin device within its pool, as in the kernel.
 public record ThinId(int value) implements Comparable<ThinId> {
   /// The largest id the format can hold.
   public static final int MAX = (1 << 24) - 1;
@@ -13,9 +13,9 @@ public record ThinId(int value) implements Comparable<ThinId> {
     }
   }
 
-  /// Checks a number that came from outside.
+  /// Validates an id from untrusted input.
   ///
-  /// @throws StorageException.InvalidArgument if it does not fit 24 bits
+  /// @throws StorageException.InvalidArgument if it does not fit in 24 bits
   public static ThinId of(long value) throws StorageException {
     if (value < 0 || value > MAX) {
       throw new StorageException.InvalidArgument(

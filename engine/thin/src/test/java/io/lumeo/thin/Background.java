@@ -7,11 +7,11 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/// Something that runs beside the test, and fails it when it fails.
+/// A task that runs concurrently with a test and propagates its failure.
 public final class Background implements AutoCloseable {
   private static final long PATIENCE_SECONDS = Timeouts.HANG.toSeconds();
 
-  /// What is run.
+  /// The task's body.
   @FunctionalInterface
   public interface Work {
     void run() throws IOException;
@@ -41,7 +41,7 @@ public final class Background implements AutoCloseable {
     return thread;
   }
 
-  /// Waits until it is done; throws what it threw.
+  /// Waits for the task and rethrows its failure.
   void join() throws IOException {
     try {
       task.get(PATIENCE_SECONDS, TimeUnit.SECONDS);
@@ -63,8 +63,8 @@ public final class Background implements AutoCloseable {
     return text.toString();
   }
 
-  /// Waits for its end, whatever that is: what it threw has been asked for with [#join], or another
-  /// failure is on its way already.
+  /// Waits for the task and ignores its outcome: either [#join] has reported it, or the test is
+  /// already failing.
   @Override
   public void close() {
     try {

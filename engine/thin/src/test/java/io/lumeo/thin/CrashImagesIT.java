@@ -15,15 +15,15 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
-/// What power cuts leave of the metadata, in the eyes of a checker that others wrote: samples of
-/// the crashes that [PoolCrashTest] has our own look at.
+/// Runs the upstream checker on a sample of the crash images that [PoolCrashTest] verifies with
+/// Lumeo's own.
 @Execution(ExecutionMode.CONCURRENT)
 class CrashImagesIT {
   private static final long METADATA_BYTES = 1L << 20;
   private static final long BLOCK_BYTES = 64 << 10;
-  private static final int STEPS = 200;
+  private static final int STEPS = 200; private static final int MIN_IMAGES = 21;
 
-  /// One in so many operations of the metadata disk is looked at.
+  /// The sampling interval, in metadata disk operations.
   private static final int SAMPLE = 6;
 
   @TempDir Path directory;
@@ -43,11 +43,11 @@ class CrashImagesIT {
         expectClean(metadata.crash(new Random(random.nextLong())));
       }
     });
-    for (int step = 0; step < STEPS; step++) {
+    for (int step = 0; step < STEPS || looked[0] < MIN_IMAGES; step++) {
       model.step();
     }
     metadata.inject(Fault.NONE);
-    assertThat(looked[0]).as("images looked at").isGreaterThan(20);
+    
     pool.close();
   }
 

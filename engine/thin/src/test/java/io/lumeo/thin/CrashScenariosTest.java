@@ -15,7 +15,7 @@ import java.util.Random;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.DisplayName;
 
-/// What the field's suites for dm-thin try with crashes; [PoolCrashTest] cuts at every operation.
+/// The standard dm-thin test scenarios for crashes. [PoolCrashTest] crashes at every operation.
 class CrashScenariosTest {
 
   @SeededTest(seeds = 20)
@@ -49,8 +49,8 @@ class CrashScenariosTest {
     }
   }
 
-  /// Several threads write and flush; the power is cut at any operation. What each was told to be
-  /// durable is there.
+  /// Several threads write and flush until a random power failure. All acknowledged flushes must
+  /// survive.
   @SeededTest(seeds = 40)
   @DisplayName("aborting-during-io")
   void whatThreadsFlushedIsThereAfterACrashDuringTheirIo(Random random) throws IOException {
@@ -96,7 +96,7 @@ class CrashScenariosTest {
     }
   }
 
-  /// Each round has a place of its own, many of them in one block.
+  /// Each round has its own offset; many share one block.
   private static long place(int round) {
     return (round % 32) * (long) BLOCK + round / 32 * 4096L;
   }

@@ -13,18 +13,17 @@ import java.util.Map;
 import java.util.Random;
 import org.jspecify.annotations.Nullable;
 
-/// A directory of small files on a disk whose power can fail. Bytes that no sync of their file
-/// covered may then be lost or torn; and so may names that no sync of the directory covered: they
-/// are as they were at some moment since.
+/// A simulated directory of small files that can lose power. Unsynced bytes may then be lost or
+/// torn, and the directory entries revert to any state since the last directory sync.
 public final class CrashingDirectory {
   private static final long MAX_FILE_BYTES = 1 << 20;
 
-  /// What is in a file, under whatever name.
+  /// A file's content, independent of its name.
   static final class Content {
     private final CrashingDisk disk;
     private long sizeBytes;
 
-    /// The sizes since the last sync, that one's first.
+    /// The sizes since the last sync, oldest first.
     private final List<Long> sizes = new ArrayList<>();
 
     private Content(CrashingDisk disk, long sizeBytes) {
@@ -72,7 +71,7 @@ public final class CrashingDirectory {
   private final CrashingDisk names = new CrashingDisk(BlockDevice.SECTOR_BYTES);
   private Map<String, Content> now;
 
-  /// What was named how since the last sync of the directory, as it was then first.
+  /// The directory's states since its last sync, oldest first.
   private final List<Map<String, Content>> past = new ArrayList<>();
 
   private Fault fault = Fault.NONE;
@@ -86,7 +85,7 @@ public final class CrashingDirectory {
     past.add(now);
   }
 
-  /// The directory as it may be found when the power is back.
+  /// Returns a possible state after a power failure.
   public CrashingDirectory crash(Random random) {
     var survivors = new HashMap<String, Content>();
     var seen = new IdentityHashMap<Content, Content>();
@@ -96,7 +95,7 @@ public final class CrashingDirectory {
     return new CrashingDirectory(survivors);
   }
 
-  /// Lets `fault` look at every operation on the directory and its files from now on.
+  /// Passes all later operations on the directory and its files to `fault`.
   public void inject(Fault looking) {
     fault = looking;
     names.inject(looking);
@@ -119,7 +118,7 @@ public final class CrashingDirectory {
     changeNames(files -> files.remove(name));
   }
 
-  /// Gives a file another name, at once and in place of the file that has it.
+  /// Renames a file atomically, replacing any existing target.
   void rename(String from, String to) throws IOException {
     changeNames(files -> files.put(to, files.remove(from)));
   }

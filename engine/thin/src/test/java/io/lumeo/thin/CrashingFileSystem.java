@@ -42,15 +42,15 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/// A [CrashingDirectory] as a file system of the JDK, so that code that knows paths runs on it
-/// unchanged. It does what a journal of records needs: files are opened, read, written, cut short,
-/// synced, renamed over one another and deleted, and the directory is synced.
+/// A JDK file system backed by a [CrashingDirectory], so that path-based code runs on it unchanged.
+/// It supports the operations that a journal needs: open, read, write, truncate, sync, rename,
+/// delete and directory sync.
 ///
-/// Its paths are proxies of ordinary paths that say which file system they belong to.
+/// Its paths are proxies of ordinary paths that report this file system.
 public final class CrashingFileSystem extends FileSystem {
   private static final Path DIRECTORY = Path.of("/crashing");
 
-  /// They lend their attributes: all here is root's, and no link.
+  /// Sources of file attributes: everything here is owned by root and is not a link.
   private static final Path ROOTS_DIRECTORY = Path.of("/proc");
 
   private static final Path ROOTS_FILE = Path.of("/proc/version");
@@ -296,7 +296,7 @@ public final class CrashingFileSystem extends FileSystem {
     public void close() {}
   }
 
-  /// What a channel on a file or directory has in common: nothing but that it can be synced.
+  /// The base of file and directory channels. It supports only syncing.
   private abstract static class SyncedChannel extends FileChannel {
     @Override
     public int read(ByteBuffer target) throws IOException {

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// What the field's suites for dm-thin try with the creation of pools, thin devices and snapshots.
+/// The standard dm-thin test scenarios for creating pools, thin devices and snapshots.
 class CreationScenariosTest {
   private static final long GIB = 1L << 30;
 
@@ -216,7 +216,7 @@ class CreationScenariosTest {
         var enough = new MemoryDevice(64 * 4096)) {
       assertThatThrownBy(() -> Pool.format(small, data, BLOCK))
           .isInstanceOf(StorageException.InvalidArgument.class)
-          .hasMessageContaining("at least 262144 bytes");
+          .hasMessageContaining("minimum is 262144 bytes");
       Pool.format(enough, data, BLOCK);
       try (var pool = Pool.open(enough, data, PoolOptions.DEFAULT, new SimulatedPoolClock())) {
         pool.message("create_thin 0");
@@ -232,7 +232,7 @@ class CreationScenariosTest {
         var data = new MemoryDevice(BLOCK - 1)) {
       assertThatThrownBy(() -> Pool.format(metadata, data, BLOCK))
           .isInstanceOf(StorageException.InvalidArgument.class)
-          .hasMessageContaining("holds no data block");
+          .hasMessageContaining("is smaller than one data block");
     }
   }
 
@@ -243,7 +243,7 @@ class CreationScenariosTest {
         var data = new MemoryDevice(1L << 60)) {
       assertThatThrownBy(() -> Pool.format(metadata, data, BLOCK))
           .isInstanceOf(StorageException.OutOfSpace.class)
-          .hasMessageContaining("make the metadata larger");
+          .hasMessageContaining("use larger metadata");
     }
   }
 
@@ -256,7 +256,7 @@ class CreationScenariosTest {
       assertThatThrownBy(
               () -> Pool.open(metadata, shorter, PoolOptions.DEFAULT, new SimulatedPoolClock()))
           .isInstanceOf(StorageException.Damaged.class)
-          .hasMessageContaining("cut short");
+          .hasMessageContaining("truncated");
     }
   }
 
@@ -270,7 +270,7 @@ class CreationScenariosTest {
         assertThatThrownBy(
                 () -> Pool.open(shorter, scenario.data, PoolOptions.DEFAULT, scenario.clock))
             .isInstanceOf(StorageException.Damaged.class)
-            .hasMessageContaining("cut short");
+            .hasMessageContaining("truncated");
       }
     }
   }

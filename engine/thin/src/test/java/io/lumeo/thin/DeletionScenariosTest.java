@@ -17,7 +17,7 @@ import java.util.Random;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/// What the field's suites for dm-thin try with the deletion of thin devices.
+/// The standard dm-thin test scenarios for deleting thin devices.
 class DeletionScenariosTest {
 
   @Test
@@ -94,7 +94,7 @@ class DeletionScenariosTest {
     try (var scenario = new ScenarioPool(16)) {
       assertThatThrownBy(() -> scenario.pool().delete(new ThinId(3)))
           .isInstanceOf(StorageException.NotFound.class)
-          .hasMessageContaining("no thin device 3");
+          .hasMessageContaining("thin device 3 does not exist");
       assertThat(scenario.pool().status().mode()).isEqualTo(PoolMode.WRITE);
     }
   }

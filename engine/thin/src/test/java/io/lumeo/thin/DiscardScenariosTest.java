@@ -18,7 +18,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// What the field's suites for dm-thin try with discards.
+/// The standard dm-thin test scenarios for discards.
 class DiscardScenariosTest {
 
   @Test
@@ -43,7 +43,7 @@ class DiscardScenariosTest {
     }
   }
 
-  /// The upper side: what the pool does with discards.
+  /// The pool's handling of discards.
   @ParameterizedTest
   @EnumSource(DiscardMode.class)
   @DisplayName("the matrix of upper and lower support, a data device that discards")
@@ -57,7 +57,7 @@ class DiscardScenariosTest {
         .isEqualTo(mode == DiscardMode.PASSDOWN ? 8 * BLOCK : 0);
   }
 
-  /// The lower side: a data device that cannot discard. The blocks are free all the same.
+  /// The blocks are freed even if the data device cannot discard.
   @ParameterizedTest
   @EnumSource(DiscardMode.class)
   @DisplayName("the matrix of upper and lower support, a data device that does not discard")
@@ -128,8 +128,8 @@ class DiscardScenariosTest {
     }
   }
 
-  /// While the first edge is written the device grows, and somebody writes to what is new of the
-  /// block that was its last.
+  /// While the first edge is written, the device grows and another thread writes to the new part of
+  /// its former last block.
   @ParameterizedTest
   @ValueSource(strings = {"DISCARD", "MAY_PUNCH", "KEEP_ALLOCATED"})
   void whatIsWrittenSinceTheDeviceGrewIsNotInTheRange(String way) throws IOException {
@@ -163,7 +163,7 @@ class DiscardScenariosTest {
     }
   }
 
-  /// Zeroing the edge copies a shared block, for which there is no space but what is given back.
+  /// Zeroing the edge copies a shared block, which needs the space that the same request frees.
   @Test
   void zeroingInAFullPoolFreesBlocksBeforeItsEdgesNeedOne() throws IOException {
     var options = PoolOptions.DEFAULT.withErrorIfNoSpace(true);
@@ -225,7 +225,7 @@ class DiscardScenariosTest {
     }
   }
 
-  /// Nobody else needs the block then, so its edge can be zeroed.
+  /// The block is then unshared, so its edge can be zeroed.
   @Test
   void theEdgeOfADiscardIsZeroedOnceTheSnapshotIsGone() throws IOException {
     try (var scenario = new ScenarioPool(4)) {
@@ -259,7 +259,7 @@ class DiscardScenariosTest {
       scenario.data.inject(traffic);
       try (var writer = Background.run(() -> other.write(0, bytes(2, BLOCK)))) {
         gate.awaitArrival();
-        // The commit is on its way: neither has the block been punched nor written to.
+        // The commit is in progress: the block has been neither punched nor written.
         assertThat(traffic.operations(Operation.DISCARD)).isZero();
         assertThat(traffic.operations(Operation.WRITE)).isZero();
         gate.open();

@@ -22,7 +22,7 @@ import java.util.Random;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/// What the field's suites for dm-thin try with thin devices over an external origin.
+/// The standard dm-thin test scenarios for external origins.
 class ExternalOriginScenariosTest {
 
   @SeededTest(seeds = 3)
@@ -49,7 +49,7 @@ class ExternalOriginScenariosTest {
     compareWithModel(random, 4 * BLOCK + 12_345, 6 * BLOCK + 777);
   }
 
-  /// Random writes, discards and zeroings beside an array.
+  /// Compares random writes, discards and zeroing with an array model.
   private static void compareWithModel(Random random, int originBytes, int deviceBytes)
       throws IOException {
     try (var scenario = new ScenarioPool(32);

@@ -7,7 +7,7 @@ import io.lumeo.block.ZeroMode;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 
-/// A data device that forgets what is written to it, for tests that look at the metadata alone.
+/// A data device that drops all writes, for tests that check only the metadata.
 public final class ForgetfulDevice implements BlockDevice {
   private volatile long sizeBytes;
 

@@ -16,9 +16,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
-/// Random histories beside a model. After each commit the metadata is given to thin_check 1.x,
-/// which must find nothing, and to its thin_dump, which must say what the model and our own dump
-/// say, and of a metadata snapshot what the model was when it was taken.
+/// Runs random histories against a model. After each commit, thin_check 1.x must find no problem,
+/// and thin_dump must match both the model and Lumeo's dump. A metadata snapshot must match the
+/// model at the time it was taken.
 @Execution(ExecutionMode.CONCURRENT)
 public class FormatIT {
   private static final long METADATA_BYTES = 2 << 20;

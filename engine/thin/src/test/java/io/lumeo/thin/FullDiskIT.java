@@ -21,8 +21,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// The file system under a pool is full: what needs space says so, nothing breaks, and with space
-/// everything goes on. The file system is a tmpfs of 1 MiB, which only root can mount.
+/// Tests a pool on a full file system: allocations fail cleanly, and everything resumes once space
+/// is freed. The file system is a tmpfs of 1 MiB, which only root can mount.
 class FullDiskIT {
   private static final long BLOCK = 64 << 10;
   private static final long MIB = 1 << 20;
@@ -104,7 +104,7 @@ class FullDiskIT {
     }
   }
 
-  /// A file made by truncate(1) has no space of its own yet.
+  /// A file created by truncate(1) is sparse.
   @Test
   void metadataThatWasMadeSparseHasItsSpaceBeforeTheDiskIsFull() throws IOException {
     try (var file = new RandomAccessFile(files.metadata().toFile(), "rw")) {
@@ -125,7 +125,7 @@ class FullDiskIT {
     }
   }
 
-  /// The file has grown by the first try, but its space was not to be had.
+  /// The first attempt extended the file but could not allocate it.
   @Test
   void metadataThatFoundNoSpaceToGrowAreRefusedItAgain() throws IOException {
     try (var volumes = Volumes.create(files, format(64 * 4096))) {
@@ -137,8 +137,8 @@ class FullDiskIT {
     }
   }
 
-  /// The rollback was done, and that could not be written down: the next opening would see it by
-  /// the tick of the snapshot clock, unless the volume has taken part in a snapshot since.
+  /// The rollback was committed but not recorded. The next open would infer it from the snapshot
+  /// time, unless a later snapshot overwrites that.
   @ParameterizedTest
   @ValueSource(strings = {"a snapshot", "a snapshot by message", "a rollback to it", "a tag"})
   void aRollbackThatCouldNotBeRecordedIsRememberedBeyond(String next) throws IOException {
@@ -165,8 +165,8 @@ class FullDiskIT {
     }
   }
 
-  /// Rolls back and forth with the disk full but for a page at a time, until one is done of which
-  /// the end was not recorded. Returns the size that it brought.
+  /// Rolls back and forth on a nearly full disk until a rollback's completion is not recorded.
+  /// Returns the resulting size.
   private static long rollBackUntilUnrecorded(Volumes volumes, Path ballast) throws IOException {
     for (int pages = 1; pages < 100; pages++) {
       fillBut(pages, ballast);
@@ -206,7 +206,7 @@ class FullDiskIT {
     }
   }
 
-  /// Returns how many volumes were made before the catalog had no space.
+  /// Returns how many volumes were created before the catalog ran out of space.
   private static int fillCatalog(Volumes volumes) throws IOException {
     for (int made = 0; ; made++) {
       try {

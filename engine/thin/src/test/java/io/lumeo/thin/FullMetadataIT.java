@@ -19,9 +19,9 @@ import java.util.Map;
 import java.util.Random;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Metadata that is filled to its last block under snapshots, where a write copies shared nodes,
-/// counts up all they refer to, and splits what is full. Every write succeeds or is refused,
-/// nothing is lost, and what is on disk is sound.
+/// Fills the metadata completely under snapshots, where a write copies shared nodes, increments
+/// their targets and splits full nodes. Every write must succeed or be rejected, with no data loss
+/// and consistent metadata.
 class FullMetadataIT {
   private static final int DATA_BLOCKS = 6_000;
   private static final int VIRTUAL_BLOCKS = 1_500;
@@ -29,7 +29,7 @@ class FullMetadataIT {
 
   @TempDir private Path directory;
 
-  /// Small metadata, in which one node is much; from 64 blocks on.
+  /// Small metadata, from 64 blocks, in which every node matters.
   @SeededTest(seeds = 3, nightly = 10)
   void everyWriteSucceedsOrIsRefusedInSmallMetadata(Random random) throws IOException {
     new History(random, 64L + random.nextInt(300)).run();
@@ -75,7 +75,7 @@ class FullMetadataIT {
       }
     }
 
-    /// Returns whether the pool did what was asked.
+    /// Returns whether the operation succeeded.
     private boolean tryStep() throws IOException {
       try {
         step();
@@ -131,7 +131,7 @@ class FullMetadataIT {
         try {
           device.discard((long) begin * BLOCK, (long) (end - begin) * BLOCK);
         } catch (StorageException.OutOfSpace full) {
-          // What there was room for is done, from the start on.
+          // A prefix was applied, as far as the space allowed.
           forget(id, begin, firstKept(device, id, begin, end));
           throw full;
         }
@@ -175,9 +175,8 @@ class FullMetadataIT {
       }
     }
 
-    /// Discards and deletions are possible when nothing else is, and bring the pool back; but not
-    /// from what is too small to hold back what they take, nor from a metadata snapshot that keeps
-    /// everything.
+    /// Discards and deletions still work in a full pool and free space, unless the metadata is too
+    /// small for their reserve or a metadata snapshot pins everything.
     private void comeBack() throws IOException {
       boolean held = scenario.pool().status().heldRoot() != null;
       if (held || metadataBlocks < 160) {

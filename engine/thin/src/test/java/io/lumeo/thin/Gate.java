@@ -7,7 +7,7 @@ import java.io.InterruptedIOException;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
-/// Holds a disk's operations of one kind back until it is opened; put in with `disk.inject`.
+/// Blocks one kind of disk operation until it is opened. Install it with `disk.inject`.
 final class Gate implements Fault {
   private static final long PATIENCE_SECONDS = Timeouts.HANG.toSeconds();
 
@@ -27,7 +27,7 @@ final class Gate implements Fault {
     }
   }
 
-  /// Waits until an operation stands before the gate.
+  /// Waits until an operation is blocked.
   void awaitArrival() throws IOException {
     await(arrived);
   }

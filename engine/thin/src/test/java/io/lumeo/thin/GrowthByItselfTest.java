@@ -13,7 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/// Growth that is held off after it has failed, by a clock that a test moves by hand.
+/// Tests the backoff after a failed auto-extension, with a manual clock.
 class GrowthByItselfTest {
   /// Cancelling always comes too late: the action has begun and waits for the lock.
   private static final class LateClock implements PoolClock {

@@ -12,19 +12,19 @@ import java.io.IOException;
 import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Test;
 
-/// Writes that were inside the device when they were asked for, wait for space, and go on when the
-/// device has become smaller.
+/// Tests writes that are in range when submitted, wait for space, and resume after the device has
+/// shrunk.
 class HeldOffWritesTest {
   private static final ThinId DEVICE = new ThinId(1);
   private static final ThinId SNAPSHOT = new ThinId(2);
 
-  /// What makes the device smaller.
+  /// An operation that shrinks the device.
   private interface Change {
     void run() throws IOException;
   }
 
-  /// Writes to the device of a full pool, changes it while the write waits, and makes space for
-  /// all. The write must be refused for its range.
+  /// Writes to a device in a full pool, changes the device while the write waits, and then adds
+  /// space. The write must fail as out of range.
   private static void whileWaiting(
       ScenarioPool scenario, ThinDevice device, long offset, long length, Change change)
       throws IOException {
@@ -37,7 +37,7 @@ class HeldOffWritesTest {
     }
   }
 
-  /// Comes to zero when somebody waits for space.
+  /// Counts down when a writer waits for space.
   private static CountDownLatch whenFull(ScenarioPool scenario) {
     var waiting = new CountDownLatch(1);
     scenario
@@ -110,8 +110,8 @@ class HeldOffWritesTest {
     }
   }
 
-  /// What the rollback has put there is not what the shrink was to give back. The new end lies in a
-  /// block that is shared, so the shrink waits for space before it has given back anything.
+  /// The shrink must not free the rollback's content. The new end is in a shared block, so the
+  /// shrink waits for space before it frees anything.
   @Test
   void aShrinkGivesBackNothingOfWhatARollbackHasBroughtMeanwhile() throws IOException {
     try (var scenario = new ScenarioPool(8)) {
@@ -131,7 +131,7 @@ class HeldOffWritesTest {
     }
   }
 
-  /// Nor does it take back the size that another gave the device.
+  /// It must not undo a size that another operation has set either.
   @Test
   void aShrinkThatFailsLeavesTheSizeThatAnotherShrinkHasMade() throws IOException {
     try (var scenario = new ScenarioPool(8)) {

@@ -19,9 +19,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/// What a volume has alone can be written although the file system under the pool is full: a block
-/// of which only 512 bytes were ever written has the space of all of it. The file system is a
-/// tmpfs, which only root can mount.
+/// Tests that exclusive blocks stay writable on a full host file system: a block is fully allocated
+/// even if only 512 bytes of it were written. The file system is a tmpfs, which only root can
+/// mount.
 class HostSpaceIT {
   private static final int SECTOR = 512;
   private static final long MIB = 1 << 20;
@@ -80,7 +80,7 @@ class HostSpaceIT {
     assertThat(Volumes.check(PoolFiles.in(directory), Progress.NONE).problems()).isEmpty();
   }
 
-  /// So that some of the blocks to come have been in use before, and were punched out.
+  /// Ensures that some later allocations reuse punched blocks.
   private static void useAndGiveBack(ThinDevice device, long block) throws IOException {
     device.write(0, MemorySegment.ofArray(new byte[(int) block]).fill((byte) 3));
     device.flush();

@@ -15,8 +15,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Isolated;
 
-/// A pool holds very many small devices as gladly as a few large ones. What is looked at here is
-/// the work that opening takes and the memory it leaves taken; `./dev bench open` tells the time.
+/// Tests the I/O and memory cost of opening a pool with very many small devices. `./dev bench open`
+/// measures the time.
 @Isolated("It measures memory.")
 class ManyDevicesTest {
   private static final int DEVICES = 100_000;
@@ -24,13 +24,13 @@ class ManyDevicesTest {
   private static final PoolOptions OPTIONS =
       PoolOptions.DEFAULT.withMetadataCacheBytes(CACHE_BYTES);
 
-  /// The details of a device are 24 bytes beside a key of 8, and a leaf is a third full at least.
+  /// A details entry has 24 bytes plus an 8-byte key, and a leaf is at least one third full.
   private static final int FEWEST_DETAILS_IN_A_LEAF = 127 / 3;
 
   /// The superblock, the space maps' indexes and bitmaps, and the nodes above the leaves.
   private static final int OTHER_BLOCKS = 100;
 
-  /// Less than one object a device; the cache counts beside it.
+  /// Less than one object per device, excluding the cache.
   private static final long FEW_BYTES = DEVICES * 8L;
 
   private final CrashingDisk metadata = new CrashingDisk(64L << 20);
@@ -105,7 +105,8 @@ class ManyDevicesTest {
     }
   }
 
-  /// What is in use after a collection; the least of a few, since others use the heap as well.
+  /// Returns the heap in use after a collection: the minimum of several samples, because other
+  /// tests share the heap.
   private static long heapBytes() {
     long least = Long.MAX_VALUE;
     for (int i = 0; i < 4; i++) {

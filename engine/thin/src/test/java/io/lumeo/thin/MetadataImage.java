@@ -11,8 +11,8 @@ import java.nio.ByteOrder;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/// Pool metadata as bytes, to be damaged by hand. Offsets are spelled out here once more, so that a
-/// wrong layout in the code is not confirmed by itself.
+/// Raw pool metadata for tests to corrupt. The offsets are deliberately duplicated here, so that a
+/// wrong layout in the code cannot validate itself.
 public final class MetadataImage {
   public static final int BLOCK = 4096;
 
@@ -109,7 +109,7 @@ public final class MetadataImage {
     seal(block, kind);
   }
 
-  /// Fills bytes of a block and makes its checksum right again.
+  /// Fills bytes of a block and recomputes its checksum.
   public void fill(long block, long offset, long length, byte value) {
     var kind = BlockChecksum.kindOf(block(block));
     bytes.asSlice(block * BLOCK + offset, length).fill(value);
@@ -120,7 +120,7 @@ public final class MetadataImage {
     BlockChecksum.seal(block(block), block, kind);
   }
 
-  /// Where the value of an entry of a node begins.
+  /// Returns the offset of an entry's value in a node.
   public long value(long node, int index, int valueBytes) {
     return KEYS + 8L * u32(node, MAX_ENTRIES) + (long) index * valueBytes;
   }

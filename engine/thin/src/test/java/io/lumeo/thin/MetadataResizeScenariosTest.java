@@ -20,9 +20,9 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/// What the field's suites for dm-thin try with metadata that grows, and with metadata that is used
-/// up. The kernel aborts to read-only when it is; here nothing is lost, reads and overwrites go on,
-/// and growing is all it takes.
+/// The standard dm-thin test scenarios for extending and exhausting metadata. The kernel aborts to
+/// read-only mode on exhaustion; Lumeo loses nothing, keeps serving reads and overwrites, and needs
+/// only an extension.
 class MetadataResizeScenariosTest {
   private static final long SMALL = 64 * 4096;
 
@@ -102,15 +102,15 @@ class MetadataResizeScenariosTest {
     }
   }
 
-  /// Writes to far distant blocks, so that the tree grows, until there is no room. Returns how many
-  /// writes succeeded.
+  /// Writes to distant blocks to grow the tree until the metadata is full. Returns the number of
+  /// successful writes.
   private static long exhaust(ThinDevice device) throws IOException {
     for (long i = 0; i < 400; i++) {
       for (int j = 0; j < 100; j++) {
         try {
           device.write((i * 100 + j) * BLOCK, bytes(1, 512));
         } catch (StorageException.OutOfSpace full) {
-          assertThat(full).hasMessageContaining("not enough free metadata blocks");
+          assertThat(full).hasMessageContaining("not have enough free metadata blocks");
           return i;
         }
       }
@@ -173,8 +173,8 @@ class MetadataResizeScenariosTest {
     }
   }
 
-  /// A data device of so many bitmaps that freeing anywhere in it could change more metadata blocks
-  /// than are free: nobody knows before in how few of them a device lies.
+  /// A data device with so many bitmaps that a deletion could modify more metadata blocks than are
+  /// free. The estimate cannot know how few of them a device uses.
   private static final long WIDE = 32L << 20;
 
   private static ScenarioPool wideAndFull(int blocks) throws IOException {
@@ -198,7 +198,7 @@ class MetadataResizeScenariosTest {
       try {
         pool.createThin(new ThinId(id));
       } catch (StorageException.OutOfSpace full) {
-        assertThat(full).hasMessageContaining("not enough free metadata blocks");
+        assertThat(full).hasMessageContaining("not have enough free metadata blocks");
         return;
       }
     }
@@ -301,8 +301,8 @@ class MetadataResizeScenariosTest {
     }
   }
 
-  /// Between the commit of a change that lacked room and its second try, others use up what the
-  /// commit brought; most of it comes back with the next.
+  /// Between an update's commit and its retry, other threads consume the freed space. The next
+  /// commit frees most of it again.
   @Test
   void aChangeIsNotRefusedWhileOneMoreCommitBringsRoom() throws IOException {
     try (var scenario = new ScenarioPool(1 << 20, 4_096, BLOCK, PoolOptions.DEFAULT)) {
@@ -342,7 +342,7 @@ class MetadataResizeScenariosTest {
     }
   }
 
-  /// Nearly as many snapshots of device 0 as there is room for in one transaction.
+  /// Returns nearly as many snapshots of device 0 as fit in one transaction.
   private static List<Pool.SnapshotPair> mostSnapshots(Pool pool) {
     var pairs = new ArrayList<Pool.SnapshotPair>();
     do {
@@ -386,8 +386,7 @@ class MetadataResizeScenariosTest {
     }
   }
 
-  /// Whatever is done when metadata is short, the pool says that there is no room before it starts;
-  /// it never breaks off halfway.
+  /// With low metadata space, every operation is rejected before it starts and never fails midway.
   @SeededTest(seeds = 20)
   void noChangeBreaksOffHalfwayWhateverIsDoneWithTinyMetadata(Random random) throws IOException {
     long blocks = 64L + random.nextInt(100);

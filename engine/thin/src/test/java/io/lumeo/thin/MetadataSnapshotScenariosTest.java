@@ -23,7 +23,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/// What the field's suites for dm-thin try with the held root, the metadata snapshot.
+/// The standard dm-thin test scenarios for the metadata snapshot (held root).
 class MetadataSnapshotScenariosTest {
 
   @Test
@@ -97,7 +97,7 @@ class MetadataSnapshotScenariosTest {
     }
   }
 
-  /// What was held is what was there, whatever is written in the very transaction that holds it.
+  /// The snapshot is unaffected even by writes in the transaction that creates it.
   @SeededTest(seeds = 10)
   @DisplayName("dump from it under I/O")
   void theHeldTreesNeverChange(Random random) throws IOException {

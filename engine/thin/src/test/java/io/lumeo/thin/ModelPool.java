@@ -16,10 +16,11 @@ import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
 
-/// A pool beside a naive model of it: each device an array with one number per 4 KiB page. Random
-/// operations are done to both; what the pool must say, and after a crash may say, the model knows.
+/// A pool paired with a naive model in which each device is an array with one number per 4 KiB
+/// page. Random operations are applied to both. The model knows the required content, and the
+/// permitted content after a crash.
 ///
-/// The pages lie side by side, or spread out so that few of them need many mappings.
+/// The pages are contiguous, or spread out so that few pages need many mappings.
 public final class ModelPool {
   static final int PAGE = 4096;
   private static final int PAGES = 96;
@@ -40,8 +41,8 @@ public final class ModelPool {
   /// The sets of devices there were since the last durable moment.
   private final List<Set<ThinId>> possibleDevices = new ArrayList<>();
 
-  /// The content of devices that were never written since they were made: snapshots have to be
-  /// identical to the bit.
+  /// The content of devices that were never written after creation: snapshots must be
+  /// bit-identical.
   private final Map<ThinId, long[]> untouched = new HashMap<>();
 
   private final Map<ThinId, ThinDevice> open = new HashMap<>();
@@ -49,19 +50,19 @@ public final class ModelPool {
   private int nextId;
   private long nextValue = 1;
 
-  /// What is kept of the pool beside its devices.
+  /// The pool's persistent state other than its devices.
   private record Facts(long transactionId, boolean held, long dataBlocks, long metadataBlocks) {}
 
   private Facts facts;
 
-  /// The facts there were since the last durable moment.
+  /// The attribute values since the last durable point.
   private final Set<Facts> possibleFacts = new HashSet<>();
 
   public ModelPool(Random random, Pool pool) {
     this(random, pool, PAGES, PAGE);
   }
 
-  /// Devices of so many pages, `strideBytes` from the start of one to the start of the next.
+  /// `strideBytes` is the distance between the starts of consecutive pages.
   ModelPool(Random random, Pool pool, int pages, long strideBytes) {
     this.random = random;
     this.pool = pool;
@@ -85,7 +86,7 @@ public final class ModelPool {
     return devices;
   }
 
-  /// Goes on with the same pool opened again.
+  /// Continues with the reopened pool.
   public void reopened(Pool again) {
     open.clear();
     pool = again;
@@ -245,7 +246,7 @@ public final class ModelPool {
     }
   }
 
-  /// Notes that these pages are durable, and with them the device; of others nothing is promised.
+  /// Records that these pages and their device are durable; other pages need not be.
   private void writtenThrough(ThinId id, int first, int length) {
     possibleDevices.removeIf(ids -> !ids.contains(id));
     for (int page = first; page < first + length; page++) {
@@ -367,7 +368,7 @@ public final class ModelPool {
     checkDevice(id, devices.get(id), "read of " + id);
   }
 
-  /// Everything the pool says is what the model says.
+  /// Asserts that the pool matches the model.
   public void checkAll() throws IOException {
     assertThat(factsOf(pool)).isEqualTo(facts);
     assertThat(pool.devices().stream().map(DeviceDetails::id))
@@ -407,8 +408,8 @@ public final class ModelPool {
     return bytes;
   }
 
-  /// What was found after a crash is something that may be found, sector by sector. Changes nothing
-  /// of the model, so that many crashes can be looked at from one moment.
+  /// Asserts, sector by sector, that the state after a crash is permitted. Does not change the
+  /// model, so many crashes can be checked from one point.
   public void checkAfterCrash(Pool found) throws IOException {
     assertThat(possibleFacts).contains(factsOf(found));
     var ids = new HashSet<ThinId>();
@@ -436,8 +437,9 @@ public final class ModelPool {
     }
   }
 
-  /// Where the first number follows that is not the one at `at`, or `end`. The bytes are compared
-  /// with themselves, one number further on: nearly all the time of a crash test goes here.
+  /// Returns the offset of the first number that differs from the one at `at`, or `end`. Compares
+  /// the bytes with a shifted view of themselves, because this dominates the run time of crash
+  /// tests.
   private static long nextOther(MemorySegment bytes, long at, long end) {
     long same = MemorySegment.mismatch(bytes, at, end - 8, bytes, at + 8, end);
     return same < 0 ? end : at + 8 + same / 8 * 8;

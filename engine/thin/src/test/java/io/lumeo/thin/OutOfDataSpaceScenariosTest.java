@@ -25,18 +25,18 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/// What the field's suites for dm-thin try with pools that run out of data space and grow; quotas,
-/// the low-water mark and growth by itself.
+/// The standard dm-thin test scenarios for running out of data space and extending it, plus quotas,
+/// the low-water mark and auto-extension.
 class OutOfDataSpaceScenariosTest {
 
-  /// A full pool with a device of its own that has it all.
+  /// Fills the pool with one device.
   private static ThinDevice fill(ScenarioPool scenario, int blocks) throws IOException {
     var filler = scenario.create(0, blocks);
     filler.write(0, bytes(1, (long) blocks * BLOCK));
     return filler;
   }
 
-  /// A write that waits for space; returns when the pool says so.
+  /// Starts a write and returns once it is waiting for space.
   private static Background waitingWrite(ScenarioPool scenario, ThinDevice device) {
     return waitingWrite(scenario, device, 0);
   }
@@ -99,8 +99,8 @@ class OutOfDataSpaceScenariosTest {
     }
   }
 
-  /// Between the commit of a write that found no space and its look at what is free, others use
-  /// what the commit brought and free as much again.
+  /// Between a write's commit and its free space check, other threads consume the freed space and
+  /// free as much again.
   @Test
   void aWriteIsNotRefusedWhileOneMoreCommitBringsSpace() throws IOException {
     var options = PoolOptions.DEFAULT.withErrorIfNoSpace(true);
@@ -232,7 +232,7 @@ class OutOfDataSpaceScenariosTest {
       var device = scenario.create(1, 8);
       try (var writer = waitingWrite(scenario, device)) {
         filler.discard(3 * BLOCK, BLOCK);
-        // The commit that frees the block is asked for at once.
+        // The commit that frees the block is scheduled immediately.
         scenario.clock.advance(Duration.ZERO);
         writer.join();
       }
@@ -581,7 +581,7 @@ class OutOfDataSpaceScenariosTest {
     try (var scenario = new ScenarioPool(4, options)) {
       var device = scenario.create(0, 32);
       device.write(0, bytes(1, 4 * BLOCK));
-      // The metadata of so many blocks has no room.
+      // The metadata is too small for this many blocks.
       scenario.pool().setOptions(options.withAutoExtension(new AutoExtension(1L << 50, 1L << 62)));
       assertThatThrownBy(() -> device.write(4 * BLOCK, bytes(1, 1)))
           .isInstanceOf(StorageException.OutOfSpace.class);
@@ -592,8 +592,8 @@ class OutOfDataSpaceScenariosTest {
     }
   }
 
-  /// Who waits looks at every commit and discard: growing is not tried, nor its failure told, each
-  /// time.
+  /// Waiters recheck after every commit and discard, which must not retry or report the extension
+  /// each time.
   @Test
   void growthByItselfThatFailsIsToldOnceAndTriedAgainEverLater() throws IOException {
     var options =
@@ -632,7 +632,7 @@ class OutOfDataSpaceScenariosTest {
     }
   }
 
-  /// Making a file longer is a matter for its disk.
+  /// Extending a file waits for its disk.
   @Test
   void firstWritesAndCommitsGoOnWhileThePoolGrowsByItself() throws IOException {
     var options =
@@ -666,7 +666,7 @@ class OutOfDataSpaceScenariosTest {
     }
   }
 
-  /// All who find no space wait for one step, and nobody else for it.
+  /// All writers without space wait for one extension; other I/O does not.
   @Test
   void writersThatFindNoSpaceShareOneStepOfGrowth() throws IOException {
     var options = PoolOptions.DEFAULT.withAutoExtension(new AutoExtension(8 * BLOCK, 32 * BLOCK));

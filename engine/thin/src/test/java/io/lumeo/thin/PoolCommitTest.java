@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// What goes on beside what: commits, provisioning, overwrites, reads, closing.
+/// Tests the concurrency of commits, provisioning, overwrites, reads and closing.
 class PoolCommitTest {
   private static final long LARGE_METADATA_BYTES = 96L << 20;
 
@@ -33,7 +33,7 @@ class PoolCommitTest {
     return scenario.pool().metadata().dirtyBlockCount();
   }
 
-  /// The clock stands still, as if commits by the clock took for ever.
+  /// The clock is frozen, as if scheduled commits never finished.
   @Test
   void whoChangesMoreWaitsForACommitWhenMemoryIsFullOfChanges() throws IOException {
     try (var scenario = new ScenarioPool(LARGE_METADATA_BYTES, 8, BLOCK, PoolOptions.DEFAULT)) {
@@ -46,7 +46,8 @@ class PoolCommitTest {
     }
   }
 
-  /// No memory left, say: what was sealed is in no later commit, and nobody may be told so.
+  /// For example an OutOfMemoryError: the sealed changes are in no later commit, so none may report
+  /// them durable.
   @Test
   void anErrorInTheMiddleOfACommitIsNotForgottenByTheNext() throws IOException {
     for (var operation : new Operation[] {Operation.FLUSH, Operation.WRITE}) {
@@ -101,8 +102,7 @@ class PoolCommitTest {
       device.write(0, bytes(1, BLOCK));
       try (var first = Background.run(device::flush)) {
         gate.awaitArrival();
-        // The first commit is on its way without what these write; they need a second, and one is
-        // enough for all of them.
+        // The running commit lacks these writes. They need a second commit, which they all share.
         var others = new ArrayList<Background>();
         for (int i = 1; i <= 16; i++) {
           long offset = (long) i * BLOCK;
@@ -181,7 +181,7 @@ class PoolCommitTest {
     }
   }
 
-  /// Whoever is answered first writes and flushes again at once, and that commit does not end.
+  /// The first caller released writes and flushes again immediately, and that commit blocks.
   @Test
   void whoseWritesAreDurableWaitsForNoLaterCommit() throws Exception {
     try (var scenario = new ScenarioPool(64)) {
@@ -208,7 +208,7 @@ class PoolCommitTest {
         awaitBlocked(writers.getLast());
       }
       first.open();
-      answered.await(); // or the third gate loses patience, which fails its writer
+      answered.await(); // otherwise the third gate times out and fails its writer
       third.open();
       for (var writer : writers) {
         writer.join();
@@ -238,7 +238,7 @@ class PoolCommitTest {
     }
   }
 
-  /// The first flush meets the first of these, the second the second, and so on.
+  /// Applies the n-th argument to the n-th flush.
   private static Fault flushesMeet(Fault... faults) {
     var left = new ConcurrentLinkedQueue<>(List.of(faults));
     return (operation, offset, length) -> {
@@ -248,8 +248,8 @@ class PoolCommitTest {
     };
   }
 
-  /// Whoever closes a pool closes its devices next. Its own commit is over and the blocks that it
-  /// freed are being punched, when another begins.
+  /// The caller closes the devices right after the pool. Here another commit starts while the final
+  /// commit's freed blocks are being punched.
   @Test
   void closingWaitsForACommitThatBeganMeanwhile() throws IOException {
     try (var scenario = new ScenarioPool(64)) {
@@ -326,7 +326,7 @@ class PoolCommitTest {
       }
       scenario.reopen(options);
       var device = scenario.device(0, 2048);
-      // What the reads below need is in memory; what the creation needs is not.
+      // The metadata for the reads below is cached; that for the creation is not.
       assertHolds(device, 0, 512, 1);
       var gate = new Gate(Operation.READ);
       scenario.metadata.inject(gate);
@@ -406,7 +406,7 @@ class PoolCommitTest {
     }
     for (int seconds : new int[] {0, 301}) {
       assertThatThrownBy(() -> options.withCommitPeriod(Duration.ofSeconds(seconds)))
-          .hasMessageContaining("give 1 to 300");
+          .hasMessageContaining("expected 1 to 300");
     }
   }
 

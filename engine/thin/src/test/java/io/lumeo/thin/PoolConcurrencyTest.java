@@ -149,7 +149,7 @@ class PoolConcurrencyTest {
     }
   }
 
-  /// Does to the pool what an administrator does while it is in use, with ids from `firstId` on.
+  /// Runs administrative operations on the live pool, with ids starting at `firstId`.
   private record Keeper(Pool pool, int firstId, Random random, AtomicBoolean stop) {
     Keeper(Pool pool, int firstId, long seed, AtomicBoolean stop) {
       this(pool, firstId, new Random(seed), stop);
@@ -181,7 +181,7 @@ class PoolConcurrencyTest {
       }
     }
 
-    /// A device that is made to be one or the other, again and again.
+    /// Repeatedly rolls a device back to one source or the other.
     void rollsBack() throws IOException {
       var own = new ThinId(firstId);
       pool.createThin(own);

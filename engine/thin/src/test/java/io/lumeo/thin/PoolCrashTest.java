@@ -16,10 +16,10 @@ import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
-/// Cuts the power at every flush of the disks and at many operations between, under random
-/// histories of writes, discards, snapshots, deletions, roll-backs, messages, metadata snapshots
-/// and extensions. Each time the pool opens again, is sound, has everything that was flushed, and
-/// its snapshots are identical to the bit; now and then it is then written on.
+/// Simulates a power failure at every flush and at many other operations, under random histories of
+/// writes, discards, snapshots, deletions, rollbacks, messages, metadata snapshots and extensions.
+/// Each time, the pool must reopen with consistent metadata, all flushed data and bit-identical
+/// snapshots. Some recovered pools are then written further.
 @Order(1)
 @Execution(ExecutionMode.CONCURRENT)
 class PoolCrashTest {
@@ -30,7 +30,7 @@ class PoolCrashTest {
   private static final int DEEP_HISTORIES = 1;
   private static final int CUT_HISTORIES = 1;
 
-  /// Of so many pools that a crash left, one is used further.
+  /// The interval at which recovered pools are used further.
   private static final int GO_ON_EVERY = 20;
 
   private static final AtomicInteger CRASH_POINTS = new AtomicInteger();
@@ -59,8 +59,8 @@ class PoolCrashTest {
     history.run(50, 1, 3);
   }
 
-  /// A pool on two disks beside a model. Before each operation of a disk it is looked at what a
-  /// crash would leave of both.
+  /// A pool on two disks, paired with a model. Checks the crash state of both before each disk
+  /// operation.
   private static final class History {
     private final Random random;
     private final CrashingDisk metadata;
@@ -78,14 +78,14 @@ class PoolCrashTest {
       model = new ModelPool(random, pool, pages, strideBytes);
     }
 
-    /// Goes some steps without crashes.
+    /// Runs some steps without crashes.
     void grow(int steps) throws IOException {
       for (int step = 0; step < steps; step++) {
         model.step();
       }
     }
 
-    /// Crashes at every flush, and at each so-manieth of the other operations.
+    /// Crashes at every flush and at every n-th other operation.
     void run(int steps, int crashesAtEach, int each) throws IOException {
       var others = new AtomicInteger();
       Fault powerCuts =
@@ -130,7 +130,7 @@ class PoolCrashTest {
     }
   }
 
-  /// What was found is not only right to be read: it takes what comes next, and is sound after it.
+  /// Checks that the recovered pool also accepts further operations and stays consistent.
   private static void goOn(Pool found, CrashingDisk metadata, CrashingDisk data)
       throws IOException {
     found.extendMetadata(metadata.sizeBytes() + METADATA_BYTES);
@@ -156,7 +156,7 @@ class PoolCrashTest {
     }
   }
 
-  /// The same with the power really gone, so that the pool meets the failures of what it does next.
+  /// Really cuts the power, so that the pool's later I/O fails.
   @SeededTest(seeds = CUT_HISTORIES)
   void aPoolWhosePowerIsCutFailsAndHarmsNothing(Random random) throws IOException {
     long seed = random.nextLong();
@@ -167,8 +167,8 @@ class PoolCrashTest {
     HISTORIES.incrementAndGet();
   }
 
-  /// Runs the history until the power is cut, and looks at what is left. Returns the number of
-  /// operations of the disks.
+  /// Runs the history until the power fails, and checks the result. Returns the number of disk
+  /// operations.
   private static long run(long seed, long cutAt) throws IOException {
     var power = new PowerSupply();
     var metadata = new CrashingDisk(METADATA_BYTES, power);

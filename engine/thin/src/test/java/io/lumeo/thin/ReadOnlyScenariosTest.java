@@ -15,7 +15,7 @@ import java.time.Duration;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/// What the field's suites for dm-thin try with read-only pools.
+/// The standard dm-thin test scenarios for read-only pools.
 class ReadOnlyScenariosTest {
   private static final PoolOptions READ_ONLY = PoolOptions.DEFAULT.withReadOnly(true);
 

@@ -22,18 +22,19 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
-/// Metadata that the tools wrote is ours to use, and what we dump is theirs to restore.
+/// Tests that Lumeo can use metadata written by the upstream tools, and that they can restore
+/// Lumeo's dumps.
 @Execution(ExecutionMode.CONCURRENT)
 class RestoredMetadataIT {
   private static final long METADATA_BYTES = 2L << 20;
 
-  /// A dump spells out what was shared, so what is restored from it is larger.
+  /// A dump expands shared mappings, so the restored metadata is larger.
   private static final long RESTORED_BYTES = 16L << 20;
 
   private static final long BLOCK_BYTES = 64 << 10;
   private static final PoolOptions OPTIONS = PoolOptions.DEFAULT.withZeroNewBlocks(false);
 
-  /// Device 1 and its snapshots 2 and 3 share what `<def>` says.
+  /// Device 1 and its snapshots 2 and 3 share the mappings in `<def>`.
   private static final String SHARED =
       """
       <superblock uuid="" time="2" transaction="3" version="2" data_block_size="128" nr_data_blocks="1000">

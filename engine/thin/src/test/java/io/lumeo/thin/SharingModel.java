@@ -19,16 +19,16 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// A pool beside a naive model of what its metadata must say: for each device, which virtual blocks
-/// are mapped, and for each of them a number that says whose data it is. Two devices must map a
-/// block to the same data block exactly when the numbers are equal.
+/// A pool paired with a naive model of its metadata: each device's mapped virtual blocks, each with
+/// a content id. Two devices must map a block to the same data block if and only if the ids are
+/// equal.
 public final class SharingModel {
   static final long BLOCK_BYTES = 64 << 10;
 
   private static final long MAX_METADATA_BYTES = 6L << 20;
 
-  /// Free metadata blocks below which the model makes room, since running out in the middle of a
-  /// change ends writing, as with the kernel.
+  /// The free metadata blocks below which the model frees space, because running out in the middle
+  /// of an update ends writing, as with the kernel.
   private static final long ENOUGH_METADATA_BLOCKS = 250;
 
   private static final long MAX_DATA_BLOCKS = 40_000;
@@ -55,7 +55,7 @@ public final class SharingModel {
     }
   }
 
-  /// What a metadata snapshot must say, however the pool goes on.
+  /// The expected content of a metadata snapshot, regardless of later changes.
   private record Held(SortedMap<ThinId, Device> devices, int time, long transactionId) {}
 
   final List<String> log = new ArrayList<>();
@@ -216,7 +216,7 @@ public final class SharingModel {
     devices.get(id).content().subMap(first, first + length).clear();
   }
 
-  /// What a device loses that becomes smaller is given back, and is a hole if it grows again.
+  /// A shrink frees the tail, which is a hole if the device grows again.
   private void resize() throws IOException {
     var id = any();
     int blocks = 1 + random.nextInt(deviceBlocks);
@@ -321,7 +321,7 @@ public final class SharingModel {
     return copy;
   }
 
-  /// Any number of 64 bits, which has no sign.
+  /// Sets an arbitrary unsigned 64-bit id.
   private void setTransactionId() throws IOException {
     long next = random.nextBoolean() ? transactionId + 1 : random.nextLong();
     log.add("transaction id " + Long.toUnsignedString(next));
@@ -336,7 +336,7 @@ public final class SharingModel {
     pool = openPool();
   }
 
-  /// The process dies: what was not committed is gone.
+  /// Simulates a process crash, which loses uncommitted changes.
   private void loseUncommitted() throws IOException {
     pool.commit();
     var committed = copyOf(devices);
@@ -360,7 +360,7 @@ public final class SharingModel {
     pool.close();
   }
 
-  /// What a dump of the committed metadata must be.
+  /// Checks a dump of the committed metadata.
   void check(ThinDump dump) {
     assertThat(dump.time()).as("time").isEqualTo(time);
     assertThat(dump.transactionId()).as("transaction id").isEqualTo(transactionId);
@@ -374,7 +374,7 @@ public final class SharingModel {
         .isBetween(expected, isHeld() ? Long.MAX_VALUE : expected);
   }
 
-  /// What the pool tells of two devices must be where their content differs.
+  /// Checks that the reported delta of two devices matches their content.
   void checkChanges() throws IOException {
     if (devices.isEmpty()) {
       return;
@@ -411,7 +411,7 @@ public final class SharingModel {
     return held != null;
   }
 
-  /// What a dump of the metadata snapshot must be: the pool as it was when that was taken.
+  /// Checks that a dump of the metadata snapshot matches the pool when it was taken.
   void checkHeld(ThinDump dump) {
     var expected = Objects.requireNonNull(held);
     assertThat(dump.time()).as("time held").isEqualTo(expected.time());
@@ -467,8 +467,8 @@ public final class SharingModel {
     }
   }
 
-  /// The kernel takes a block for shared when its mapping is older than the device's snapshot time:
-  /// so must it be for every block that is.
+  /// The kernel treats a block as shared if its mapping is older than the device's snapshot time,
+  /// so that must hold for every shared block.
   private static void checkKernelSeesSharing(ThinDump dump) {
     var users = new HashMap<Long, Integer>();
     int latest = 0;

@@ -4,7 +4,7 @@ import io.lumeo.testing.SimulatedClock;
 import java.time.Duration;
 import java.time.Instant;
 
-/// A pool's time in tests: stands still until it is advanced.
+/// A pool clock for tests that advances only on request.
 public record SimulatedPoolClock(SimulatedClock time) implements PoolClock {
   public SimulatedPoolClock() {
     this(new SimulatedClock());

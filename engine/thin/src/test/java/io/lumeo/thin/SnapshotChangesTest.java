@@ -28,8 +28,8 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// What is told of two snapshots is enough to make a copy of the one out of a copy of the other,
-/// and costs what their difference does.
+/// Tests that a delta turns a copy of one snapshot into the other, at a cost proportional to the
+/// difference.
 class SnapshotChangesTest {
   private static final long MIB = 1 << 20;
 
@@ -37,14 +37,14 @@ class SnapshotChangesTest {
 
   private record Found(long offset, long length, ExtentState state) {}
 
-  /// A snapshot, and a copy of what it holds.
+  /// A snapshot and a copy of its content.
   private record Copied(ThinDevice snapshot, byte[] content) {}
 
-  // What has to be carried
+  // Correctness
 
   @SeededTest(seeds = 12)
   void aCopyOfOneSnapshotBecomesACopyOfAnotherByWhatIsToldAlone(Random random) throws IOException {
-    // What was never written reads as whatever the data block held before.
+    // Unwritten bytes read as the data block's previous content.
     var options = PoolOptions.DEFAULT.withZeroNewBlocks(random.nextBoolean());
     int originBytes = random.nextBoolean() ? 0 : 1 + random.nextInt(8 * BLOCK);
     try (var scenario = new ScenarioPool(400, options);
@@ -96,7 +96,7 @@ class SnapshotChangesTest {
     }
   }
 
-  /// Reads only what is told, in pieces.
+  /// Reads only the reported extents, in pieces.
   private static byte[] carry(@Nullable Copied base, ThinDevice snapshot, Random random)
       throws IOException {
     var size = (int) snapshot.sizeBytes();
@@ -133,7 +133,7 @@ class SnapshotChangesTest {
     return found;
   }
 
-  // What it costs
+  // Cost
 
   /// Snapshots of 2.5 GiB, between which one block was written and one was discarded.
   @Test
@@ -161,7 +161,7 @@ class SnapshotChangesTest {
                 new Found(30_000L * BLOCK, BLOCK, ExtentState.HOLE));
 
         scenario.metadata.inject(Fault.NONE);
-        // Of each tree the way to its first leaf, which tells how deep it is, and to two others.
+        // For each tree: the path to its first leaf, to find its height, and to two others.
         assertThat(traffic.bytes(Operation.READ) / Superblock.BLOCK_BYTES).isLessThanOrEqualTo(14);
       }
     }
@@ -181,7 +181,7 @@ class SnapshotChangesTest {
       volumes.createSnapshot("o", "over", Set.of());
 
       assertRefused(volumes, "v", null, "take a snapshot of it");
-      assertRefused(volumes, "s", "v", "'v' is no snapshot");
+      assertRefused(volumes, "s", "v", "'v' is not a snapshot");
       assertRefused(volumes, "s", "o", "different external origins");
       volumes.changes(
           "o",

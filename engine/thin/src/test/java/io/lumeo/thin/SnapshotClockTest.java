@@ -58,14 +58,14 @@ public class SnapshotClockTest {
     }
   }
 
-  /// As if so many snapshots had been made in a pool that nobody has open.
+  /// Sets the snapshot clock of a closed pool.
   public static void setClock(PoolFiles files, int time) throws IOException {
     try (var metadata = FileDevice.open(files.metadata(), FileDevice.Access.READ_WRITE)) {
       setClock(metadata, time);
     }
   }
 
-  /// As if so many snapshots had been made.
+  /// Sets the snapshot clock.
   private static void setClock(BlockDevice metadata, int time) throws IOException {
     var superblock = MemorySegment.ofArray(new byte[4096]);
     metadata.read(0, superblock);

@@ -22,8 +22,8 @@ import java.util.Random;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/// What the field's suites for dm-thin try with snapshots, and what Lumeo does better: n snapshots
-/// cost n copies.
+/// The standard dm-thin test scenarios for snapshots, plus Lumeo's improvement: n snapshots cost n
+/// copies.
 class SnapshotScenariosTest {
 
   @Test
@@ -277,8 +277,9 @@ class SnapshotScenariosTest {
     assertThat(copies(5, true)).isEqualTo(5);
   }
 
-  /// The last who has the block may only overwrite it in place once the others have durably left
-  /// it: after a crash they would be back. So without a commit between them it costs one copy more.
+  /// The block's last owner may overwrite it in place only after the others have durably unshared
+  /// it, because a crash would restore their references. Without a commit in between, it costs one
+  /// more copy.
   @Test
   void withinOneTransactionNSnapshotsCostOneCopyMore() throws IOException {
     assertThat(copies(5, false)).isEqualTo(6);

@@ -12,9 +12,8 @@ import java.io.IOException;
 import java.util.ArrayList;
 import org.junit.jupiter.api.Test;
 
-/// A snapshot takes the same work whatever its origin maps and however many snapshots there are:
-/// the blocks it has read and written are counted, up to the depth of the trees that hold the
-/// devices.
+/// Tests that the metadata I/O of a snapshot is independent of the origin's size and of the
+/// snapshot count, apart from the depth of the device trees.
 class SnapshotWorkTest {
   private static final int FEW = 10;
   private static final int MANY = 40_000;
@@ -42,8 +41,7 @@ class SnapshotWorkTest {
     assertThat(workOfASnapshot(MANY, SNAPSHOTS)).isEqualTo(many);
   }
 
-  /// The work of one more snapshot of a device, in a pool that was just opened: nothing but what
-  /// opening reads is in memory.
+  /// Measures one more snapshot in a freshly opened pool, with a cold cache.
   private static Work workOfASnapshot(int mappedBlocks, int snapshots) throws IOException {
     try (var scenario = new ScenarioPool(32L << 20, 50_000, BLOCK, PoolOptions.DEFAULT)) {
       try (var device = scenario.create(0, mappedBlocks)) {

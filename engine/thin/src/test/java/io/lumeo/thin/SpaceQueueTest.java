@@ -10,7 +10,7 @@ import io.lumeo.thin.repair.ScenarioPool;
 import java.io.IOException;
 import org.junit.jupiter.api.Test;
 
-/// Who waits for data while another finds that there is no metadata either.
+/// Tests a writer that waits for data space while another runs out of metadata space.
 class SpaceQueueTest {
 
   @Test

@@ -6,8 +6,7 @@ import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
 class SystemPoolClockTest {
-  /// As a pool is told to wait for space that is to wait for ever, and does not know that 0 means
-  /// it.
+  /// A user may set a huge no-space timeout, not knowing that 0 means unlimited.
   @Test
   void aWaitOfAnyLengthCanBegin() {
     assertThatCode(() ->

@@ -13,8 +13,8 @@ import java.util.NavigableMap;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/// What the XML of `thin_dump` says, whoever wrote it: shared parts (`<def>`, `<ref>`) and ranges
-/// are spelled out, so that two dumps of one content are equal.
+/// A parsed `thin_dump` XML document. Shared parts (`<def>`, `<ref>`) and ranges are expanded, so
+/// two dumps of the same content are equal.
 public record ThinDump(
     long time,
     long transactionId,

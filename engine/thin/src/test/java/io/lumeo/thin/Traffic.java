@@ -4,7 +4,7 @@ import io.lumeo.testing.Fault;
 import java.util.EnumMap;
 import java.util.Map;
 
-/// Counts what a disk is asked to do; put in with `disk.inject`.
+/// Counts a disk's operations. Install it with `disk.inject`.
 public final class Traffic implements Fault {
   private final Map<Operation, Long> operations = new EnumMap<>(Operation.class);
   private final Map<Operation, Long> bytes = new EnumMap<>(Operation.class);

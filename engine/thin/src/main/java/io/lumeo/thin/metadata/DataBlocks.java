@@ -3,7 +3,7 @@ package io.lumeo.thin.metadata;
 import io.lumeo.block.BlockDevice;
 import io.lumeo.block.StorageException;
 
-/// The rules for the size of a data block and the arithmetic on it.
+/// Validates and converts data block sizes.
 public final class DataBlocks {
   static final int MIN_SECTORS = 128;
   public static final int MAX_SECTORS = 2_097_152;
@@ -21,7 +21,7 @@ public final class DataBlocks {
     long sectors = dataBlockBytes / BlockDevice.SECTOR_BYTES;
     if (dataBlockBytes % BlockDevice.SECTOR_BYTES != 0 || !isValidSectors(sectors)) {
       throw new StorageException.InvalidArgument(
-          "a data block of %d bytes is not possible; choose 64 KiB to 1 GiB in steps of 64 KiB"
+          "invalid data block size of %d bytes: expected 64 KiB to 1 GiB in steps of 64 KiB"
               .formatted(dataBlockBytes));
     }
     return (int) sectors;

@@ -7,13 +7,13 @@ import io.lumeo.thin.ThinId;
 import java.util.concurrent.locks.StampedLock;
 import org.jspecify.annotations.Nullable;
 
-/// One thin device in memory, while somebody has it open or the running transaction has changed it.
+/// The in-memory state of a thin device that is open or was modified by the running transaction.
 /// Idle devices have none.
 ///
-/// Invariants: everything but [#openCount] and the settings changes only under the pool's metadata
-/// lock; [#root] and the nodes below it that belong to this device alone change only while [#tree]
-/// is also held for writing. A node that another device can reach is never changed in place, so
-/// whoever reads this device's tree has to validate against this lock alone.
+/// Invariants: everything except [#openCount] and the settings changes only under the pool's
+/// metadata lock. [#root] and the unshared nodes below it change only while [#tree] is also
+/// write-locked. A node that another device can reach is never modified in place, so readers of
+/// this device's tree need to validate against this lock only.
 public final class DeviceState {
   public final ThinId id;
   public final StampedLock tree = new StampedLock();
@@ -24,23 +24,23 @@ public final class DeviceState {
   public volatile long mappedBlocks;
   public volatile int snapshotTime;
 
-  /// Whether the running transaction has changed this device; its path in the top-level tree is
-  /// exclusive since then, and what the tree says of it out of date.
+  /// Whether the running transaction has modified this device. If so, its path in the top-level
+  /// tree is unshared, and its entry there is stale.
   public boolean changed;
 
-  /// How many handles are open; guarded by the metadata lock.
+  /// The number of open handles. Guarded by the metadata lock.
   public int openCount;
 
-  /// Whether it is being deleted in steps; guarded by the metadata lock.
+  /// Whether an incremental deletion is running. Guarded by the metadata lock.
   public boolean condemned;
 
-  /// How many blocks are set aside for holes of this device; guarded by the metadata lock.
+  /// The number of blocks reserved for holes of this device. Guarded by the metadata lock.
   public long reservedBlocks;
 
   public volatile long sizeBytes;
 
-  /// The shrink that is under way, if it is still in force: whoever changes the size or the content
-  /// meanwhile takes it away. Set with all stripes held.
+  /// The shrink in progress, if any. A concurrent change of the size or content clears it. Set with
+  /// all stripe locks held.
   public volatile @Nullable Shrink shrink;
 
   public volatile long quotaBlocks = Long.MAX_VALUE;
@@ -58,8 +58,8 @@ public final class DeviceState {
     this.snapshotTime = details.snapshotTime();
   }
 
-  /// Makes the device smaller. The caller holds all stripes. A shrink that was under way leaves to
-  /// this one what it has not given back.
+  /// Starts a shrink. The caller holds all stripe locks. It inherits the range that a superseded
+  /// shrink has not yet freed.
   public Shrink shrink(long newSizeBytes) {
     var underWay = shrink;
     var begun = new Shrink(underWay == null ? sizeBytes : underWay.fromBytes);
@@ -68,16 +68,16 @@ public final class DeviceState {
     return begun;
   }
 
-  /// Makes the device larger or smaller, which ends a shrink.
+  /// Sets the size, superseding any shrink in progress.
   public void resize(long newSizeBytes) {
     sizeBytes = newSizeBytes;
     shrink = null;
   }
 
-  /// What the pool's metadata does not say of a device, and its content goes with.
+  /// The device properties that belong with its content but are not in the pool's metadata.
   public record Settings(long sizeBytes, @Nullable BlockDevice externalOrigin) {}
 
-  /// Takes over other settings and returns those until now. The caller holds the metadata lock.
+  /// Replaces the settings and returns the old ones. The caller holds the metadata lock.
   public Settings exchange(Settings others) {
     var before = new Settings(sizeBytes, externalOrigin);
     resize(others.sizeBytes());
@@ -89,7 +89,8 @@ public final class DeviceState {
     return new DeviceDetails(id, mappedBlocks, transactionId, creationTime, snapshotTime);
   }
 
-  /// The caller holds the metadata lock, so nobody else changes the count.
+  /// Adjusts the mapped block count. The caller holds the metadata lock, so there is no concurrent
+  /// update.
   public void addMapped(long blocks) {
     long before = mappedBlocks;
     mappedBlocks = before + blocks;
@@ -105,7 +106,7 @@ public final class DeviceState {
     }
   }
 
-  /// Goes back to what the last commit says.
+  /// Reverts to the state of the last commit.
   public void reset(DeviceState committed) {
     moveTo(committed.root);
     mappedBlocks = committed.mappedBlocks;

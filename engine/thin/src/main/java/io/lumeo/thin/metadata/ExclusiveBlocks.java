@@ -6,8 +6,8 @@ import io.lumeo.persistentdata.NodeVisitor;
 import io.lumeo.persistentdata.TransactionManager;
 import java.io.IOException;
 
-/// Counts the data blocks that one device alone refers to. A node that is shared is not entered:
-/// nothing below it is exclusive.
+/// Counts the data blocks that only one device references. It skips shared nodes, because nothing
+/// below them is exclusive.
 final class ExclusiveBlocks implements NodeVisitor {
   private final TransactionManager transaction;
   private final DiskSpaceMap dataMap;

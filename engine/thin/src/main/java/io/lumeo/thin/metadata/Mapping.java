@@ -1,14 +1,14 @@
 package io.lumeo.thin.metadata;
 
-/// The value of a mapping: `data_block << 24 | time` in one `long`, as on disk.
+/// Packs and unpacks a block mapping: `data_block << 24 | time` in one `long`, as on disk.
 ///
-/// Kept packed on the path of reads and writes, where an object a look-up would be felt.
+/// Mappings stay packed on the I/O path to avoid an allocation per lookup.
 public final class Mapping {
-  /// What a look-up answers for a hole: no mapping can be negative, since data blocks have 39 bits
-  /// at most here.
+  /// The lookup result for a hole. No mapping is negative, because data block numbers have at most
+  /// 39 bits here.
   public static final long HOLE = -1;
 
-  /// What is answered when it cannot be told without waiting.
+  /// The result of a non-blocking lookup that would have to block.
   public static final long UNKNOWN = -2;
 
   public static final int TIME_BITS = 24;

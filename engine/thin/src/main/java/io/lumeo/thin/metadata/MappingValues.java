@@ -7,8 +7,8 @@ import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteOrder;
 
-/// What a leaf of a mapping tree refers to: data blocks, counted once for each leaf that holds
-/// them. Neighboring blocks are counted in one step, since what was written together lies together.
+/// The value type of mapping trees. A data block has one reference per leaf that maps it. Adjacent
+/// blocks are counted in one step, because data written together is usually contiguous.
 public final class MappingValues implements ValueType {
   private static final ValueLayout.OfLong U64 =
       ValueLayout.JAVA_LONG_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);

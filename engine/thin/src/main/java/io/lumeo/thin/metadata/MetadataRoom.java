@@ -4,16 +4,15 @@ import io.lumeo.persistentdata.DiskSpaceMap;
 import io.lumeo.persistentdata.TransactionManager;
 import io.lumeo.persistentdata.TreeCost;
 
-/// How many metadata blocks must be free before something is changed, so that neither the change
-/// nor the commit after it runs out of them halfway.
+/// Estimates how many metadata blocks must be free so that neither an update nor its commit runs
+/// out midway.
 ///
-/// Each answer is the worst case: every node on the way is shared and has to be copied, every copy
-/// counts up all that it refers to, each of these counts lies in another leaf of an overflow tree,
-/// every node is full and is split, or nearly empty and is merged. It includes what sealing the
-/// running transaction takes with the change in it; so while changes are only made when there is
-/// room for them, there is always room to seal.
+/// Each estimate is the worst case: every node on the path is shared and must be copied, every copy
+/// increments all its targets, each of those counts is in a different leaf of an overflow tree, and
+/// every node is split or merged. It includes the cost of sealing the running transaction, so as
+/// long as each update is checked first, there is always space to seal.
 ///
-/// The longest account of it is in `docs/design/metadata-room.md`.
+/// See `docs/design/metadata-space.md` for the derivation.
 final class MetadataRoom {
   private static final TreeCost MAPPINGS = TreeCost.ofValues(Long.BYTES);
   private static final TreeCost ROOTS = TreeCost.ofValues(Long.BYTES);
@@ -24,15 +23,14 @@ final class MetadataRoom {
   private final long devices;
   private final long changedDevices;
 
-  /// Whether devices can have nodes of mapping trees in common.
+  /// Whether devices may share mapping tree nodes.
   private final boolean shared;
 
   private final boolean held;
 
-  /// @param devices how many there are
-  /// @param changedDevices how many of them the running transaction has changed
-  /// @param held whether a metadata snapshot has the trees of devices and details in common with
-  ///   the pool
+  /// @param devices the number of devices
+  /// @param changedDevices the number modified by the running transaction
+  /// @param held whether a metadata snapshot shares the top-level and details trees
   MetadataRoom(
       TransactionManager transaction,
       DiskSpaceMap dataMap,
@@ -47,7 +45,7 @@ final class MetadataRoom {
     this.held = held;
   }
 
-  /// To map one virtual block, whether it was a hole or is unshared.
+  /// The cost of provisioning or unsharing one virtual block.
   long toMap() {
     long mapped = mostMapped();
     var need = new Need();
@@ -61,7 +59,8 @@ final class MetadataRoom {
     return need.blocks(1);
   }
 
-  /// To add so many devices, empty or as snapshots of so many origins, in one transaction.
+  /// The cost of adding `added` devices, empty or as snapshots of `origins` origins, in one
+  /// transaction.
   long toAddDevices(long added, long origins) {
     long emptyRoot = 1;
     var need = new Need();
@@ -73,7 +72,7 @@ final class MetadataRoom {
     return need.blocks(added + origins);
   }
 
-  /// To make holes of up to `blocks` virtual blocks of a device.
+  /// The cost of unmapping up to `blocks` virtual blocks of a device.
   long toFree(long blocks) {
     return toFree(blocks, shared);
   }
@@ -81,8 +80,8 @@ final class MetadataRoom {
   private long toFree(long blocks, boolean shared) {
     long mapped = mostMapped();
     long levels = MAPPINGS.levels(mapped);
-    // A range goes in passes: whole children from the top down, then along its edges. Each copies
-    // a way, and beside it siblings to merge with.
+    // A range is removed in passes: entire subtrees from the top down, then the edges. Each pass
+    // copies a path and the siblings to merge with.
     long passes = Math.min(blocks, 2 * levels);
     long copies = passes * (2 * levels - 1);
     var need = new Need();
@@ -96,7 +95,7 @@ final class MetadataRoom {
     return need.blocks(1);
   }
 
-  /// To drop a device that maps so many blocks. Nothing of its mapping tree is copied.
+  /// The cost of deleting a device with `mapped` blocks. Its mapping tree is not copied.
   long toDelete(long mapped) {
     var need = new Need();
     need.deviceNodes = ROOTS.toRemove(devices, 1) + DETAILS.toRemove(devices, 1);
@@ -105,13 +104,14 @@ final class MetadataRoom {
     return need.blocks(0);
   }
 
-  /// To unmap a single block, or else to delete a device that maps no more: the least step in which
-  /// space is freed. Counted as if nodes were shared, since what asks may be the first snapshot.
+  /// The cost of the smallest step that frees space: unmapping one block, or deleting a device that
+  /// maps at most one. Assumes shared nodes, because the caller may be creating the first snapshot.
   long toFreeAnything() {
     return Math.max(toFree(1, true), toDelete(1));
   }
 
-  /// To release the metadata snapshot, which may be all that holds any of the data.
+  /// The cost of releasing the metadata snapshot, which may hold the last reference to any data
+  /// block.
   long toReleaseHeld() {
     var need = new Need();
     need.pointersDown = transaction.blockCount();
@@ -119,42 +119,41 @@ final class MetadataRoom {
     return need.blocks(0);
   }
 
-  /// To grow the data device to `blocks`.
+  /// The cost of extending the data device to `blocks`.
   long toExtendData(long blocks) {
     var need = new Need();
     need.nodes = dataMap.blocksToExtend(blocks) + dataMap.blocksToCommit(blocks);
     return need.blocks(0);
   }
 
-  /// How many blocks one device can map, as far as it makes a difference to its tree: the metadata
-  /// holds no more leaves.
+  /// An upper bound on one device's mapped blocks for sizing its tree, limited by the leaves that
+  /// fit in the metadata.
   private long mostMapped() {
     return Math.min(dataMap.allocatedCount(), MAPPINGS.fewestEntries(transaction.blockCount()));
   }
 
-  /// What a change takes, by what it does.
+  /// The cost of an update, by category.
   private final class Need {
-    /// Nodes copied or made of the trees of devices and of details, and all others.
+    /// Nodes copied or created: in the top-level and details trees, and in all others.
     long deviceNodes;
 
     long nodes;
 
-    /// Pointers to metadata blocks and to data blocks, counted up and down.
+    /// Reference count updates of metadata blocks and data blocks.
     long pointersUp;
 
     long pointersDown;
     long dataUp;
     long dataDown;
 
-    /// Nodes of mapping trees are copied that others refer to as well, `leaves` of them at the
-    /// lowest level.
+    /// Adds the cost of copying shared mapping tree nodes, of which `leaves` are leaves.
     void copyShared(long copies, long leaves) {
       pointersUp += copies * TreeCost.MAX_CHILDREN;
       pointersDown += copies;
       dataUp += leaves * TreeCost.MAX_CHILDREN;
     }
 
-    /// All of it, and sealing the transaction when `changed` more devices are changed.
+    /// Returns the total, including sealing the transaction with `changed` more modified devices.
     long blocks(long changed) {
       long details = DETAILS.toReplace(devices, changedDevices + changed);
       long heldCopies = held ? deviceNodes + details : 0;

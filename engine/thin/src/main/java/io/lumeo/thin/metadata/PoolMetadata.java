@@ -31,29 +31,27 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/// A pool's metadata: its trees and space maps and what may be done to them. The kernel's
-/// `dm-thin-metadata.c`.
+/// A pool's metadata: its trees and space maps, and the operations on them. Corresponds to the
+/// kernel's `dm-thin-metadata.c`.
 ///
-/// **Threads.** One thread at a time changes it: the caller holds the pool's metadata lock around
-/// every method, except the look-ups ([#lookup], [#isShared]), which take no lock of the pool and
-/// validate against the device's own.
+/// **Thread safety.** The caller holds the pool's metadata lock for every method except the lookups
+/// ([#lookup], [#isShared]), which take no pool lock and validate against the device's lock.
 ///
 /// **Failures.** [StorageException.NotFound], [StorageException.AlreadyExists],
 /// [StorageException.InvalidArgument], [StorageException.Busy] and [StorageException.Unsupported]
-/// are thrown before anything has changed. Any other exception from a changing method leaves the
-/// running transaction half done: the caller must abort it, that is drop this object and open the
-/// last commit anew.
+/// are thrown before anything is modified. Any other exception from a mutating method leaves the
+/// running transaction inconsistent: the caller must abort it by discarding this object and
+/// reopening the last commit.
 ///
-/// **Roots.** While a device is changed its root lives in [DeviceState] and the top-level tree is
-/// brought up to date when the transaction is sealed. That is sound because the first change in a
-/// transaction makes the device's path in the top-level tree exclusive first ([#change]): nobody
-/// can come to share, and so to count, the stale root behind it.
+/// **Roots.** A modified device's root is kept in [DeviceState], and the top-level tree is updated
+/// when the transaction is sealed. This is safe because the first modification in a transaction
+/// unshares the device's path in the top-level tree ([#change]), so the stale root cannot gain a
+/// reference.
 public final class PoolMetadata {
-  /// The smallest metadata device accepted: room for the trees, the space maps and a commit of
-  /// them.
+  /// The minimum metadata size in blocks: enough for the trees, the space maps and one commit.
   public static final long MIN_BLOCKS = 64;
 
-  /// The most metadata blocks held back from users, as the kernel does.
+  /// The maximum size of the metadata reserve in blocks, as in the kernel.
   private static final long MAX_RESERVE_BLOCKS = 4096;
 
   private static final long MAX_LOW_WATER_BLOCKS = 1024;
@@ -72,10 +70,10 @@ public final class PoolMetadata {
   private long transactionId;
   private long heldRoot;
 
-  /// Asked for without the metadata lock as well.
+  /// Also read without the metadata lock.
   private volatile boolean needsCheck;
 
-  /// Whether the device may hold the commit before this one instead.
+  /// Whether the disk may hold the previous commit instead of this one.
   private boolean doubted;
 
   private int deviceCount;
@@ -98,13 +96,16 @@ public final class PoolMetadata {
     this.details = new BTree(transaction, ValueType.plain(DetailsLayout.BYTES));
   }
 
-  /// Makes the metadata of an empty pool on `device` and commits it. Whatever was there is gone.
+  /// Writes and commits the metadata of an empty pool, overwriting `device`.
+  ///
+  /// @throws StorageException.InvalidArgument if the device has fewer than [#MIN_BLOCKS] blocks
+  /// @throws StorageException.OutOfSpace if it is too small to track `dataBlocks`
   public static void format(BlockDevice device, int dataBlockSectors, long dataBlocks)
       throws IOException {
     long blocks = usableBlocks(device);
     if (blocks < MIN_BLOCKS) {
       throw new StorageException.InvalidArgument(
-          "a metadata device of %d bytes is too small; give it at least %d bytes"
+          "a metadata device of %d bytes is too small; the minimum is %d bytes"
               .formatted(device.sizeBytes(), MIN_BLOCKS * Superblock.BLOCK_BYTES));
     }
     var transaction = TransactionManager.create(device, blocks, 1 << 20);
@@ -115,16 +116,19 @@ public final class PoolMetadata {
     metadata.seal().write();
   }
 
-  /// Reads the last commit.
+  /// Loads the last commit.
   ///
-  /// @param writable whether it will be changed
+  /// @param writable whether the metadata will be modified
+  /// @throws StorageException.Damaged if the metadata is damaged or truncated
+  /// @throws StorageException.Unsupported if its version or features are unknown
   public static PoolMetadata open(BlockDevice device, long cacheBytes, boolean writable)
       throws IOException {
     var superblock = readSuperblock(device, writable);
     long blocks = superblock.metadataMap().blockCount();
     if (blocks > usableBlocks(device)) {
       throw new StorageException.Damaged(
-          "the metadata device has %d blocks and the pool needs %d; it was cut short: restore it from a backup"
+          ("the metadata device is truncated: it has %d blocks but the pool needs %d;"
+              + " restore it from a backup")
               .formatted(usableBlocks(device), blocks));
     }
     var metadata = openSpaceMaps(device, superblock, cacheBytes);
@@ -138,8 +142,8 @@ public final class PoolMetadata {
     return metadata;
   }
 
-  /// Without its space maps a pool cannot be opened, not even to be read; but its trees can be
-  /// checked and rescued.
+  /// Opens the space maps. Without them a pool cannot be opened even read-only, but its trees can
+  /// still be checked and repaired.
   private static PoolMetadata openSpaceMaps(
       BlockDevice device, Superblock superblock, long cacheBytes) throws IOException {
     try {
@@ -149,7 +153,7 @@ public final class PoolMetadata {
           transaction, dataMap, superblock.dataBlockSectors(), superblock.metadataBlocks());
     } catch (StorageException.Damaged e) {
       throw new StorageException.Damaged(
-          "%s ('%s' tells what is whole, '%s' rescues that)"
+          "%s (run '%s' to list the damage, and '%s' to repair it)"
               .formatted(
                   e.getMessage(),
                   RemedyAction.CHECK_POOL.of().command(),
@@ -158,10 +162,15 @@ public final class PoolMetadata {
     }
   }
 
+  /// Reads and validates the superblock.
+  ///
+  /// @throws StorageException.Damaged if the device has no valid superblock
+  /// @throws StorageException.Unsupported if its version or features are unknown
   public static Superblock readSuperblock(BlockDevice device, boolean writable) throws IOException {
     if (device.sizeBytes() < Superblock.BLOCK_BYTES) {
       throw new StorageException.Damaged(
-          "the metadata device has %d bytes, too few for a superblock; give the pool's metadata file or device"
+          ("the metadata device (%d bytes) is too small for a superblock; specify the"
+              + " pool's metadata file or device")
               .formatted(device.sizeBytes()));
     }
     var block = MemorySegment.ofArray(new byte[Superblock.BLOCK_BYTES]);
@@ -179,7 +188,9 @@ public final class PoolMetadata {
     return TransactionManager.MAX_BLOCKS * Superblock.BLOCK_BYTES;
   }
 
-  /// Whether there is anything where a superblock would be.
+  /// Returns whether the first block has any non-zero byte.
+  ///
+  /// @throws IOException if the device cannot be read
   public static boolean isFormatted(BlockDevice device) throws IOException {
     var block = MemorySegment.ofArray(new byte[Superblock.BLOCK_BYTES]);
     if (device.sizeBytes() >= block.byteSize()) {
@@ -188,7 +199,9 @@ public final class PoolMetadata {
     return !Superblock.isZeroed(block);
   }
 
-  /// Takes back that the pool needs a check, and rebuilds the hints of its space maps.
+  /// Clears the needs-check flag and rebuilds the space map hints.
+  ///
+  /// @throws IOException if the metadata cannot be opened or committed
   public static void clearNeedsCheck(BlockDevice device) throws IOException {
     var metadata = open(device, 1 << 20, true);
     metadata.dataMap.rebuildHints();
@@ -209,7 +222,7 @@ public final class PoolMetadata {
     return count[0];
   }
 
-  // Facts
+  // Queries
 
   public int dataBlockSectors() {
     return dataBlockSectors;
@@ -244,23 +257,24 @@ public final class PoolMetadata {
     return Math.max(0, transaction.freeBlockCount() - reserveBlocks());
   }
 
-  /// Whether so many blocks can be used before the next commit.
+  /// Returns whether `blocks` metadata blocks can be allocated before the next commit.
   public boolean hasRoom(long blocks) {
     return transaction.allocatableBlockCount() >= blocks;
   }
 
-  /// Whether there are free metadata blocks that can be used after a commit only.
+  /// Returns whether some free metadata blocks become allocatable only after a commit.
   public boolean hasUnreleasedBlocks() {
     return transaction.freeBlockCount() > transaction.allocatableBlockCount();
   }
 
-  /// The metadata blocks that changes may use before they are refused, when all is committed.
+  /// Returns the metadata blocks that updates can use before they are rejected, assuming that
+  /// everything is committed.
   public long blocksLeftForChanges() {
     var idle = new MetadataRoom(transaction, dataMap, deviceCount, 0, heldRoot != 0);
     return Math.max(0, transaction.freeBlockCount() - roomForAChange(idle));
   }
 
-  /// The blocks that must be free before a change that makes something new.
+  /// The free blocks required for an update that adds a mapping or a device.
   public long roomForAChange() {
     return roomForAChange(room());
   }
@@ -269,16 +283,17 @@ public final class PoolMetadata {
     return leavingRoomToFree(room, Math.max(room.toMap(), room.toAddDevices(1, 1)));
   }
 
-  /// The blocks that must be free before snapshots are made in one transaction.
+  /// The free blocks required to create the snapshots in one transaction.
   public long roomForSnapshots(List<Pool.SnapshotPair> pairs) {
     long origins = pairs.stream().map(Pool.SnapshotPair::origin).distinct().count();
     var room = room();
     return leavingRoomToFree(room, room.toAddDevices(pairs.size(), origins));
   }
 
-  /// The blocks that must be free before a device is rolled back.
+  /// The free blocks required to roll back a device.
   ///
   /// @param heir as for [#rollBack]
+  /// @throws StorageException.NotFound if the device does not exist
   public long roomToRollBack(ThinId target, @Nullable ThinId heir) throws IOException {
     var room = room();
     return heir == null
@@ -286,39 +301,40 @@ public final class PoolMetadata {
         : leavingRoomToFree(room, room.toAddDevices(1, 2));
   }
 
-  /// The blocks that must be free before the data device grows to `blocks`.
+  /// The free blocks required to extend the data device to `blocks`.
   public long roomToExtendData(long blocks) {
     var room = room();
     return leavingRoomToFree(room, room.toExtendData(blocks));
   }
 
-  /// What makes something new leaves room to discard, and a discard leaves room to delete, so that
-  /// a full pool can always be brought back; of the smallest metadata only a part is held back for
-  /// that.
+  /// Adds headroom to an estimate. An allocating update leaves space to discard, and a discard
+  /// leaves space to delete, so a full pool can always recover. The headroom is capped for very
+  /// small metadata.
   private long leavingRoomToFree(MetadataRoom room, long change) {
     long discardAndDelete = Math.min(2 * room.toFreeAnything(), metadataBlocks() / 4);
     return Math.max(reserveBlocks() + 1, change + discardAndDelete);
   }
 
-  /// The blocks that must be free before so many virtual blocks are discarded. May be less than the
-  /// reserve, which is there for this.
+  /// The free blocks required to discard `virtualBlocks` blocks. May be less than the reserve,
+  /// which exists for this purpose.
   public long roomToDiscard(long virtualBlocks) {
     var room = room();
     return room.toFree(virtualBlocks) + Math.min(room.toFreeAnything(), metadataBlocks() / 8);
   }
 
-  /// The blocks that must be free before so many virtual blocks are unmapped of a device that is
-  /// being deleted.
+  /// The free blocks required to unmap `virtualBlocks` blocks of a device that is being deleted.
   public long roomToEmpty(long virtualBlocks) {
     return room().toFree(virtualBlocks);
   }
 
-  /// The blocks that must be free before a device is deleted in one change.
+  /// The free blocks required to delete a device in one update.
+  ///
+  /// @throws StorageException.NotFound if the device does not exist
   public long roomToDelete(ThinId id) throws IOException {
     return room().toDelete(mappedBlocks(id));
   }
 
-  /// The blocks that must be free before the metadata snapshot is released.
+  /// The free blocks required to release the metadata snapshot.
   public long roomToReleaseMetadataSnapshot() {
     return room().toReleaseHeld();
   }
@@ -345,7 +361,9 @@ public final class PoolMetadata {
     return dataMap.freeCount();
   }
 
-  /// How many of the data blocks `[begin, end)` something refers to.
+  /// Returns the number of referenced data blocks in `[begin, end)`.
+  ///
+  /// @throws IOException if a metadata block is unreadable or damaged
   public long usedDataBlocks(long begin, long end) throws IOException {
     return dataMap.allocatedCount(begin, end);
   }
@@ -355,7 +373,7 @@ public final class PoolMetadata {
     return dataMap.allocatableCount();
   }
 
-  /// Whether there are free data blocks that can be used after a commit only.
+  /// Returns whether some free data blocks become allocatable only after a commit.
   public boolean hasUnreleasedDataBlocks() {
     return dataMap.unreleasedCount() > 0;
   }
@@ -370,7 +388,10 @@ public final class PoolMetadata {
 
   // Devices
 
-  /// The device, from memory or from the trees.
+  /// Returns the device's state, from memory or from the trees.
+  ///
+  /// @throws StorageException.NotFound if the device does not exist
+  /// @throws StorageException.Damaged if it has details but no mapping tree
   public DeviceState device(ThinId id) throws IOException {
     var known = states.get(id);
     if (known != null) {
@@ -379,8 +400,8 @@ public final class PoolMetadata {
     var value = MemorySegment.ofArray(new byte[DetailsLayout.BYTES]);
     if (!details.get(detailsRoot, id.value(), value)) {
       throw new StorageException.NotFound(
-          "the pool has no thin device %s".formatted(id),
-          RemedyAction.LIST_VOLUMES.of().withInstruction("'{command}' shows what there is"));
+          "thin device %s does not exist".formatted(id),
+          RemedyAction.LIST_VOLUMES.of().withInstruction("run '{command}' to list volumes"));
     }
     long root = topLevel.lookup(topLevelRoot, id.value(), Mapping.HOLE);
     if (root == Mapping.HOLE) {
@@ -395,13 +416,19 @@ public final class PoolMetadata {
     return device(id).mappedBlocks;
   }
 
+  /// Returns whether the device exists.
+  ///
+  /// @throws IOException if a metadata block is unreadable or damaged
   public boolean exists(ThinId id) throws IOException {
     return states.containsKey(id)
         || details.get(
             detailsRoot, id.value(), MemorySegment.ofArray(new byte[DetailsLayout.BYTES]));
   }
 
-  /// Keeps the device in memory until [#unpin] is called as often.
+  /// Keeps the device in memory until a matching [#unpin].
+  ///
+  /// @throws StorageException.NotFound if the device does not exist
+  /// @throws StorageException.Busy if it is being deleted
   public DeviceState pin(ThinId id) throws IOException {
     var state = device(id);
     requireNotCondemned(state);
@@ -415,10 +442,10 @@ public final class PoolMetadata {
     forgetIfIdle(state);
   }
 
-  /// Keeps a device that nobody has open for whoever deletes it in steps: until it is
-  /// [reprieved][#reprieve] nobody opens it, or makes anything of what is left in it.
+  /// Pins a closed device for incremental deletion. Until [#reprieve], it cannot be opened,
+  /// snapshotted or used in a rollback.
   ///
-  /// @throws StorageException.Busy if somebody has it open, or is deleting it
+  /// @throws StorageException.Busy if it is open or already being deleted
   public DeviceState condemn(ThinId id) throws IOException {
     requireClosed(id);
     var state = pin(id);
@@ -436,19 +463,19 @@ public final class PoolMetadata {
   private static void requireNotCondemned(DeviceState state) throws StorageException {
     if (state.condemned) {
       throw new StorageException.Busy(
-          "thin device %s is being deleted; wait for that".formatted(state.id));
+          "thin device %s is being deleted; wait for the deletion to finish".formatted(state.id));
     }
   }
 
   /// Checks that a device is not in use.
   ///
-  /// @throws StorageException.Busy if somebody has the device open, or is deleting it
+  /// @throws StorageException.Busy if it is open or being deleted
   public void requireClosed(ThinId id) throws IOException {
     var state = device(id);
     requireNotCondemned(state);
     if (state.openCount > 0) {
       throw new StorageException.Busy(
-          "thin device %s is open; close what uses it and try again".formatted(id));
+          "thin device %s is open; close it and try again".formatted(id));
     }
   }
 
@@ -458,7 +485,7 @@ public final class PoolMetadata {
     }
   }
 
-  /// The device, if somebody has it open.
+  /// Returns the device if it is open, otherwise null.
   public @Nullable DeviceState pinned(ThinId id) {
     var state = states.get(id);
     return state == null || state.openCount == 0 ? null : state;
@@ -468,7 +495,9 @@ public final class PoolMetadata {
     return states.values().stream().filter(state -> state.openCount > 0).toList();
   }
 
-  /// Takes over a device that was open before an abort: it now is what this commit says, or lost.
+  /// Takes over a device that was open before an abort: resets it to this commit, or marks it lost.
+  ///
+  /// @throws IOException if a metadata block is unreadable or damaged
   public void adopt(DeviceState state) throws IOException {
     if (exists(state.id)) {
       state.reset(device(state.id));
@@ -478,7 +507,9 @@ public final class PoolMetadata {
     }
   }
 
-  /// All devices in ascending order of id.
+  /// Visits all devices in ascending order of id.
+  ///
+  /// @throws IOException if a node is unreadable or damaged, or the visitor fails
   public void forEachDevice(DeviceVisitor visitor) throws IOException {
     details.forEach(
         detailsRoot,
@@ -492,12 +523,19 @@ public final class PoolMetadata {
         });
   }
 
-  /// Takes each device in turn.
+  /// A visitor for thin devices.
   @FunctionalInterface
   public interface DeviceVisitor {
+    /// Visits one device.
+    ///
+    /// @throws IOException to abort the traversal
     void device(DeviceDetails details) throws IOException;
   }
 
+  /// Creates an empty thin device.
+  ///
+  /// @throws StorageException.AlreadyExists if the id is in use
+  /// @throws IOException if the metadata is full, unreadable or damaged
   public void createThin(ThinId id) throws IOException {
     checkNew(id);
     begin();
@@ -509,7 +547,7 @@ public final class PoolMetadata {
   private void checkNew(ThinId id) throws IOException {
     if (exists(id)) {
       throw new StorageException.AlreadyExists(
-          "the pool has a thin device %s already; choose another id".formatted(id));
+          "thin device %s already exists; choose another id".formatted(id));
     }
   }
 
@@ -519,8 +557,12 @@ public final class PoolMetadata {
     deviceCount++;
   }
 
-  /// Snapshots all of the pairs on one tick of the snapshot clock. Legal, because only `mapping
-  /// time < snapshot time` decides what is shared. The caller holds off I/O on the origins.
+  /// Creates all snapshots on one tick of the snapshot clock. This is valid because sharing depends
+  /// only on `mapping time < snapshot time`. The caller pauses I/O to the origins.
+  ///
+  /// @throws StorageException.AlreadyExists if a snapshot id is in use or repeated
+  /// @throws StorageException.NotFound if an origin does not exist
+  /// @throws StorageException.Unsupported if the snapshot clock is exhausted
   public void createSnapshots(List<Pool.SnapshotPair> pairs) throws IOException {
     checkTick();
     Set<ThinId> made = new HashSet<>();
@@ -528,7 +570,7 @@ public final class PoolMetadata {
       checkNew(pair.snapshot());
       if (!made.add(pair.snapshot())) {
         throw new StorageException.AlreadyExists(
-            "thin device %s is asked for twice in one batch; choose another id"
+            "thin device %s appears twice in one batch; choose another id"
                 .formatted(pair.snapshot()));
       }
       if (!made.contains(pair.origin())) {
@@ -561,10 +603,12 @@ public final class PoolMetadata {
     }
   }
 
-  /// Makes `target` share everything `source` has and drops what it had. The caller holds off I/O
-  /// on both.
+  /// Replaces the mappings of `target` with those of `source`, which they then share. The caller
+  /// pauses I/O to both.
   ///
-  /// @param heir a new device for what `target` had, if that is not to be dropped at once
+  /// @param heir a new device for the old mappings of `target`, or null to drop them immediately
+  /// @throws StorageException.NotFound if either device does not exist
+  /// @throws StorageException.Unsupported if the snapshot clock is exhausted
   public void rollBack(ThinId target, ThinId source, @Nullable ThinId heir) throws IOException {
     checkTick();
     if (heir != null) {
@@ -593,7 +637,10 @@ public final class PoolMetadata {
     }
   }
 
-  /// Deletes a device in the time of what it alone has.
+  /// Deletes a device, in time proportional to its exclusive blocks.
+  ///
+  /// @throws StorageException.NotFound if the device does not exist
+  /// @throws StorageException.Busy if it is open or being deleted
   public void delete(ThinId id) throws IOException {
     requireClosed(id);
     var state = device(id);
@@ -610,8 +657,10 @@ public final class PoolMetadata {
 
   // Mappings
 
-  /// The packed mapping of a virtual block, or [Mapping#HOLE]. Without any lock of the pool: reads
-  /// optimistically and tries again under the device's lock when its tree was changed meanwhile.
+  /// Returns the packed mapping of a virtual block, or [Mapping#HOLE]. Takes no pool lock: it reads
+  /// optimistically, and retries under the device's lock if the tree changed concurrently.
+  ///
+  /// @throws IOException if a metadata block is unreadable or damaged
   public long lookup(DeviceState state, long virtualBlock) throws IOException {
     long stamp = state.tree.tryOptimisticRead();
     if (stamp != 0) {
@@ -634,8 +683,7 @@ public final class PoolMetadata {
     }
   }
 
-  /// As [#lookup] if that can be told from memory at this moment, else [Mapping#UNKNOWN]; never
-  /// waits for a disk or another thread.
+  /// Like [#lookup], but returns [Mapping#UNKNOWN] instead of waiting for a disk or another thread.
   public long lookupAtOnce(DeviceState state, long virtualBlock) {
     long stamp = state.tree.tryOptimisticRead();
     if (stamp == 0) {
@@ -645,23 +693,25 @@ public final class PoolMetadata {
       long mapping = mappings.lookupAtOnce(state.root, virtualBlock, Mapping.HOLE, Mapping.UNKNOWN);
       return state.tree.validate(stamp) ? mapping : Mapping.UNKNOWN;
     } catch (IOException | RuntimeException _) {
-      return Mapping.UNKNOWN; // a tree that was changed meanwhile, or damage, which #lookup tells
+      return Mapping.UNKNOWN; // a concurrent update, or damage that #lookup will report
     }
   }
 
-  /// Whether a write to the mapped block has to go elsewhere. The time in the mapping over-reports:
-  /// after the origin broke the sharing, the snapshot is alone with the block and would still copy
-  /// it. So when the time says shared, the reference counts along the path decide: it is exclusive
-  /// when every node on it and the data block are referred to once. Looking at the data block's
-  /// count alone would be wrong, since a leaf shared by many devices counts its blocks once.
+  /// Returns whether a write to the mapped block needs a copy. The mapping's time over-reports
+  /// sharing: after the origin has unshared a block, the snapshot owns it but would still copy it.
+  /// So if the time indicates sharing, the reference counts decide: the block is exclusive if it
+  /// and every node on its path have a count of one. The data block's count alone is not enough,
+  /// because a leaf shared by many devices counts its blocks once.
   ///
-  /// What the running transaction alone made exclusive still counts as shared: after a crash the
-  /// other would be there again, and must not see what was overwritten in place.
+  /// A block unshared only by the running transaction still counts as shared: after a crash the
+  /// other reference would reappear, and must not see an in-place overwrite.
   ///
-  /// Where this commit is [in doubt][#doubt], all is shared.
+  /// If this commit's [durability is unknown][#doubt], every block counts as shared.
   ///
-  /// The caller holds off snapshots of this device; so no count on an exclusive path can rise, and
-  /// one read too early only says "shared" when a copy is no longer needed.
+  /// The caller blocks snapshots of this device, so no count on an exclusive path can rise, and a
+  /// stale count causes at worst an unnecessary copy.
+  ///
+  /// @throws IOException if a metadata block is unreadable or damaged
   public boolean isShared(DeviceState state, long virtualBlock, long mapping) throws IOException {
     if (doubted) {
       return true;
@@ -678,8 +728,10 @@ public final class PoolMetadata {
     }
   }
 
-  /// Sets aside a free data block: nobody else gets it, and nothing of that is on disk. Returns -1
-  /// when no block can be had before the next commit.
+  /// Reserves a free data block, in memory only. Returns -1 if none is available before the next
+  /// commit.
+  ///
+  /// @throws IOException if a metadata block is unreadable or damaged
   public long reserveDataBlock() throws IOException {
     return dataMap.reserve();
   }
@@ -688,7 +740,9 @@ public final class PoolMetadata {
     dataMap.cancelReservation(dataBlock);
   }
 
-  /// Maps a hole to a reserved block, whose content is already in the data device.
+  /// Maps a hole to a reserved block whose content has already been written.
+  ///
+  /// @throws IOException if the metadata is full, unreadable or damaged
   public void provision(DeviceState state, long virtualBlock, long reservedBlock)
       throws IOException {
     begin();
@@ -698,7 +752,9 @@ public final class PoolMetadata {
     state.addMapped(1);
   }
 
-  /// Maps a block that was shared to a reserved one and gives up the share.
+  /// Remaps a shared virtual block to a reserved block, and drops the reference to the shared one.
+  ///
+  /// @throws IOException if the metadata is full, unreadable or damaged
   public void unshare(DeviceState state, long virtualBlock, long reservedBlock, long sharedBlock)
       throws IOException {
     begin();
@@ -717,7 +773,9 @@ public final class PoolMetadata {
     }
   }
 
-  /// Makes holes of the virtual blocks in `[begin, end)`. Returns how many had been mapped.
+  /// Unmaps the virtual blocks in `[begin, end)`. Returns the number that were mapped.
+  ///
+  /// @throws IOException if the metadata is full, unreadable or damaged
   public long unmap(DeviceState state, long begin, long end) throws IOException {
     begin();
     change(state);
@@ -732,8 +790,10 @@ public final class PoolMetadata {
     }
   }
 
-  /// Takes the mappings of `[begin, end)` in order until the visitor has enough. Holds the device's
-  /// lock for reading meanwhile: keep it short.
+  /// Visits the mappings in `[begin, end)` in order until the visitor stops. Holds the device's
+  /// read lock, so the visitor must be quick.
+  ///
+  /// @throws IOException if a node is unreadable or damaged, or the visitor fails
   public void forEachMapping(DeviceState state, long begin, long end, MappingVisitor visitor)
       throws IOException {
     long stamp = state.tree.readLock();
@@ -744,16 +804,20 @@ public final class PoolMetadata {
     }
   }
 
-  /// Takes each mapping; false stops.
+  /// A visitor for block mappings.
   @FunctionalInterface
   public interface MappingVisitor {
+    /// Visits one mapping. Returns whether to continue.
+    ///
+    /// @throws IOException to abort the traversal
     boolean mapping(long virtualBlock, long mapping) throws IOException;
   }
 
-  /// Tells where the mappings of two devices differ that nobody writes to, in the time of what
-  /// differs. Takes no lock.
+  /// Visits the mappings in which two devices differ, in time proportional to the difference. Takes
+  /// no lock; neither device may be written concurrently.
   ///
-  /// @param older null for one that maps nothing
+  /// @param older null for an empty device
+  /// @throws IOException if a node is unreadable or damaged, or the visitor fails
   public void forEachDifference(
       @Nullable DeviceState older,
       DeviceState newer,
@@ -772,14 +836,18 @@ public final class PoolMetadata {
     }
   }
 
-  /// Virtual blocks from `begin` on, at most `maxBlocks`, that only this device can know to be
-  /// mapped; none when there are no more.
+  /// Returns the next range of at most `maxBlocks` virtual blocks, at or after `begin`, that lies
+  /// in the device's unshared leaves; empty if none remain.
+  ///
+  /// @throws IOException if a metadata block is unreadable or damaged
   public KeyRange exclusiveBlocks(DeviceState state, long begin, long maxBlocks)
       throws IOException {
     return mappings.exclusiveKeys(state.root, begin, maxBlocks);
   }
 
   /// The lowest mapped virtual block, or -1.
+  ///
+  /// @throws IOException if a metadata block is unreadable or damaged
   public long lowestMapped(DeviceState state) throws IOException {
     long[] found = {-1};
     forEachMapping(
@@ -794,6 +862,8 @@ public final class PoolMetadata {
   }
 
   /// The highest mapped virtual block, or -1.
+  ///
+  /// @throws IOException if a metadata block is unreadable or damaged
   public long highestMapped(DeviceState state) throws IOException {
     long stamp = state.tree.readLock();
     try {
@@ -803,8 +873,10 @@ public final class PoolMetadata {
     }
   }
 
-  /// How many data blocks in `[begin, end)` this device alone refers to. Walks only what is
-  /// exclusive.
+  /// Counts the data blocks in `[begin, end)` that only this device references. Skips shared
+  /// subtrees.
+  ///
+  /// @throws IOException if a metadata block is unreadable or damaged
   public long countExclusive(DeviceState state, long begin, long end) throws IOException {
     var counter = new ExclusiveBlocks(transaction, dataMap, begin, end);
     long stamp = state.tree.readLock();
@@ -816,23 +888,28 @@ public final class PoolMetadata {
     }
   }
 
-  // The pool
+  // Pool-wide operations
 
+  /// Compares and sets the transaction id.
+  ///
+  /// @throws StorageException.InvalidArgument if the id is not `current`
   public void setTransactionId(long current, long next) throws StorageException {
     if (current != transactionId) {
       throw new StorageException.InvalidArgument(
-          "the pool's transaction id is %s, not %s; read it again and decide anew"
+          "the pool's transaction id is %s, not %s; reread it before retrying"
               .formatted(Long.toUnsignedString(transactionId), Long.toUnsignedString(current)));
     }
     begin();
     transactionId = next;
   }
 
-  /// Keeps the trees as they are now, for tools that read a live pool.
+  /// Creates a metadata snapshot for tools that read a live pool.
+  ///
+  /// @throws StorageException.Busy if the pool already has one
   public void reserveMetadataSnapshot() throws IOException {
     if (heldRoot != 0) {
       throw new StorageException.Busy(
-          "the pool has a metadata snapshot already, at block %d; release it first"
+          "the pool already has a metadata snapshot at block %d; release it first"
               .formatted(heldRoot));
     }
     begin();
@@ -847,6 +924,9 @@ public final class PoolMetadata {
     heldRoot = copy.block();
   }
 
+  /// Releases the metadata snapshot.
+  ///
+  /// @throws StorageException.NotFound if the pool has none
   public void releaseMetadataSnapshot() throws IOException {
     if (heldRoot == 0) {
       throw new StorageException.NotFound("the pool has no metadata snapshot to release");
@@ -859,11 +939,17 @@ public final class PoolMetadata {
     heldRoot = 0;
   }
 
+  /// Extends the data space map to `newBlocks` blocks.
+  ///
+  /// @throws StorageException.OutOfSpace if the metadata is too small to track them
   public void extendData(long newBlocks) throws IOException {
     begin();
     dataMap.extend(newBlocks);
   }
 
+  /// Extends the metadata to `newBlocks` blocks.
+  ///
+  /// @throws StorageException.InvalidArgument if the count is out of range or exceeds the device
   public void extendMetadata(long newBlocks) throws IOException {
     begin();
     transaction.extend(newBlocks);
@@ -874,9 +960,9 @@ public final class PoolMetadata {
     needsCheck = needed;
   }
 
-  /// Says, before others see this object, that the device may hold the commit before this one
-  /// instead. What only this one made exclusive must not be overwritten then, and nothing in memory
-  /// tells what that is.
+  /// Records that the disk may hold the previous commit instead of this one. Call before publishing
+  /// this object. Blocks unshared by this commit must then not be overwritten, and it is unknown
+  /// which they are.
   public void doubt() {
     doubted = true;
   }
@@ -885,7 +971,9 @@ public final class PoolMetadata {
     dataMap.release(freed);
   }
 
-  /// For when all is committed to `device`, and nothing will follow.
+  /// Creates the shutdown record after the final commit to `device`.
+  ///
+  /// @throws IOException if the device cannot be read
   public ClosingNote closingNote(BlockDevice device) throws IOException {
     var free = new ArrayList<Long>();
     for (long block = 1;
@@ -900,7 +988,9 @@ public final class PoolMetadata {
 
   // Transactions
 
-  /// Ends the running transaction in memory and begins the next.
+  /// Ends the running transaction in memory and starts the next.
+  ///
+  /// @throws IOException if the metadata is full, unreadable or damaged
   public Sealed seal() throws IOException {
     storeChangedDevices();
     var dataRoot = dataMap.commit();
@@ -912,9 +1002,8 @@ public final class PoolMetadata {
     return new Sealed(sealed, dataMap, block, freed);
   }
 
-  /// Brings the trees up to date with the devices. Whoever changes one of them from here on makes
-  /// its path in the top-level tree exclusive anew: the trees as they are now may get another
-  /// referrer.
+  /// Writes the modified devices to the trees. The next modification of each must unshare its
+  /// top-level path again, because the current trees may gain another reference.
   private void storeChangedDevices() throws IOException {
     for (var state : changedDevices) {
       topLevelRoot = topLevel.insert(topLevelRoot, state.id.value(), state.root);
@@ -934,13 +1023,15 @@ public final class PoolMetadata {
       DiskSpaceMap dataMap,
       MemorySegment superblock,
       FreedBlocks freed) {
-    /// Makes it durable; without the metadata lock.
+    /// Makes the transaction durable. Call without the metadata lock.
+    ///
+    /// @throws IOException if a write or flush fails
     public void write() throws IOException {
       transaction.write(superblock);
     }
 
-    /// Lets the metadata blocks it freed be used again, and forgets what was shared before it;
-    /// under the metadata lock, after [#write].
+    /// Releases the freed metadata blocks and clears the was-shared marks. Call under the metadata
+    /// lock, after [#write].
     public void complete() {
       transaction.complete();
       dataMap.complete();

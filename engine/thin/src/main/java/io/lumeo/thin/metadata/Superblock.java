@@ -101,8 +101,7 @@ public record Superblock(
     return (flags & NEEDS_CHECK) != 0;
   }
 
-  /// Puts the fields into `block`, whose other bytes are zeroes; the checksum is the writer's
-  /// business.
+  /// Writes the fields into the zeroed `block`. The caller sets the checksum.
   public void write(MemorySegment block) {
     block.set(U32, FLAGS, flags);
     block.set(U64, MAGIC_OFFSET, MAGIC);
@@ -119,7 +118,7 @@ public record Superblock(
     block.set(U64, METADATA_BLOCKS, metadataBlocks);
   }
 
-  /// The same superblock as a metadata snapshot keeps it: no held root, no space maps.
+  /// Returns the copy stored for a metadata snapshot: no held root and no space maps.
   Superblock asMetadataSnapshot() {
     var none = new SpaceMapRoot(0, 0, 0, 0);
     return new Superblock(
@@ -135,24 +134,26 @@ public record Superblock(
         metadataBlocks);
   }
 
-  /// Reads and checks the superblock in `block`, which was read from `blockNumber`. The kernel and
-  /// the checkers do not look at the version, so refusing other versions is ours to do.
+  /// Parses and validates the superblock in `block`, which was read from `blockNumber`. The kernel
+  /// and the check tools ignore the version, so it must be checked here.
   ///
-  /// @param writable whether the pool is to be written: unknown read-only-compatible features, or a
-  ///   snapshot clock beyond what a mapping holds, then refuse it
+  /// @param writable whether the pool will be written; unknown read-only-compatible features and an
+  ///     out-of-range snapshot clock are then rejected
+  /// @throws StorageException.Damaged if the block is not a valid superblock
+  /// @throws StorageException.Unsupported if its version or features are unknown
   public static Superblock read(MemorySegment block, long blockNumber, boolean writable)
       throws StorageException {
     if (isZeroed(block)) {
       throw new StorageException.Damaged(
           "the metadata device is not formatted: its superblock is all zeroes",
           RemedyAction.REPAIR_POOL.of().withInstruction("if it held a pool, run '{command}'"),
-          RemedyAction.CREATE_POOL.of().withInstruction("only if it never did, '{command}'"));
+          RemedyAction.CREATE_POOL.of().withInstruction("only if it never did, run '{command}'"));
     }
     if (block.get(U64, MAGIC_OFFSET) != MAGIC) {
       throw new StorageException.Damaged(
           "this is not thin-pool metadata: the superblock's magic is %d, not %d"
               .formatted(block.get(U64, MAGIC_OFFSET), MAGIC),
-          Remedy.manual("give the pool's metadata file or device"));
+          Remedy.manual("specify the pool's metadata file or device"));
     }
     BlockChecksum.verify(block, blockNumber, BlockKind.SUPERBLOCK);
     int version = block.get(U32, VERSION_OFFSET);
@@ -164,32 +165,36 @@ public record Superblock(
     int incompatible = block.get(U32, INCOMPAT_FLAGS);
     if (incompatible != 0) {
       throw new StorageException.Unsupported(
-          "the pool uses features unknown here (incompat flags 0x%x); open it with the software that made it"
+          ("the pool uses unsupported features (incompat flags 0x%x); open it with the"
+              + " software that created it")
               .formatted(incompatible));
     }
     int readOnlyCompatible = block.get(U32, COMPAT_RO_FLAGS);
     if (readOnlyCompatible != 0 && writable) {
       throw new StorageException.Unsupported(
-          "the pool uses features unknown here (compat_ro flags 0x%x) and can only be opened read-only"
+          ("the pool uses unsupported features (compat_ro flags 0x%x) and can only be"
+              + " opened read-only")
               .formatted(readOnlyCompatible));
     }
     int snapshotTime = block.get(U32, TIME);
     if (writable && Integer.compareUnsigned(snapshotTime, Mapping.MAX_TIME) > 0) {
       throw new StorageException.Damaged(
-          "the pool's snapshot clock shows %s, and what is written then would go astray, since a mapping holds no more than %d"
+          ("the pool's snapshot clock is %s, above the maximum of %d, so writes would"
+              + " corrupt its mappings")
               .formatted(Integer.toUnsignedString(snapshotTime), Mapping.MAX_TIME),
           Remedy.manual("open the pool read-only and copy its volumes"));
     }
     int dataBlockSectors = block.get(U32, DATA_BLOCK_SIZE);
     if (!DataBlocks.isValidSectors(dataBlockSectors)) {
       throw new StorageException.Damaged(
-          "the superblock says a data block has %d sectors, which is not a multiple of 128 from 128 to 2097152"
+          ("invalid data block size of %d sectors in the superblock: expected a multiple of"
+              + " 128 from 128 to 2097152")
               .formatted(dataBlockSectors),
           RemedyAction.CHECK_POOL.of().withInstruction("run '{command}'"));
     }
     if (block.get(U32, METADATA_BLOCK_SIZE) != METADATA_BLOCK_SECTORS) {
       throw new StorageException.Damaged(
-          "the superblock says a metadata block has %d sectors, not 8"
+          "invalid metadata block size of %d sectors in the superblock: expected 8"
               .formatted(block.get(U32, METADATA_BLOCK_SIZE)),
           RemedyAction.CHECK_POOL.of().withInstruction("run '{command}'"));
     }
@@ -206,7 +211,7 @@ public record Superblock(
         block.get(U64, METADATA_BLOCKS));
   }
 
-  /// What stands in the place of the mapping root: in a damaged superblock, perhaps still that.
+  /// Reads the mapping root field without validation. It may be intact in a damaged superblock.
   public static long uncheckedMappingRoot(MemorySegment block) {
     return block.get(U64, MAPPING_ROOT);
   }

@@ -2,12 +2,12 @@ package io.lumeo.thin.repair;
 
 import java.util.List;
 
-/// What a check of a pool's metadata found.
+/// The result of a pool metadata check.
 ///
-/// @param problems one line each, in the order they were found
-/// @param needsCheck whether the pool is marked as needing a check
-/// @param staleHints for how many bitmaps of the space maps the index is wrong about the free
-///   entries; no problem, since hints are rebuilt
+/// @param problems one line each, in the order found
+/// @param needsCheck whether the pool's needs-check flag is set
+/// @param staleHints the number of space map bitmaps with wrong free-entry hints; harmless, because
+///     hints are rebuilt
 public record CheckReport(
     List<String> problems,
     boolean needsCheck,
@@ -20,7 +20,7 @@ public record CheckReport(
     problems = List.copyOf(problems);
   }
 
-  /// Whether the pool can be used as it is: it has no problem, and is not marked.
+  /// Returns whether there are no problems and the needs-check flag is clear.
   public boolean isSound() {
     return problems.isEmpty() && !needsCheck;
   }

@@ -16,17 +16,16 @@ import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/// Reads the two trees that list a pool's devices, without the space maps and as far as they are
-/// whole.
+/// Reads the intact parts of a pool's top-level and device details trees, without the space maps.
 final class DeviceTrees {
   private static final long CACHE_BYTES = 4L << 20;
 
   private final BTree topLevel;
   private final BTree details;
 
-  /// What could be read of a tree.
+  /// The readable entries of a tree.
   ///
-  /// @param damage why the rest could not; empty if the tree is whole
+  /// @param damage the errors for the unreadable parts; empty if the tree is intact
   record Listing<T>(SortedMap<ThinId, T> devices, List<IOException> damage) {
     boolean isWhole() {
       return damage.isEmpty();

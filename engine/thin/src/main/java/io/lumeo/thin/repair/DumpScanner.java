@@ -9,8 +9,8 @@ import java.io.InputStream;
 import java.util.HashMap;
 import java.util.Map;
 
-/// Reads as much of XML as dumps use: tags with attributes, comments and a declaration. There are
-/// no entities, so a dump cannot make it read anything else.
+/// A scanner for the XML subset that metadata dumps use: tags with attributes, comments and a
+/// declaration. It supports no entities, so a dump cannot reference other files.
 final class DumpScanner {
   private static final int MAX_WORD_CHARS = 256;
   private static final int MAX_ATTRIBUTES = 16;
@@ -28,14 +28,15 @@ final class DumpScanner {
   private String tag = "";
   private boolean closesItself;
 
-  /// @param sizeBytes of the dump, for the progress; 0 if it is not known
+  /// @param sizeBytes the size of the dump, for progress reports; 0 if unknown
   DumpScanner(InputStream in, long sizeBytes, Progress progress) {
     this.in = in;
     this.sizeBytes = sizeBytes;
     this.progress = progress;
   }
 
-  /// The name of the next tag: `device` or `/device`; `<device/>` is both in turn.
+  /// Returns the name of the next tag, such as `device` or `/device`. `<device/>` yields both in
+  /// turn.
   String next() throws IOException {
     attributes.clear();
     if (closesItself) {
@@ -59,13 +60,13 @@ final class DumpScanner {
   void requireNext(String wanted) throws IOException {
     var found = next();
     if (!found.equals(wanted)) {
-      throw mistake("<%s> stands where <%s> belongs".formatted(found, wanted));
+      throw mistake("unexpected <%s>, expected <%s>".formatted(found, wanted));
     }
   }
 
   void requireEnd() throws IOException {
     if (skipSpace() != END) {
-      throw mistake("something follows its end");
+      throw mistake("unexpected content after the closing tag");
     }
   }
 
@@ -81,7 +82,7 @@ final class DumpScanner {
     return value;
   }
 
-  /// An attribute from 0 to `max`, both without a sign.
+  /// Parses an attribute as an unsigned number from 0 to `max`.
   long number(String attribute, long max) throws StorageException {
     try {
       long value = Long.parseUnsignedLong(text(attribute));
@@ -89,7 +90,7 @@ final class DumpScanner {
         return value;
       }
     } catch (NumberFormatException _) {
-      // told as one that is too large is
+      // reported below, like an out-of-range value
     }
     throw mistake(
         "%s is not a number from 0 to %s".formatted(attribute, Long.toUnsignedString(max)));
@@ -101,7 +102,7 @@ final class DumpScanner {
         RemedyAction.DUMP_POOL
             .of()
             .withInstruction(
-                "give a whole dump of this pool, as '{command}' or thin_dump writes it"));
+                "use a complete dump of this pool from '{command}' or thin_dump"));
   }
 
   private void readAttribute() throws IOException {
@@ -115,7 +116,7 @@ final class DumpScanner {
     }
     expect(quote);
     if (attributes.put(name, value.toString()) != null || attributes.size() > MAX_ATTRIBUTES) {
-      throw mistake("%s is one attribute too many".formatted(name));
+      throw mistake("duplicate or excess attribute %s".formatted(name));
     }
   }
 
@@ -139,7 +140,7 @@ final class DumpScanner {
   private void expect(char wanted) throws IOException {
     skipSpace();
     if (take() != wanted) {
-      throw mistake("'%c' is missing".formatted(wanted));
+      throw mistake("expected '%c'".formatted(wanted));
     }
   }
 
@@ -151,7 +152,7 @@ final class DumpScanner {
     return found;
   }
 
-  /// Returns what comes behind it.
+  /// Skips whitespace and returns the next character without consuming it.
   private int skipSpace() throws IOException {
     while (Character.isWhitespace(peek())) {
       take();
@@ -162,7 +163,7 @@ final class DumpScanner {
   private char take() throws IOException {
     int c = peek();
     if (c == END) {
-      throw mistake("it was cut short");
+      throw mistake("unexpected end of file");
     }
     position++;
     if (c == '\n') {

@@ -12,7 +12,7 @@ import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/// Collects what a recovery loses, and tells it as users know it: by name and in bytes.
+/// Collects the data lost in a metadata recovery, and reports it by volume name and byte range.
 final class Losses {
   private final Catalog catalog;
   private final long dataBlockBytes;
@@ -26,7 +26,7 @@ final class Losses {
     this.dataBlockBytes = dataBlockBytes;
   }
 
-  /// The virtual blocks `[begin, end)` have lost their mappings. To be told in ascending order.
+  /// Records that the virtual blocks `[begin, end)` lost their mappings. Call in ascending order.
   void unmapped(ThinId id, long begin, long end) {
     var lost = ranges.computeIfAbsent(id, _ -> new ArrayList<>());
     boolean continues = !lost.isEmpty() && lost.getLast().end() == begin;
@@ -34,7 +34,7 @@ final class Losses {
     lost.add(new Range(Loss.Kind.UNMAPPED, from, end));
   }
 
-  /// A device has another number of mappings than it should; a range that it lost explains that.
+  /// Records that a device's mapping count is wrong, unless a lost range already explains it.
   void miscounted(ThinId id) {
     ranges.putIfAbsent(id, List.of(new Range(Loss.Kind.UNCERTAIN, 0, Long.MAX_VALUE)));
   }
@@ -43,7 +43,7 @@ final class Losses {
     ranges.put(id, List.of(new Range(Loss.Kind.GONE, 0, Long.MAX_VALUE)));
   }
 
-  /// Every volume of the catalog that is not among `devices` is gone.
+  /// Records every catalog volume that is not in `devices` as lost.
   void goneExcept(Map<ThinId, DeviceDetails> devices) {
     for (var entry : catalog.entries()) {
       if (!VolumeRegistry.isSame(entry, devices.get(entry.volume().id()))) {
@@ -52,7 +52,7 @@ final class Losses {
     }
   }
 
-  /// Without what was being deleted anyway.
+  /// Returns the losses, excluding devices that were being deleted.
   List<Loss> list() {
     return ranges.entrySet().stream()
         .filter(device -> !catalog.isBeingDeleted(device.getKey()))

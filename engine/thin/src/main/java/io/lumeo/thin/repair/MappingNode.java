@@ -4,13 +4,13 @@ import io.lumeo.block.StorageException;
 import io.lumeo.persistentdata.NodeView;
 import io.lumeo.thin.metadata.Mapping;
 
-/// A node of a mapping tree as [MappingReader] read it. A leaf has runs: mappings that continue one
-/// another, with the next virtual block, the next data block and the same time. Immutable.
+/// A mapping tree node read by [MappingReader]. A leaf is stored as runs: mappings with consecutive
+/// virtual blocks, consecutive data blocks and the same time. Immutable.
 final class MappingNode {
-  /// No tree is deeper; one that seems so has a cycle.
+  /// The maximum tree depth. A deeper tree has a cycle.
   private static final int MAX_DEPTH = 64;
 
-  /// What lies between the mappings of a run.
+  /// The difference between consecutive packed mappings in a run.
   static final long STEP = 1L << Mapping.TIME_BITS;
 
   final long block;
@@ -37,12 +37,12 @@ final class MappingNode {
     this.lengths = lengths;
   }
 
-  /// Of a node that has entries.
+  /// The node must not be empty.
   long lastKey() {
     return keys[keys.length - 1] + lengths[keys.length - 1] - 1;
   }
 
-  /// Where a node is in its tree: it may hold the keys `[begin, end)`.
+  /// A node's depth in its tree and its permitted key range `[begin, end)`.
   record Place(long begin, long end, int depth) {
     static final Place ROOT = new Place(0, Long.MAX_VALUE, 0);
 
@@ -55,15 +55,15 @@ final class MappingNode {
       return firstKey >= begin && lastKey < end;
     }
 
-    /// @throws StorageException.Damaged if the node does not belong here
+    /// @throws StorageException.Damaged if the node violates these bounds
     void require(MappingNode node) throws StorageException.Damaged {
       if (depth > MAX_DEPTH) {
         throw new StorageException.Damaged(
-            "node %d lies deeper than any tree is; check the metadata".formatted(node.block));
+            "node %d exceeds the maximum tree depth; check the metadata".formatted(node.block));
       }
       if (node.entryCount > 0 && !holds(node.keys[0], node.lastKey())) {
         throw new StorageException.Damaged(
-            "node %d has keys %d to %d where %d to %d belong; check the metadata"
+            "node %d has keys %d to %d, outside its range %d to %d; check the metadata"
                 .formatted(node.block, node.keys[0], node.lastKey(), begin, end - 1));
       }
     }

@@ -8,10 +8,10 @@ import java.util.concurrent.ForkJoinTask;
 import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
-/// Reads the mapping trees of metadata that nobody writes to, for check, dump and repair. The
-/// children of a node are read together, half of them by a second thread. For one calling thread.
+/// Reads the mapping trees of offline metadata for check, dump and repair. It reads a node's
+/// children as a batch, half of them on a second thread. Not thread-safe.
 final class MappingReader {
-  /// Fewer nodes are read sooner than another thread wakes up.
+  /// Below this many nodes, reading is faster than waking another thread.
   private static final int MIN_NODES_TO_SHARE = 32;
 
   private final Lane own;
@@ -22,10 +22,10 @@ final class MappingReader {
     other = new Lane(new NodeReader(device, metadataBlocks));
   }
 
-  /// A node, verified for its place.
+  /// Reads a node and validates it against its bounds.
   ///
-  /// @param readAhead what [#children] gave for it, if anything
-  /// @throws IOException if it cannot be read, is damaged, or does not belong there
+  /// @param readAhead the node if [#children] already read it, otherwise null
+  /// @throws IOException if it is unreadable, damaged or out of bounds
   MappingNode read(long block, MappingNode.Place place, @Nullable MappingNode readAhead)
       throws IOException {
     var node = readAhead == null ? own.read(block, 1) : readAhead;
@@ -33,7 +33,7 @@ final class MappingReader {
     return node;
   }
 
-  /// Reads ahead the children of an internal node; null for those not wanted or not readable.
+  /// Reads ahead the children of an internal node. Filtered-out and unreadable children are null.
   @Nullable MappingNode[] children(MappingNode parent, LongPredicate wanted) {
     var indexes = new int[parent.entryCount];
     int count = 0;
@@ -54,7 +54,7 @@ final class MappingReader {
     return children;
   }
 
-  /// What one thread reads with.
+  /// The read buffers of one thread.
   private static final class Lane {
     private final NodeReader reader;
     private final int[] lengths = new int[NodeReader.MAX_ENTRIES];
@@ -74,7 +74,7 @@ final class MappingReader {
         try {
           nodes[indexes[i]] = read(block, neighborsEnd - i);
         } catch (IOException _) {
-          // It stays null, so it is read again in its turn, and that says what is wrong.
+          // Left null: the caller reads it again later and gets the error then.
         }
       }
     }

@@ -16,8 +16,8 @@ import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.util.Collection;
 
-/// Writes new metadata from devices and their mappings; the space maps follow from these. Until
-/// [#finish] the device holds no valid superblock.
+/// Builds new pool metadata from devices and their mappings, and derives the space maps. The device
+/// has no valid superblock until [#finish].
 final class MetadataBuilder {
   private static final long CACHE_BYTES = 32L << 20;
 
@@ -41,7 +41,7 @@ final class MetadataBuilder {
     topLevelRoot = topLevel.createEmpty();
   }
 
-  /// Begins the mappings of a device, or some that several devices will have.
+  /// Starts the mappings of a device, or a set of mappings that several devices will share.
   BTreeLoader.Level leaves() {
     return loader.leaves();
   }
@@ -55,7 +55,7 @@ final class MetadataBuilder {
     }
   }
 
-  /// Gives a device its mappings; returns how many they are.
+  /// Adds a device with the given mappings and returns their count.
   long addDevice(ThinId id, BTreeLoader.Level leaves) throws IOException {
     var nodes = leaves.finish();
     topLevelRoot = topLevel.insert(topLevelRoot, id.value(), loader.tree(nodes));
@@ -72,9 +72,9 @@ final class MetadataBuilder {
     }
   }
 
-  /// Makes it all durable.
+  /// Commits the metadata.
   ///
-  /// @param devices the details of just those that were added
+  /// @param devices the details of exactly the added devices
   void finish(Collection<DeviceDetails> devices, int snapshotTime, long transactionId)
       throws IOException {
     loader.finish();

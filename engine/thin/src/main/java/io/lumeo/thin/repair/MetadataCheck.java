@@ -29,23 +29,22 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// Checks a pool's metadata as it is on the device: that every node is whole and in its place, that
-/// each metadata block is counted once for every pointer to it, each data block once for every leaf
-/// that maps it, and that the devices' details agree with their mappings.
+/// Checks a pool's on-disk metadata. It verifies that every node is intact and correctly placed,
+/// that each metadata block's count equals the pointers to it, that each data block's count equals
+/// the leaves that map it, and that the device details match the mappings.
 ///
-/// It trusts nothing it has not looked at, and goes on after damage: what cannot be read is one
-/// problem, and only what may lie below it is not judged. It finds the trees from the superblock,
-/// without the space maps, so these may be damaged as well. A node that several others share is
-/// entered once; what it maps is remembered for the others.
+/// The check continues after damage: an unreadable node is one problem, and only its subtree is
+/// skipped. It finds the trees from the superblock, so the space maps may be damaged too. A shared
+/// node is visited once, and its mapping count is cached.
 ///
-/// Beyond what `thin_check` looks at, it refuses what would mislead the next writer: a version or
-/// features it does not know, impossible sizes, wrong totals of the space maps, mappings from the
-/// future.
+/// In addition to the checks of `thin_check`, it reports conditions that would mislead the next
+/// writer: an unknown version or features, invalid sizes, wrong space map totals and mapping times
+/// in the future.
 final class MetadataCheck {
   private static final long CACHE_BYTES = 64L << 20;
   private static final int MAX_PROBLEMS = 100;
 
-  /// What [#mappedUnder] holds for nodes not entered yet, and for those of which not all is known.
+  /// Markers in [#mappedUnder] for unvisited nodes and for partly unreadable subtrees.
   private static final long NOT_ENTERED = -1;
 
   private static final long UNKNOWN = -2;
@@ -58,13 +57,13 @@ final class MetadataCheck {
   private ReferenceCounts metadataPointers = new ReferenceCounts(0);
   private ReferenceCounts dataPointers = new ReferenceCounts(0);
 
-  /// Nodes of the trees of devices whose children were pointed to.
+  /// Nodes of the top-level and details trees whose child references have been counted.
   private final BitSet entered = new BitSet();
 
   /// How many mappings lie under each node of a mapping tree.
   private long[] mappedUnder = {};
 
-  /// Whether every node could be entered, so that what was not seen is not there.
+  /// Whether every node was readable, so that all references were seen.
   private boolean sawEverything = true;
 
   private long metadataBlocks;
@@ -78,7 +77,7 @@ final class MetadataCheck {
     this.progress = progress;
   }
 
-  /// Looks at everything. Throws only if the device cannot be read or the progress stops it.
+  /// Runs the check. Throws only if the device is unreadable or the check is canceled.
   CheckReport run() throws IOException {
     Superblock superblock;
     try {
@@ -112,7 +111,7 @@ final class MetadataCheck {
     dataCounts.compare(dataPointers, sawEverything);
     progress.update(toVisit, toVisit);
     if (suppressedProblems > 0) {
-      problems.add("and %d problems more".formatted(suppressedProblems));
+      problems.add("and %d more problems".formatted(suppressedProblems));
     }
     return new CheckReport(
         problems,
@@ -123,19 +122,19 @@ final class MetadataCheck {
         metadataCounts.staleHints() + dataCounts.staleHints());
   }
 
-  /// How many metadata blocks there are to look at. A space map that says nonsense need not be
-  /// asked: the trees are found without it.
+  /// Returns the number of metadata blocks to check. An implausible size in the space map is
+  /// ignored, because the trees can be found without it.
   private long metadataBlocks(long claimed) throws StorageException {
     long blocks = PoolMetadata.usableBlocks(device);
     if (claimed < 1 || claimed > TransactionManager.MAX_BLOCKS) {
       problem(
-          "the metadata space map claims %d blocks, possible are 1 to %d"
+          "the metadata space map has an invalid size of %d blocks: expected 1 to %d"
               .formatted(claimed, TransactionManager.MAX_BLOCKS));
       return blocks;
     }
     if (claimed > blocks) {
       throw new StorageException.Damaged(
-          "the metadata device has %d blocks and the pool needs %d; it was cut short"
+          "the metadata device is truncated: it has %d blocks but the pool needs %d"
               .formatted(blocks, claimed));
     }
     return claimed;
@@ -144,7 +143,7 @@ final class MetadataCheck {
   private long dataBlocks(long claimed) throws StorageException {
     if (claimed < 0 || Math.ceilDiv(claimed, StoredCounts.BLOCKS_PER_BITMAP) > metadataBlocks) {
       throw new StorageException.Damaged(
-          "the data space map claims %d blocks, more than %d metadata blocks can count"
+          "the data space map claims %d blocks, more than %d metadata blocks can track"
               .formatted(claimed, metadataBlocks));
     }
     return claimed;
@@ -153,7 +152,7 @@ final class MetadataCheck {
   private void point(long block) {
     if (block < 0 || block >= metadataBlocks) {
       problem(
-          "metadata block %d is referred to, and there are only %d"
+          "reference to metadata block %d is out of range: there are only %d blocks"
               .formatted(block, metadataBlocks));
     } else {
       metadataPointers.increment(block, block + 1);
@@ -168,11 +167,11 @@ final class MetadataCheck {
     }
   }
 
-  /// Says what is damaged in place of what to do about it, which is to check it.
+  /// Reports damage without its remedy, which would be to run this check.
   private void damaged(IOException why) {
     sawEverything = false;
     var what = ProblemSource.problemOf(why).detail();
-    problem(what + "; what lies below it was not looked at");
+    problem(what + "; its subtree was skipped");
   }
 
   private final class SpaceMapListener implements StoredCounts.Listener {
@@ -219,7 +218,7 @@ final class MetadataCheck {
     }
     for (var id : details.keySet()) {
       if (!roots.containsKey(id) && sawEverything) {
-        problem("%sthin device %d has details and no mappings".formatted(where, id));
+        problem("%sthin device %d has details but no mappings".formatted(where, id));
       }
     }
     return roots.size();
@@ -232,17 +231,17 @@ final class MetadataCheck {
     }
     if (recorded == null) {
       if (sawEverything) {
-        problem("%sthin device %d has mappings and no details".formatted(where, id));
+        problem("%sthin device %d has mappings but no details".formatted(where, id));
       }
     } else if (mapped != UNKNOWN && recorded != mapped) {
       problem(
-          "%sthin device %d maps %d blocks and its details say %d"
+          "%sthin device %d maps %d blocks, but its details record %d"
               .formatted(where, id, mapped, recorded));
     }
   }
 
-  /// Reads a tree of which all entries are wanted, though its nodes may be shared with the metadata
-  /// snapshot and so be seen twice.
+  /// Reads all entries of a tree whose nodes may be shared with the metadata snapshot, and thus
+  /// visited twice.
   private abstract class TreeReader implements NodeVisitor {
     abstract void entry(NodeView leaf, int index, boolean firstTime);
 
@@ -286,13 +285,13 @@ final class MetadataCheck {
       int latest = Math.max(details.creationTime(), details.snapshotTime());
       if (firstTime && (latest > time || details.creationTime() < 0)) {
         problem(
-            "thin device %d has the time %d, and the pool's clock shows %d"
+            "thin device %d has time %d, but the pool's snapshot clock is %d"
                 .formatted(leaf.key(index), latest, time));
       }
     }
   }
 
-  /// [DetailsLayout] wants an id; the key may be too large for one.
+  /// A placeholder for [DetailsLayout], because the key may be too large for an id.
   private static final ThinId ID_UNKNOWN = new ThinId(0);
 
   private final class RootsReader extends TreeReader {
@@ -319,8 +318,8 @@ final class MetadataCheck {
     problem("node %d has only %d of %d entries".formatted(block, entries, maxEntries));
   }
 
-  /// How many mappings lie under a node of a mapping tree, or [#UNKNOWN]; counts what its leaves
-  /// refer to when it is entered for the first time.
+  /// Returns the number of mappings under a node, or [#UNKNOWN]. On the first visit it also counts
+  /// the subtree's references.
   private long mapped(
       MappingReader reader, long block, Place place, @Nullable MappingNode readAhead)
       throws IOException {
@@ -331,7 +330,7 @@ final class MetadataCheck {
     if (mappedUnder[(int) block] != NOT_ENTERED) {
       return mappedUnder[(int) block];
     }
-    // Whoever comes back here from below finds this, and does not go round in circles.
+    // Breaks cycles: a descendant that points back here finds this marker.
     mappedUnder[(int) block] = UNKNOWN;
     tick();
     MappingNode node;
@@ -373,14 +372,14 @@ final class MetadataCheck {
       if (end > dataBlocks) {
         long beyond = Math.max(begin, dataBlocks);
         problem(
-            "virtual block %d is mapped to data block %d, and there are only %d"
+            "virtual block %d is mapped to data block %d, but there are only %d data blocks"
                 .formatted(leaf.keys[i] + beyond - begin, beyond, dataBlocks));
         end = beyond;
       }
       dataPointers.increment(begin, end);
       if (Mapping.time(leaf.values[i]) > time) {
         problem(
-            "virtual block %d was mapped at time %d, and the pool's clock shows %d"
+            "virtual block %d was mapped at time %d, but the pool's snapshot clock is %d"
                 .formatted(leaf.keys[i], Mapping.time(leaf.values[i]), time));
       }
     }

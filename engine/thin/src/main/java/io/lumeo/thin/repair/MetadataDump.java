@@ -16,10 +16,10 @@ import java.nio.charset.StandardCharsets;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/// Writes a pool's metadata as the XML of `thin_dump`, with the mappings of every device spelled
-/// out, so that `thin_restore` of any version takes it. It needs no space maps.
+/// Writes a pool's metadata in the XML format of `thin_dump`. It lists every device's mappings in
+/// full, so any version of `thin_restore` accepts the output. It does not read the space maps.
 final class MetadataDump {
-  // There may be millions of these lines, so they are put together as bytes.
+  // There may be millions of these lines, so they are assembled as bytes.
   private static final byte[] SINGLE = ascii("    <single_mapping origin_block=\"");
   private static final byte[] DATA_BLOCK = ascii("\" data_block=\"");
   private static final byte[] RANGE = ascii("    <range_mapping origin_begin=\"");
@@ -60,7 +60,7 @@ final class MetadataDump {
     var roots = trees.roots(superblock.mappingRoot()).requireWhole();
     if (!roots.keySet().equals(devices.keySet())) {
       throw new StorageException.Damaged(
-          "the thin devices that have details are not those that have mappings",
+          "the details tree and the mapping tree list different thin devices",
           RemedyAction.CHECK_POOL.of().withInstruction("run '{command}'"));
     }
     for (var details : devices.values()) {
@@ -167,7 +167,7 @@ final class MetadataDump {
     } while (rest > 0);
   }
 
-  /// Leaves room for a number.
+  /// Appends text, leaving enough buffer space for a number.
   private void put(byte[] text) throws IOException {
     if (buffered + text.length + MAX_DIGITS > buffer.length) {
       out.write(buffer, 0, buffered);

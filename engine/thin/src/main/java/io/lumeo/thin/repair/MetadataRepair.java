@@ -28,8 +28,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// Copies every mapping that can be read from damaged metadata to new metadata. Leaves that were
-/// shared stay shared. The old space maps are not read, and a metadata snapshot is left out.
+/// Repairs a pool by copying every readable mapping from damaged metadata to new metadata. Shared
+/// leaves stay shared. It does not read the old space maps, and drops any metadata snapshot.
 final class MetadataRepair {
   private static final int CANDIDATES_SHOWN = 10;
 
@@ -50,15 +50,15 @@ final class MetadataRepair {
   private List<Candidate> candidates = List.of();
   private int candidateCount;
 
-  /// The new leaf for each old one that was copied whole.
+  /// The new leaf for each old leaf that was copied completely.
   private final BTreeLoader.@Nullable Node[] copies;
 
   private int latestTime;
   private long copied;
   private long toCopy;
 
-  /// @param data asked for its size and its holes only
-  /// @param givenBlockBytes the size of a data block as the user says it, or 0
+  /// @param data used only for its size and its holes
+  /// @param givenBlockBytes the data block size that the user specified, or 0
   MetadataRepair(
       BlockDevice source,
       Catalog catalog,
@@ -102,15 +102,17 @@ final class MetadataRepair {
     }
   }
 
-  /// Never guessed: with a wrong size the metadata would be sound and every volume garbled.
+  /// Determines the data block size. It is never guessed: a wrong size would yield consistent
+  /// metadata but garble every volume.
   private static long blockBytes(long known, long given) throws StorageException {
     if (known == 0 && given == 0) {
       throw new StorageException.InvalidArgument(
-          "the superblock is lost, and with it the size of a data block; give the one that the pool was made with as --block-size (64K, unless another was chosen)");
+          "the data block size is unknown because the superblock is lost; pass the size"
+              + " that the pool was created with as --block-size (64K by default)");
     }
     if (known != 0 && given != 0 && known != given) {
       throw new StorageException.InvalidArgument(
-          "the pool has data blocks of %d bytes, not of %d; leave out --block-size"
+          "the pool's data block size is %d bytes, not %d; omit --block-size"
               .formatted(known, given));
     }
     return Math.max(known, given);
@@ -120,7 +122,7 @@ final class MetadataRepair {
     return dataBlockBytes;
   }
 
-  /// The size that the metadata had, even if it was cut short since.
+  /// Returns the original size of the metadata, even if it has been truncated.
   long metadataBytes() {
     long blocks = superblock == null ? 0 : superblock.metadataMap().blockCount();
     return Math.max(
@@ -128,10 +130,10 @@ final class MetadataRepair {
         blocks > TransactionManager.MAX_BLOCKS ? 0 : blocks * Superblock.BLOCK_BYTES);
   }
 
-  /// Finds the devices: through the superblock as far as it leads, and the rest by a search.
-  /// Returns the best candidates if there was one.
+  /// Finds the devices through the superblock where possible, and the rest by a root search.
+  /// Returns the best candidates if a search ran.
   ///
-  /// @param chosenRoot the candidate to take for all devices, or 0 for the best
+  /// @param chosenRoot the candidate to use for all devices, or 0 for the best
   List<Candidate> findDevices(long chosenRoot) throws IOException {
     if (superblock == null) {
       search(chosenRoot, null);
@@ -158,7 +160,7 @@ final class MetadataRepair {
     return candidateCount;
   }
 
-  /// Its id may be another device's now, which must not get its mappings.
+  /// A deleted device's id may have been reused, and the new device must not inherit its mappings.
   private static boolean wasDeleted(@Nullable DeviceDetails then, @Nullable DeviceDetails last) {
     return last == null
         || (then != null
@@ -188,7 +190,7 @@ final class MetadataRepair {
             .findFirst()
             .orElseThrow(() ->
                 new StorageException.InvalidArgument(
-                    "metadata block %d is no candidate for the root; the best is %d"
+                    "metadata block %d is not a root candidate; the best is %d"
                         .formatted(chosenRoot, ranked.getFirst().candidate().block())));
     candidateCount = ranked.size();
     candidates =
@@ -203,7 +205,7 @@ final class MetadataRepair {
     }
   }
 
-  /// A superblock that can be read knows better than any note.
+  /// A readable superblock takes precedence over the shutdown record.
   private @Nullable ClosingNote validNote() {
     var note = catalog.note();
     return superblock == null && note != null && note.matches(source) ? note : null;
@@ -211,11 +213,11 @@ final class MetadataRepair {
 
   private static StorageException nothingLeft() {
     return new StorageException.Damaged(
-        "no list of thin devices is left in the metadata, so it cannot be repaired",
-        RemedyAction.RESTORE_POOL.of().withInstruction("'{command}' makes it anew from a dump"));
+        "cannot repair the metadata: no list of thin devices was found",
+        RemedyAction.RESTORE_POOL.of().withInstruction("restore it from a dump with '{command}'"));
   }
 
-  /// Writes the devices that were found; returns what they lack.
+  /// Writes the devices that were found, and returns their losses.
   Losses writeTo(BlockDevice target) throws IOException {
     var builder = new MetadataBuilder(target, DataBlocks.sectorsOf(dataBlockBytes), dataBlocks);
     toCopy = recorded.values().stream().mapToLong(DeviceDetails::mappedBlocks).sum();
@@ -232,7 +234,7 @@ final class MetadataRepair {
     return losses;
   }
 
-  /// Where details are lost, the catalog knows what a device needs to keep its name.
+  /// Rebuilds lost details from the catalog, so that the device keeps its name.
   private DeviceDetails details(ThinId id, long mapped) {
     var old = recorded.get(id);
     if (old != null) {
@@ -254,8 +256,9 @@ final class MetadataRepair {
     return time >= 0 && time <= Mapping.MAX_TIME;
   }
 
-  /// A mapping that is no older than its device's last snapshot is written in place. So all devices
-  /// count as snapshotted just now: then no write reaches a block that damage has given to two.
+  /// Marks all devices as just snapshotted and commits. A mapping no older than its device's last
+  /// snapshot is written in place, which would be unsafe if damage assigned the block to two
+  /// devices.
   private void finish(MetadataBuilder builder, Collection<DeviceDetails> devices)
       throws IOException {
     long transactionId = 0;
@@ -271,7 +274,7 @@ final class MetadataRepair {
     builder.finish(devices.stream().map(old -> snapshotted(old, now)).toList(), now, transactionId);
   }
 
-  /// Except where the old time has yet to tell whether an interrupted rollback was done.
+  /// Keeps the old snapshot time if it is still needed to resolve an interrupted rollback.
   private DeviceDetails snapshotted(DeviceDetails old, int now) {
     boolean undecided =
         catalog.rollbacks().stream().anyMatch(each -> each.entry().volume().id().equals(old.id()));
@@ -308,7 +311,7 @@ final class MetadataRepair {
       try {
         node = reader.read(block, place, readAhead);
       } catch (IOException _) {
-        losses.unmapped(id, place.begin(), place.end()); // why, a check of the kept file tells
+        losses.unmapped(id, place.begin(), place.end()); // checking the old file shows why
         return;
       }
       if (node.isLeaf) {
@@ -321,7 +324,7 @@ final class MetadataRepair {
       }
     }
 
-    /// Without mappings to data blocks that do not exist.
+    /// Copies a leaf, omitting mappings to nonexistent data blocks.
     private void copyLeaf(MappingNode old) throws IOException {
       var entries = builder.leaves();
       for (int i = 0; i < old.keys.length; i++) {

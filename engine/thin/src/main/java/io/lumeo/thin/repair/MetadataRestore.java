@@ -14,8 +14,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/// Makes metadata of a dump: ours, or that of any `thin_dump`, with `<def>` and `<ref>` or without.
-/// Neither the needs-check flag nor a metadata snapshot is restored.
+/// Builds pool metadata from an XML dump written by Lumeo or any `thin_dump`, with or without
+/// `<def>` and `<ref>`. The needs-check flag and any metadata snapshot are not restored.
 final class MetadataRestore {
   private static final long ANY = -1;
 
@@ -43,22 +43,22 @@ final class MetadataRestore {
     transactionId = dump.number("transaction", ANY);
     dataBlockSectors = (int) dump.number("data_block_size", DataBlocks.MAX_SECTORS);
     if (!DataBlocks.isValidSectors(dataBlockSectors)) {
-      throw dump.mistake("no data block has %d sectors".formatted(dataBlockSectors));
+      throw dump.mistake("invalid data block size of %d sectors".formatted(dataBlockSectors));
     }
     long room = dataBytes / dataBlockBytes();
     long claimed = dump.number("nr_data_blocks", Long.MAX_VALUE);
     if (claimed > room) {
       throw dump.mistake(
-          "it has %d data blocks, and the data device only %d".formatted(claimed, room));
+          "the dump has %d data blocks, but the data device has only %d".formatted(claimed, room));
     }
-    dataBlocks = claimed == 0 ? room : claimed; // a metadata snapshot does not know how many
+    dataBlocks = claimed == 0 ? room : claimed; // a metadata snapshot records no count
   }
 
   long dataBlockBytes() {
     return (long) dataBlockSectors * BlockDevice.SECTOR_BYTES;
   }
 
-  /// Reads the rest and writes the metadata. Returns the devices that it has.
+  /// Reads the rest of the dump, writes the metadata and returns its devices.
   Map<ThinId, DeviceDetails> writeTo(BlockDevice target) throws IOException {
     var builder = new MetadataBuilder(target, dataBlockSectors, dataBlocks);
     for (var tag = dump.next(); !tag.equals("/superblock"); tag = dump.next()) {
@@ -76,7 +76,7 @@ final class MetadataRestore {
   private void readDefinition(MetadataBuilder builder) throws IOException {
     var name = dump.text("name");
     if (definitions.containsKey(name)) {
-      throw dump.mistake("there is a <def> of this name already");
+      throw dump.mistake("duplicate <def> name");
     }
     definitions.put(name, readMappings(builder, "/def").finish());
   }
@@ -91,12 +91,12 @@ final class MetadataRestore {
             (int) dump.number("creation_time", time),
             (int) dump.number("snap_time", time));
     if (devices.put(id, details) != null) {
-      throw dump.mistake("there is a device %s already".formatted(id));
+      throw dump.mistake("duplicate device %s".formatted(id));
     }
     long mapped = builder.addDevice(id, readMappings(builder, "/device"));
     if (mapped != details.mappedBlocks()) {
       throw dump.mistake(
-          "device %s maps %d blocks, and its mapped_blocks says %d"
+          "device %s maps %d blocks, but its mapped_blocks is %d"
               .formatted(id, mapped, details.mappedBlocks()));
     }
   }
@@ -131,7 +131,7 @@ final class MetadataRestore {
   private void readReference(BTreeLoader.Level leaves) throws IOException {
     var shared = definitions.get(dump.text("name"));
     if (shared == null) {
-      throw dump.mistake("no <def> of this name came before");
+      throw dump.mistake("<ref> to an undefined name");
     }
     for (var leaf : shared) {
       advance(leaf.firstKey(), leaf.lastKey() + 1);
@@ -141,12 +141,12 @@ final class MetadataRestore {
 
   private void advance(long begin, long end) throws StorageException {
     if (begin < nextBlock) {
-      throw dump.mistake("virtual block %d comes after %d".formatted(begin, nextBlock - 1));
+      throw dump.mistake("virtual block %d is out of order: it follows %d".formatted(begin, nextBlock - 1));
     }
     nextBlock = end;
   }
 
   private StorageException misplaced(String tag) {
-    return dump.mistake("<%s> does not belong here".formatted(tag));
+    return dump.mistake("unexpected <%s>".formatted(tag));
   }
 }

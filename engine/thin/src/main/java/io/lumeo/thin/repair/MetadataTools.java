@@ -8,13 +8,15 @@ import io.lumeo.thin.volume.PoolFiles;
 import java.io.IOException;
 import java.io.OutputStream;
 
-/// What is done with the metadata file or device of a pool alone, while nobody has it open. Each
-/// method locks it, and throws [StorageException.Busy] if somebody else has. See [Recovery] for
-/// repair and restore.
+/// Check and dump operations on the metadata of a closed pool. Each method locks the metadata, and
+/// throws [StorageException.Busy] if it is already locked. See [Recovery] for repair and restore.
 public final class MetadataTools {
   private MetadataTools() {}
 
-  /// Checks the structure, and the reference counts of metadata and of data. Writes nothing.
+  /// Checks the structure and the metadata and data reference counts. Writes nothing.
+  ///
+  /// @throws StorageException.Busy if the pool is open
+  /// @throws IOException if the metadata cannot be read or the check is canceled
   public static CheckReport check(PoolFiles files, Progress progress) throws IOException {
     try (var device = files.open(files.metadata(), FileDevice.Access.READ_ONLY)) {
       device.lockExclusively();
@@ -22,13 +24,18 @@ public final class MetadataTools {
     }
   }
 
-  /// As [#check(PoolFiles, Progress)], of a device that the caller has open and locked.
+  /// Like [#check(PoolFiles, Progress)], for a device that the caller has opened and locked.
+  ///
+  /// @throws IOException if the device cannot be read or the check is canceled
   public static CheckReport check(BlockDevice metadata, Progress progress) throws IOException {
     return new MetadataCheck(metadata, progress).run();
   }
 
-  /// Checks and, if there is no problem, clears the needs-check flag and rebuilds stale hints.
-  /// Returns what holds afterwards.
+  /// Runs a check and, if it finds no problem, clears the needs-check flag and rebuilds stale
+  /// hints. Returns a report of the resulting state.
+  ///
+  /// @throws StorageException.Busy if the pool is open
+  /// @throws IOException if an I/O error occurs or the check is canceled
   public static CheckReport clearNeedsCheck(PoolFiles files, Progress progress) throws IOException {
     try (var device = files.open(files.metadata(), FileDevice.Access.READ_WRITE)) {
       device.lockExclusively();
@@ -41,9 +48,9 @@ public final class MetadataTools {
     }
   }
 
-  /// Writes the XML of `thin_dump`, every mapping spelled out, and flushes `out`.
+  /// Writes the XML of `thin_dump`, with all mappings in full, and flushes `out`.
   ///
-  /// @throws StorageException.Damaged at the first damage; the XML then has no end
+  /// @throws StorageException.Damaged at the first damage; the XML is then left unterminated
   public static void dump(PoolFiles files, OutputStream out, Progress progress) throws IOException {
     try (var device = files.open(files.metadata(), FileDevice.Access.READ_ONLY)) {
       device.lockExclusively();

@@ -29,11 +29,11 @@ import java.util.Deque;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// Gives a pool new metadata: repaired, or restored from a dump.
+/// Replaces a pool's metadata with a repaired version or one restored from a dump.
 ///
-/// [#repair] or [#restore] builds it in a file of its own, checks it and reports what is lost; the
-/// pool changes only with [#install]. Neither the old metadata nor the data is ever written to. The
-/// pool is locked until [#close]. For one use, by one thread.
+/// [#repair] or [#restore] builds the new metadata in a separate file, checks it and reports the
+/// losses; only [#install] changes the pool. The old metadata and the data are never written. The
+/// pool stays locked until [#close]. Single use; not thread-safe.
 public final class Recovery implements Closeable {
   private static final long COPY_BYTES = 1 << 20;
   private static final long MIN_BYTES = PoolMetadata.MIN_BLOCKS * Superblock.BLOCK_BYTES;
@@ -52,22 +52,23 @@ public final class Recovery implements Closeable {
     Losses writeTo(BlockDevice target) throws IOException;
   }
 
-  /// @param into a new file, or a blank file or block device, for the new metadata; null to put it
-  ///   in place of the old, which has to be a regular file then
-  /// @param metadataBytes the size of the new metadata; 0 for that of `into`, or else of the old
+  /// @param into a new file, or a blank file or block device, for the new metadata; null to replace
+  ///     the old metadata, which must then be a regular file
+  /// @param metadataBytes the size of the new metadata; 0 for the size of `into`, or else of the
+  ///     old metadata
   public Recovery(PoolFiles files, @Nullable Path into, long metadataBytes) {
     this.files = files;
     this.into = into;
     this.wantedBytes = metadataBytes;
   }
 
-  /// Builds metadata from what can be read of the old.
+  /// Builds new metadata from the readable parts of the old.
   ///
-  /// @param root the block of the [candidate][RecoveryReport.Candidate] to take; 0 for the best
-  /// @param dataBlockBytes needed if neither superblock nor catalog tells it; else 0
-  /// @throws StorageException.Busy if somebody has the pool open
-  /// @throws StorageException.AlreadyExists if what an earlier repair kept is still there
-  /// @throws StorageException.Damaged if no root is left
+  /// @param root the block of the [candidate][RecoveryReport.Candidate] to use; 0 for the best
+  /// @param dataBlockBytes required if neither the superblock nor the catalog has it; otherwise 0
+  /// @throws StorageException.Busy if the pool is open
+  /// @throws StorageException.AlreadyExists if the files saved by an earlier repair still exist
+  /// @throws StorageException.Damaged if no root is found
   public RecoveryReport repair(long root, long dataBlockBytes, Progress progress)
       throws IOException {
     var source = lock(files.metadata(), FileDevice.Access.READ_ONLY);
@@ -80,11 +81,11 @@ public final class Recovery implements Closeable {
     return build(repair::writeTo, sizeBytes, kept, candidates, repair.candidateCount(), progress);
   }
 
-  /// Builds metadata from the XML in the file `dump`. The old metadata may be missing.
+  /// Builds new metadata from the XML file `dump`. The old metadata may be missing.
   ///
-  /// @throws StorageException.Busy if somebody has the pool open
-  /// @throws StorageException.AlreadyExists if what an earlier restore kept is still there
-  /// @throws StorageException.InvalidArgument if the dump is not whole or does not fit the pool
+  /// @throws StorageException.Busy if the pool is open
+  /// @throws StorageException.AlreadyExists if the files saved by an earlier restore still exist
+  /// @throws StorageException.InvalidArgument if the dump is incomplete or does not match the pool
   public RecoveryReport restore(Path dump, Progress progress) throws IOException {
     if (Files.isDirectory(dump)) {
       throw new StorageException.InvalidArgument(
@@ -92,7 +93,8 @@ public final class Recovery implements Closeable {
           RemedyAction.DUMP_POOL
               .of()
               .withInstruction(
-                  "name the file that '{command}' wrote, and the pool's directory with --dir"));
+                  "specify the file that '{command}' wrote, and pass the pool's directory"
+                      + " as --dir"));
     }
     boolean hasOld = exists(files.metadata());
     long oldBytes = hasOld ? lock(files.metadata(), FileDevice.Access.READ_ONLY).sizeBytes() : 0;
@@ -104,7 +106,7 @@ public final class Recovery implements Closeable {
     long blockBytes = restore.dataBlockBytes();
     if (catalog.dataBlockBytes() != 0 && catalog.dataBlockBytes() != blockBytes) {
       throw scanner.mistake(
-          "it has data blocks of %d bytes, and the pool of %d"
+          "the dump's data block size is %d bytes, but the pool's is %d"
               .formatted(blockBytes, catalog.dataBlockBytes()));
     }
     Content content =
@@ -116,9 +118,11 @@ public final class Recovery implements Closeable {
     return build(content, sizeLike(oldBytes, blockBytes, dataBytes), kept, List.of(), 0, progress);
   }
 
-  /// Puts what was built where its report says. A crash leaves there what was there, or all of it.
+  /// Installs the new metadata at the path in its report. A crash leaves either the old content or
+  /// the complete new metadata.
   ///
   /// @throws IllegalStateException if nothing was built
+  /// @throws IOException if an I/O error occurs or the copy is canceled
   public void install(Progress progress) throws IOException {
     if (installation == null) {
       throw new IllegalStateException("no metadata was built");
@@ -126,31 +130,34 @@ public final class Recovery implements Closeable {
     installation.run(progress);
   }
 
-  /// Deletes what was built and not installed, and unlocks the pool.
+  /// Deletes metadata that was built but not installed, and unlocks the pool.
   @Override
   public void close() throws IOException {
     if (!held.isEmpty()) {
       try (var _ = held.removeFirst()) {
-        close(); // the later ones first, and each whatever the others throw
+        close(); // closes in reverse order, even if some throw
       }
     }
   }
 
-  /// Where the old metadata will be.
+  /// Returns the path at which the old metadata will be kept.
   private Path placeToKeep(String suffix) throws IOException {
     if (into != null) {
       return files.metadata();
     }
     if (!Files.isRegularFile(files.metadata(), LinkOption.NOFOLLOW_LINKS)) {
       throw new StorageException.InvalidArgument(
-          "%s is not a regular file, so no other can take its place; name a new file or a blank device with --into"
+          ("cannot replace %s: it is not a regular file; specify a new file or a blank"
+              + " device with --into")
               .formatted(files.metadata()));
     }
     var kept = beside(files.metadata(), suffix);
-    // Two names of one file are left by a crash just before the new one took its place.
+    // A crash just before the rename leaves two links to the same file.
     if (exists(kept) && (Files.isSymbolicLink(kept) || !Files.isSameFile(kept, files.metadata()))) {
       throw new StorageException.AlreadyExists(
-          "this was done before, and %s and %s are from then; move them away to go on from the pool as it is now. Only if nothing was written since, you can put them back as %s and %s and begin again"
+          ("%s and %s are left from an earlier repair or restore; move them away to"
+              + " continue with the current pool. To start over, rename them to %s and %s, but"
+              + " only if nothing was written since")
               .formatted(
                   kept,
                   PoolFiles.of(kept, files.data()).catalog(),
@@ -160,7 +167,7 @@ public final class Recovery implements Closeable {
     return kept;
   }
 
-  /// The old size, or that of a new pool if too little is left to tell.
+  /// Returns the old size, or the default for a new pool if the old file is too small to be valid.
   private static long sizeLike(long oldBytes, long dataBlockBytes, long dataBytes) {
     return oldBytes >= MIN_BYTES
         ? oldBytes
@@ -189,7 +196,7 @@ public final class Recovery implements Closeable {
     } catch (StorageException.OutOfSpace e) {
       var full =
           new StorageException.OutOfSpace(
-              "the new metadata does not fit in %d bytes; give a larger --meta-size"
+              "the new metadata does not fit in %d bytes; specify a larger --meta-size"
                   .formatted(sizeBytes));
       full.initCause(e);
       throw full;
@@ -197,7 +204,8 @@ public final class Recovery implements Closeable {
     var check = new MetadataCheck(draft, progress).run();
     if (!check.isSound()) {
       throw new StorageException.Damaged(
-          "the new metadata fails its check (%s), so nothing was changed; try --into a file on another disk"
+          ("the new metadata failed its check (%s), so nothing was changed; try --into with"
+              + " a file on another disk")
               .formatted(check.problems().getFirst()));
     }
     installation =
@@ -218,7 +226,7 @@ public final class Recovery implements Closeable {
     var device = lock(path, FileDevice.Access.READ_WRITE);
     if (PoolMetadata.isFormatted(device)) {
       throw new StorageException.AlreadyExists(
-          "%s has something in it already; name another, or zero its first 4 KiB".formatted(path));
+          "%s is not empty; specify another target, or zero its first 4 KiB".formatted(path));
     }
     return device;
   }
@@ -227,7 +235,7 @@ public final class Recovery implements Closeable {
     long sizeBytes = Math.min(wantedBytes == 0 ? usualBytes : wantedBytes, PoolMetadata.maxBytes());
     if (sizeBytes < MIN_BYTES || sizeBytes > roomBytes) {
       throw new StorageException.InvalidArgument(
-          "metadata of %d bytes is not possible; give it at least %d, and no more than its device has"
+          "invalid metadata size of %d bytes: it must be at least %d and fit on its device"
               .formatted(sizeBytes, MIN_BYTES));
     }
     return sizeBytes;
@@ -235,9 +243,9 @@ public final class Recovery implements Closeable {
 
   private FileDevice draft(Path path, long sizeBytes) throws IOException {
     try (var directory = TrustedDirectory.around(path)) {
-      directory.requireOwn(); // files are made, linked and renamed there by their paths
+      directory.requireOwn(); // files are created, linked and renamed there by path
     }
-    Files.deleteIfExists(path); // of a recovery that was killed
+    Files.deleteIfExists(path); // left by a killed recovery
     var draft = hold(FileDevice.create(path, sizeBytes));
     held.add(() -> Files.deleteIfExists(path));
     draft.lockExclusively();
@@ -245,7 +253,7 @@ public final class Recovery implements Closeable {
     return draft;
   }
 
-  /// The catalog is kept too, because it forgets lost volumes when the pool is opened.
+  /// Also saves the catalog, because opening the pool removes lost volumes from it.
   private void rename(Path draft, Path target, @Nullable Path kept) throws IOException {
     if (into == null) {
       copyAccess(kept == null ? files.data() : target, draft);
@@ -270,7 +278,7 @@ public final class Recovery implements Closeable {
     Catalog.syncDirectory(target);
   }
 
-  /// Who could use the old file can use the new one.
+  /// Gives the new file the owner, group and permissions of the old one.
   private static void copyAccess(Path from, Path to) throws IOException {
     var old = Files.readAttributes(from, PosixFileAttributes.class, LinkOption.NOFOLLOW_LINKS);
     if (old.isRegularFile()) {
@@ -282,7 +290,7 @@ public final class Recovery implements Closeable {
     }
   }
 
-  /// The superblock comes last, so the target is blank until it is whole.
+  /// Writes the superblock last, so the target looks blank until it is complete.
   private static void copy(BlockDevice from, BlockDevice to, Progress progress) throws IOException {
     try (var arena = Arena.ofConfined()) {
       var buffer = arena.allocate(COPY_BYTES);

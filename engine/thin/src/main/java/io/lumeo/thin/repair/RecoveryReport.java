@@ -3,14 +3,14 @@ package io.lumeo.thin.repair;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// What the new metadata of a [Recovery] holds, and what it lacks.
+/// The result of a [Recovery]: the contents of the new metadata and the losses.
 ///
-/// @param candidates the best roots that were found, the one that was taken first; empty if there
-///   was no need to search. Otherwise the pool may be as it was at an earlier commit
-/// @param candidateCount how many roots were found, listed or not
-/// @param losses by thin id, then by offset
-/// @param metadata the path of the new metadata, once it is installed
-/// @param kept the path of the old metadata then; null if there was none
+/// @param candidates the best roots found, the selected one first; empty if no search was needed.
+///     After a search the pool may be at an earlier commit
+/// @param candidateCount the total number of roots found
+/// @param losses sorted by thin id, then by offset
+/// @param metadata the path of the new metadata after installation
+/// @param kept the path of the old metadata after installation; null if there was none
 public record RecoveryReport(
     int deviceCount,
     long dataBlocksUsed,
@@ -25,16 +25,16 @@ public record RecoveryReport(
     losses = List.copyOf(losses);
   }
 
-  /// A root of the top-level tree that some commit has left.
+  /// A root of the top-level tree left by some commit.
   ///
   /// @param block its metadata block
-  /// @param inSuperblock whether what is left of the superblock points to it
-  /// @param noted whether the catalog noted it when the pool was last closed, and nothing shows a
-  ///   change since
-  /// @param conflicts how often it contradicts the catalog, the device details or itself
-  /// @param time the latest tick of the snapshot clock in its mappings
-  /// @param mappedBlocks of all its devices together, as far as they can be read
-  /// @param damagedNodes how many places in its trees cannot be read
+  /// @param inSuperblock whether the possibly damaged superblock points to it
+  /// @param noted whether the catalog's shutdown record names it and is still valid
+  /// @param conflicts the number of inconsistencies with the catalog, with the device details or
+  ///     within its trees
+  /// @param time the latest snapshot time in its mappings
+  /// @param mappedBlocks the readable mappings of all its devices
+  /// @param damagedNodes the number of unreadable nodes in its trees
   public record Candidate(
       long block,
       boolean inSuperblock,
@@ -45,19 +45,20 @@ public record RecoveryReport(
       long mappedBlocks,
       long damagedNodes) {}
 
-  /// Something that a volume has lost.
+  /// A lost range of a volume.
   ///
   /// @param volume its name; `thin-<id>` if the catalog has none
-  /// @param lengthBytes null for up to the end of a volume whose size is not known
+  /// @param lengthBytes null if the range extends to the end of a volume of unknown size
   public record Loss(
       String volume, int thinId, Kind kind, long offsetBytes, @Nullable Long lengthBytes) {
-    /// What became of the range.
+    /// The type of loss.
     public enum Kind {
-      /// It reads as if it had never been written; parts of it may never have been.
+      /// The range now reads as unwritten; parts of it may never have been written.
       UNMAPPED,
-      /// The volume maps more or fewer blocks than were recorded, and nothing tells which.
+      /// The volume's mapping count differs from the recorded one, and the affected blocks are
+      /// unknown.
       UNCERTAIN,
-      /// The volume is not there any more.
+      /// The entire volume is lost.
       GONE
     }
   }

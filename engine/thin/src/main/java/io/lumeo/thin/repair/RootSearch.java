@@ -29,10 +29,11 @@ import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/// Scans all metadata blocks for roots of the top-level tree, and ranks them.
+/// Scans all metadata blocks for roots of the top-level tree and ranks them.
 ///
-/// Every commit leaves a root behind until its block is used again, and no node says which commit
-/// wrote it. So the ranking goes by evidence; docs/design/repair.md says which, and where it errs.
+/// Every commit leaves a root behind until its block is reused, and nodes do not record their
+/// commit. The ranking is therefore heuristic; docs/design/repair.md describes the criteria and
+/// their limits.
 final class RootSearch {
   private static final Comparator<Found> BEST_FIRST =
       Comparator.comparing(
@@ -49,18 +50,20 @@ final class RootSearch {
           .thenComparingLong(found -> found.candidate().block())
           .reversed();
 
-  /// @param detailsRoot of a details tree that counts the same mappings; 0 if there is none
-  /// @param timeSum of all mappings: it grows with each block that is unshared
+  /// A candidate with its tie-breakers.
+  ///
+  /// @param detailsRoot the root of a details tree with the same mapping counts; 0 if there is none
+  /// @param timeSum the total of all mapping times, which grows with each unshared block
   /// @param mappedHoles mappings to blocks that are holes in the data file
   record Found(Candidate candidate, long detailsRoot, long timeSum, long mappedHoles) {}
 
-  /// What is known of the last commit.
+  /// The known facts about the last commit.
   ///
-  /// @param mappingRoot what the superblock says, though it be damaged
-  /// @param note of the last close; null if there is none that still holds
-  /// @param details its device details; null if they are not whole
-  /// @param named the devices of the catalog
-  /// @param deleted whether a device that is not among them was deleted
+  /// @param mappingRoot the root in the possibly damaged superblock
+  /// @param note the shutdown record; null if there is no valid one
+  /// @param details the commit's device details; null if they are incomplete
+  /// @param named the devices in the catalog
+  /// @param deleted tests whether a device missing from the catalog was deleted
   record Evidence(
       long mappingRoot,
       @Nullable ClosingNote note,
@@ -68,10 +71,9 @@ final class RootSearch {
       Set<ThinId> named,
       Predicate<ThinId> deleted) {}
 
-  /// What lies under a node.
+  /// The statistics of a subtree.
   ///
-  /// @param reused pointers to blocks that are whole and hold something else: a later commit has
-  ///   taken them
+  /// @param reused pointers to intact blocks that a later commit has reused for something else
   private record Summary(
       long firstKey,
       long lastKey,
@@ -98,7 +100,8 @@ final class RootSearch {
     }
   }
 
-  /// @param timeSum of its devices: of two trees that count the same, the later has the greater
+  /// @param timeSum the total over its devices; of two trees with equal counts, the later has the
+  ///     higher total
   private record DetailsTree(long root, long timeSum) {}
 
   private final int blocks;
@@ -125,7 +128,7 @@ final class RootSearch {
     this.summaries = new Summary[blocks];
   }
 
-  /// All candidates, the best first.
+  /// Returns all candidates, best first.
   List<Found> run(Evidence evidence) throws IOException {
     for (int block = 1; block < blocks; block++) {
       tick(0, block);
@@ -166,7 +169,7 @@ final class RootSearch {
       }
       whole.set(block, kind != null);
     } catch (IOException _) {
-      // It is not whole, which counts against each candidate that needs it.
+      // The block is damaged, which counts against every candidate that references it.
     }
   }
 
@@ -177,7 +180,8 @@ final class RootSearch {
         .allMatch(value -> value > 0 && value < TransactionManager.MAX_BLOCKS);
   }
 
-  /// An internal node is of the tree that at least half of its children are of; level by level.
+  /// Assigns each internal node, level by level, to the tree that has at least half of its
+  /// children.
   private void classifyParents() throws IOException {
     int before;
     do {
@@ -212,8 +216,7 @@ final class RootSearch {
         (one, other) -> one.timeSum() > other.timeSum() ? one : other);
   }
 
-  /// A hash of devices and their numbers of mappings, by which the two trees of a commit are
-  /// paired.
+  /// Hashes device ids and mapping counts, to pair the two trees of a commit.
   private static long fingerprint(long before, ThinId id, long mappedBlocks) {
     long odd = 0x9E37_79B9_7F4A_7C15L;
     return Long.rotateLeft(((before + id.value() + 1) * odd + mappedBlocks) * odd, Integer.SIZE);
@@ -257,7 +260,8 @@ final class RootSearch {
         all.holes());
   }
 
-  /// Devices that are missing, one too many, or of another size than the last commit recorded.
+  /// Counts the devices that are missing, unexpected, or of a different size than the last commit
+  /// recorded.
   private static long conflicts(Map<ThinId, Summary> devices, Evidence evidence) {
     var recorded = evidence.details();
     var expected = recorded == null ? evidence.named() : recorded.keySet();
@@ -281,7 +285,7 @@ final class RootSearch {
     }
     var known = summaries[(int) block];
     if (known == null) {
-      summaries[(int) block] = Summary.REUSED; // for who comes back here from below
+      summaries[(int) block] = Summary.REUSED; // breaks cycles
       known = summarize(block, new Place(0, Long.MAX_VALUE, place.depth()));
       summaries[(int) block] = known;
     }
@@ -293,7 +297,7 @@ final class RootSearch {
     try {
       node = reader.read(block, place, null);
     } catch (IOException _) {
-      return Summary.REUSED; // the scan found it whole, so it is of another kind
+      return Summary.REUSED; // the scan found it intact, so it is of another kind
     }
     // A single entry may as well be a mapping to the first data block.
     if (node.entryCount > 1 && isIn(topLevel, block)) {

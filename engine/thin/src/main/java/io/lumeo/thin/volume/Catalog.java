@@ -43,61 +43,64 @@ import java.util.regex.Pattern;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/// Names, sizes, lineage and tags of a pool's devices, and the options it is opened with, in a file
-/// beside the pool: what the kernel's format has no place for.
+/// A file next to a pool that stores the data missing from the kernel's format: the names, sizes,
+/// lineage and tags of its devices, and the pool's options.
 ///
-/// The file is a journal of lines, each `checksum SPACE record`, where the checksum is the CRC-32C
-/// of the record in eight hexadecimal digits and the record is words separated by spaces: `put`
-/// with the fields of an entry, `drop` with an id, `options` with the pool's, `rollback` with the
-/// fields of the entry that holds once a rollback is in the metadata, `delete` with the id of a
-/// device that is being deleted; or several such records with a semicolon between them, which are
-/// there together or not at all. The last record about an id counts. A change appends its lines in
-/// one write and makes them durable. When most lines are history, the file is written anew beside
-/// itself and renamed.
+/// The file is a journal of lines of the form `checksum SPACE record`. The checksum is the record's
+/// CRC-32C in eight hexadecimal digits. A record consists of space-separated tokens:
 ///
-/// A line that fails its checksum was being written when the machine stopped, or was damaged since.
-/// Either way it is left out and the others count, each for itself: what a lost line said of a
-/// device that exists is asked of the user again, rather than of all devices after it.
+/// - `put` and the fields of an entry
+/// - `drop` and an id
+/// - `options` and the pool's options
+/// - `rollback` and the fields of the entry that applies once a rollback is committed
+/// - `delete` and the id of a device that is being deleted
 ///
-/// Opening writes nothing; the first change puts the file in order.
+/// Records joined by semicolons on one line are atomic. The last record for an id wins. A change
+/// appends its lines in one write and syncs. When most lines are obsolete, the journal is compacted
+/// into a temporary file, which replaces it.
 ///
-/// The last line may be `closed` with a [ClosingNote]. It is no change and no part of the journal:
-/// the next change or commit cuts it off.
+/// A line with a bad checksum is torn or damaged. It is skipped and later lines still apply, so the
+/// user has to restore only that line's information.
 ///
-/// Not for many threads: [Volumes] guards it. Only [#withdrawNote] and [#uuid(Volume)] are called
-/// without that guard.
+/// Opening writes nothing; the first change repairs the file.
+///
+/// The last line may be `closed` with a [ClosingNote]. It is not part of the journal: the next
+/// change or commit truncates it.
+///
+/// Not thread-safe: [Volumes] synchronizes access. Only [#withdrawNote] and [#uuid(Volume)] are
+/// called without its lock.
 public final class Catalog implements Closeable {
   private static final int MAX_BYTES = 1 << 30;
   private static final System.Logger LOG = System.getLogger(Catalog.class.getName());
   private static final String HEADER = "lumeo-catalog 2";
   private static final String NOTE = "closed";
 
-  /// Where the record begins in a line: after the checksum and a space.
+  /// The offset of the record in a line, after the checksum and a space.
   private static final int RECORD = 9;
 
   private static final char[] HEX_DIGITS = "0123456789abcdef".toCharArray();
 
-  /// Lines of history beyond which the file is written anew, when they are also more than the
-  /// living entries.
+  /// The number of obsolete lines that triggers compaction, if they also outnumber the live
+  /// entries.
   private static final int MIN_HISTORY_LINES = 256;
 
   private static final int BLOCK_BYTES = 4096;
 
-  /// Between records of one line; it is encoded in their values.
+  /// Separates the records of one line. It is escaped in values.
   private static final String TOGETHER = ";";
 
   private static final Pattern PLAIN = Pattern.compile("[A-Za-z0-9_.:,/@=-]*");
 
-  /// One device.
+  /// The catalog entry of one device.
   ///
-  /// @param creationTime the device's creation time on the pool's snapshot clock: tells whether the
-  ///   device with this id is still the one meant, or another that was made outside Lumeo
-  /// @param originId the device it was made from, whatever became of it, or null
+  /// @param creationTime the device's creation time on the snapshot clock, which detects reuse of
+  ///     its id outside Lumeo
+  /// @param originId the id of the device it was created from, even if since deleted, or null
   public record Entry(
       Volume volume, long transactionId, int creationTime, @Nullable ThinId originId) {
-    /// Whether this was made from the device of `origin`, and not from an older one that had its
-    /// name or its number. Every snapshot is a tick of the clock, so it is younger on it than what
-    /// it was made from.
+    /// Returns whether this device was created from `origin`, and not from an older device with the
+    /// same name or id. Every snapshot advances the clock, so its creation time is later than its
+    /// origin's.
     boolean isMadeFrom(Entry origin) {
       return origin.volume().name().equals(volume.origin())
           && origin.creationTime() < creationTime
@@ -109,53 +112,54 @@ public final class Catalog implements Closeable {
     }
   }
 
-  /// A rollback that may have been cut short by a crash.
+  /// A rollback that a crash may have interrupted.
   ///
-  /// @param entry what holds when it is in the metadata
-  /// @param snapshotTime when it is, the device was last snapshotted then
+  /// @param entry the entry that applies if the rollback was committed
+  /// @param snapshotTime the device's snapshot time if it was committed
   public record Rollback(Entry entry, int snapshotTime) {}
 
   private final Path file;
   private final Map<ThinId, Entry> entries = new LinkedHashMap<>();
 
-  /// Those of which the end is not written down.
+  /// Rollbacks whose outcome is not yet recorded.
   private final Map<ThinId, Rollback> rollbacks = new LinkedHashMap<>();
 
-  /// Devices that are gone for their users, and not yet for the pool.
+  /// Devices that users have deleted but that still exist in the pool.
   private final Set<ThinId> deletions = new LinkedHashSet<>();
 
-  /// Devices whose entry the file said was dropped when it was read.
+  /// Devices whose entries were dropped, according to the file as loaded.
   private final Set<ThinId> dropped = new HashSet<>();
 
-  /// Whether the file had every change of the pool's life when it was read.
+  /// Whether the file, as loaded, contained every change since the pool was created.
   private boolean wholeHistory;
 
-  /// The note that may be in the file after [#end]. Under the monitor, as is the next field.
+  /// The shutdown record that may follow [#end] in the file. Guarded by `this`, as is the next
+  /// field.
   private @Nullable ClosingNote note;
 
-  /// Whether the catalog or the metadata was changed since the opening or the last note.
+  /// Whether the catalog or metadata has changed since the open or the last shutdown record.
   private boolean noteDue;
 
   private PoolOptions options = PoolOptions.DEFAULT;
 
-  /// The uuid of a pool that came without a catalog follows from where that would be, until the
-  /// first change writes it down.
+  /// For a pool without a catalog, derived from the catalog's path until the first change persists
+  /// it.
   private volatile UUID uuid;
 
   private long dataBlockBytes;
 
-  /// Open from the first change on.
+  /// Opened by the first change.
   private @Nullable FileChannel channel;
 
-  /// Where the next record goes.
+  /// The file offset of the next record.
   private long end;
 
-  /// Whether the file cannot be appended to: it is not there, a line in its middle is damaged, or a
-  /// change failed half-way.
+  /// Whether appending is unsafe: the file is missing, has a damaged line in the middle, or a
+  /// change failed midway.
   private boolean unordered;
 
-  /// How often anything of it was changed, over all of the pool's life. The options' record says
-  /// how often before that record and what follows it; so it goes on when the file is written anew.
+  /// The number of changes over the pool's lifetime. The options record stores the count that
+  /// precedes it, so the counter survives compaction.
   private long changeCount;
 
   private int lines;
@@ -167,9 +171,9 @@ public final class Catalog implements Closeable {
     this.uuid = nameBasedUuid("lumeo pool " + file.toAbsolutePath());
   }
 
-  /// Reads the catalog; a missing one is empty.
+  /// Loads the catalog; a missing file yields an empty one.
   ///
-  /// @throws StorageException.Damaged if the file is something else
+  /// @throws StorageException.Damaged if the file is not a catalog
   /// @throws StorageException.Unsupported if a newer Lumeo wrote it
   public static Catalog open(Path file) throws IOException {
     var catalog = new Catalog(file);
@@ -204,7 +208,7 @@ public final class Catalog implements Closeable {
     for (int begin = 0, next; begin < content.length; begin = next) {
       int stop = endOfLine(content, begin);
       next = stop + 1;
-      note = null; // it counts only as the last line
+      note = null; // valid only as the last line
       if (stop == content.length || !isWhole(content, begin, stop)) {
         requireCatalog(begin > 0, content);
         damaged++;
@@ -219,7 +223,7 @@ public final class Catalog implements Closeable {
     } else if (unordered) {
       LOG.log(
           System.Logger.Level.WARNING,
-          "{0} has {1} damaged lines; what they said is lost",
+          "{0} has {1} damaged lines; their records are lost",
           file,
           damaged);
     }
@@ -248,7 +252,7 @@ public final class Catalog implements Closeable {
     return true;
   }
 
-  /// A file whose first line is not ours is foreign, unless it is the beginning of ours.
+  /// Rejects a file that does not start with the header or a torn prefix of it.
   private void requireCatalog(boolean hasHeader, byte[] content) throws StorageException {
     var text = new String(content, StandardCharsets.UTF_8);
     if (!hasHeader && !line(HEADER).startsWith(text)) {
@@ -261,7 +265,7 @@ public final class Catalog implements Closeable {
   private void take(String record) throws StorageException {
     if (lines++ == 0 && !isHeader(record)) {
       throw new StorageException.Damaged(
-          "%s does not begin as a Lumeo catalog; move it away, and volumes will appear as thin-<id>"
+          "%s has no Lumeo catalog header; move it away, and volumes will appear as thin-<id>"
               .formatted(file));
     }
     try {
@@ -273,7 +277,7 @@ public final class Catalog implements Closeable {
       }
     } catch (IllegalArgumentException | DateTimeException | IndexOutOfBoundsException e) {
       throw new StorageException.Damaged(
-          "line %d of %s cannot be understood (%s); correct it, or move the file away"
+          "cannot parse line %d of %s (%s); correct it, or move the file away"
               .formatted(lines, file, e.getMessage()),
           e);
     }
@@ -318,13 +322,13 @@ public final class Catalog implements Closeable {
       case "lumeo-catalog" -> {
         if (!record.equals(HEADER)) {
           throw new StorageException.Unsupported(
-              "%s was written by a newer Lumeo (%s); open the pool with that one"
+              "%s was written by a newer Lumeo (%s); open the pool with that version"
                   .formatted(file, record));
         }
       }
       default ->
           throw new StorageException.Unsupported(
-              "%s has a record '%s' unknown here; open the pool with the Lumeo that wrote it"
+              "%s has an unknown record '%s'; open the pool with the Lumeo version that wrote it"
                   .formatted(file, word));
     }
   }
@@ -345,7 +349,7 @@ public final class Catalog implements Closeable {
     deletions.remove(id);
   }
 
-  // What it says
+  // Queries
 
   public Collection<Entry> entries() {
     return Collections.unmodifiableCollection(entries.values());
@@ -355,29 +359,30 @@ public final class Catalog implements Closeable {
     return entries.get(id);
   }
 
-  /// Rollbacks of which it is to be seen in the metadata whether they were done.
+  /// Returns the rollbacks whose outcome must be determined from the metadata.
   public Collection<Rollback> rollbacks() {
     return List.copyOf(rollbacks.values());
   }
 
-  /// Whether the device with this id was being deleted when that was last written down.
+  /// Returns whether the device is recorded as being deleted.
   public boolean isBeingDeleted(ThinId id) {
     return deletions.contains(id);
   }
 
-  /// For a repair: whether a device without an entry is one that was deleted, rather than one that
-  /// others made. Where history is forgotten, that is assumed.
+  /// Returns whether a device without an entry was deleted, rather than created by another program.
+  /// Assumed to be true if the history was compacted. Used by repair.
   public boolean countsAsDeleted(ThinId id) {
     return dropped.contains(id) || (!wholeHistory && !entries.isEmpty());
   }
 
-  /// The note of the last close, unless it was withdrawn. Others may have changed the pool since.
+  /// Returns the shutdown record, or null if it was removed. Other programs may have changed the
+  /// pool since.
   public synchronized @Nullable ClosingNote note() {
     return note;
   }
 
-  /// Whether the pool was changed, and the file takes a note. One that is missing or damaged is not
-  /// written anew for that.
+  /// Returns whether the pool has changed and a shutdown record can be appended. A missing or
+  /// damaged file is not rewritten for it.
   synchronized boolean isNoteDue() {
     return noteDue && !unordered;
   }
@@ -400,7 +405,7 @@ public final class Catalog implements Closeable {
     return UUID.nameUUIDFromBytes(name.getBytes(StandardCharsets.UTF_8));
   }
 
-  /// For a repair without a superblock; 0 if the pool was made by others.
+  /// The data block size, for a repair without a superblock; 0 if another program created the pool.
   public long dataBlockBytes() {
     return dataBlockBytes;
   }
@@ -411,14 +416,14 @@ public final class Catalog implements Closeable {
 
   // Changes, each durable on return
 
-  /// Puts the entries, each for itself: a power cut before the return may leave any of them.
+  /// Stores the entries non-atomically: a power failure may leave any subset.
   void put(Collection<Entry> changed) throws IOException {
     if (!changed.isEmpty()) {
       put(changed, changed.stream().map(this::record).toList());
     }
   }
 
-  /// Puts the entries, all or none.
+  /// Stores the entries atomically.
   void putTogether(Collection<Entry> changed) throws IOException {
     var records = changed.stream().map(this::record).toList();
     put(changed, List.of(String.join(TOGETHER, records)));
@@ -430,14 +435,14 @@ public final class Catalog implements Closeable {
     rewriteIfMostlyHistory();
   }
 
-  /// Puts an entry that holds until the rollback is in the metadata, and says what holds then.
+  /// Stores the current entry together with the one that applies once the rollback is committed.
   void put(Entry now, Rollback rollback) throws IOException {
     write(List.of(record(now) + TOGETHER + record(rollback)));
     keep(now);
     keep(rollback);
   }
 
-  /// Says that the device of this entry is being deleted, until it is [dropped][#drop].
+  /// Marks the entry's device as being deleted, until it is [dropped][#drop].
   void beginDeletion(Entry entry) throws IOException {
     var id = entry.volume().id();
     write(List.of(record(entry) + TOGETHER + "delete " + id));
@@ -445,7 +450,7 @@ public final class Catalog implements Closeable {
     deletions.add(id);
   }
 
-  /// What holds in place of what is written, as long as the file cannot be changed.
+  /// Overrides an entry in memory only, for when the file cannot be written.
   void assume(Entry entry) {
     entries.put(entry.volume().id(), entry);
   }
@@ -464,16 +469,15 @@ public final class Catalog implements Closeable {
     options = changed;
   }
 
-  /// The first words about a pool that is made now: no other pool, here or elsewhere, before or
-  /// after, is the same one.
+  /// Writes the first records of a new pool, including its unique uuid.
   void begin(PoolOptions first, long blockBytes, Instant now) throws IOException {
     dataBlockBytes = blockBytes;
     uuid = nameBasedUuid("lumeo pool " + file.toAbsolutePath() + " " + now);
     setOptions(first);
   }
 
-  /// Puts the note after the journal, if it [is due][#isNoteDue]. A part of it is no note, and does
-  /// no harm.
+  /// Appends the shutdown record after the journal, when it [is due][#isNoteDue]. A torn record is
+  /// ignored on load.
   synchronized void writeNote(ClosingNote closing) throws IOException {
     noteDue = false;
     note = closing;
@@ -481,9 +485,11 @@ public final class Catalog implements Closeable {
     replaceTail(bytes);
   }
 
-  /// Cuts the note off before a commit makes it stale; that takes no space. Any thread may call it.
+  /// Truncates the shutdown record before a commit makes it stale. Needs no disk space.
+  /// Thread-safe.
   ///
-  /// A failure does not stop the commit, which voids the note as one of the kernel's does.
+  /// A failure does not stop the commit, which invalidates the record just as a kernel commit
+  /// would.
   synchronized void withdrawNote() {
     noteDue = true;
     if (note == null) {
@@ -495,13 +501,14 @@ public final class Catalog implements Closeable {
     } catch (IOException e) {
       LOG.log(
           System.Logger.Level.WARNING,
-          "the note of the last close could not be removed from {0}; check that the file is there and can be written: {1}",
+          "cannot remove the shutdown record from {0}: {1}; check that the file exists and"
+              + " is writable",
           file,
           e.getMessage());
     }
   }
 
-  /// Replaces what follows the journal, durably.
+  /// Durably replaces the bytes after the journal.
   private void replaceTail(byte[] bytes) throws IOException {
     toItsEnd(() -> {
       try (var dir = TrustedDirectory.around(file);
@@ -536,14 +543,14 @@ public final class Catalog implements Closeable {
     }
   }
 
-  /// Something written that can be written once more.
+  /// A write that is safe to repeat.
   @FunctionalInterface
   private interface Writing {
     void run() throws IOException;
   }
 
-  /// An interrupt closes the file that a thread is writing. Who is interrupted here finds that out
-  /// afterwards: half a change is no use to anybody.
+  /// Retries a write that an interrupt aborted by closing the channel, so that no change is left
+  /// half done. Restores the interrupt status afterwards.
   private static void toItsEnd(Writing writing) throws IOException {
     boolean interrupted = false;
     try {
@@ -562,7 +569,7 @@ public final class Catalog implements Closeable {
     }
   }
 
-  /// When this fails, how the file ends is not known any more, and the next change writes it anew.
+  /// After a failure the file's tail is unknown, so the next change rewrites the file.
   private void append(byte[] bytes) throws IOException {
     var to = channel;
     if (to == null) {
@@ -599,7 +606,7 @@ public final class Catalog implements Closeable {
     }
   }
 
-  /// A full disk is something that the user can do something about.
+  /// Translates a write failure, identifying a full disk because the user can fix that.
   private IOException failure(IOException cause, int lengthBytes) throws IOException {
     var directory = file.toAbsolutePath().getParent();
     if (directory != null
@@ -607,17 +614,17 @@ public final class Catalog implements Closeable {
         && Files.getFileStore(directory).getUsableSpace() < lengthBytes + 2 * BLOCK_BYTES) {
       var full =
           new StorageException.OutOfSpace(
-              "%s could not be written: its file system is full; free space there and try again"
+              "cannot write %s: its file system is full; free some space and try again"
                   .formatted(file));
       full.initCause(cause);
       return full;
     }
     return new IOException(
-        "%s could not be written: %s".formatted(file, cause.getMessage()), cause);
+        "cannot write %s: %s".formatted(file, cause.getMessage()), cause);
   }
 
-  /// What is changed is durable already, so a failure here is no failure of the change: it is tried
-  /// again when there are twice as many lines.
+  /// The change is already durable, so a failed compaction does not fail it. Compaction is retried
+  /// when the line count has doubled.
   private void rewriteIfMostlyHistory() {
     int history = lines - livingLines();
     if (lines < mostLines || history < MIN_HISTORY_LINES || history < entries.size()) {
@@ -630,7 +637,7 @@ public final class Catalog implements Closeable {
       mostLines = 2 * lines;
       LOG.log(
           System.Logger.Level.WARNING,
-          "{0} could not be written anew and goes on growing: {1}",
+          "cannot compact {0}, so it keeps growing: {1}",
           file,
           e.getMessage());
     }
@@ -640,7 +647,7 @@ public final class Catalog implements Closeable {
     return entries.size() + rollbacks.size() + deletions.size();
   }
 
-  /// Writes what lives, and `more`, beside the file, and renames that over it.
+  /// Writes the live records and `more` to a temporary file, and renames it over the catalog.
   private void rewrite(List<String> more) throws IOException {
     int living = livingLines();
     var before = record(options, changeCount - living);
@@ -677,6 +684,9 @@ public final class Catalog implements Closeable {
     }
   }
 
+  /// Syncs the directory that contains `file`.
+  ///
+  /// @throws IOException if the directory cannot be opened or synced
   public static void syncDirectory(Path file) throws IOException {
     try (var directory =
         FileChannel.open(file.toAbsolutePath().getParent(), StandardOpenOption.READ)) {
@@ -832,7 +842,7 @@ public final class Catalog implements Closeable {
   private static String required(Map<String, String> fields, String key) {
     var value = fields.get(key);
     if (value == null) {
-      throw new IllegalArgumentException("it has no " + key);
+      throw new IllegalArgumentException("missing field " + key);
     }
     return value;
   }
@@ -843,15 +853,15 @@ public final class Catalog implements Closeable {
     return text.toString();
   }
 
-  /// Values are read by people, and most by nobody else: only what would end a word, or looks
-  /// encoded, is encoded.
+  /// Keeps values human-readable: encodes only those that contain separators or could be mistaken
+  /// for encoded text.
   private static String encoded(String value) {
     return PLAIN.matcher(value).matches()
         ? value
         : URLEncoder.encode(value, StandardCharsets.UTF_8);
   }
 
-  /// The words after the first space, which is at `space`.
+  /// Parses the `key=value` fields after the first space, which is at index `space`.
   private static Map<String, String> fields(String record, int space) {
     var fields = new HashMap<String, String>();
     boolean isPlain = record.indexOf('%') < 0 && record.indexOf('+') < 0;

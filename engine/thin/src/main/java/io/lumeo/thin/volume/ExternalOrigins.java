@@ -10,8 +10,8 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 
-/// The files and devices outside the pool that answer reads of holes, each opened once, when it is
-/// first needed. Not thread-safe: [Volumes] holds its lock.
+/// A cache of open external origins: the files and devices outside the pool that serve reads of
+/// holes. Each is opened once, on first use. Not thread-safe: [Volumes] holds its lock.
 final class ExternalOrigins implements Closeable {
   private final Map<String, FileDevice> opened = new HashMap<>();
 
@@ -25,7 +25,7 @@ final class ExternalOrigins implements Closeable {
       return Path.of(text);
     } catch (InvalidPathException e) {
       throw new StorageException.InvalidArgument(
-          "'%s' is not the path of a file: %s"
+          "invalid path '%s': %s"
               .formatted(VolumeRules.printable(text), e.getReason()));
     }
   }
@@ -35,7 +35,7 @@ final class ExternalOrigins implements Closeable {
   FileDevice open(String path, Optional<String> foreignOwner) throws IOException {
     if (foreignOwner.isPresent()) {
       throw new StorageException.Denied(
-          "the external origin %s is not opened, since the pool belongs to user %s; run this as that user"
+          "cannot open external origin %s: the pool belongs to user %s; run this as that user"
               .formatted(VolumeRules.printable(path), foreignOwner.get()));
     }
     var known = opened.get(path);

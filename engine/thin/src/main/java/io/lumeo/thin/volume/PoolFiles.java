@@ -11,11 +11,10 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
 
-/// Where a pool lives: its metadata and data (regular files or block devices) and the catalog of
-/// names beside them.
+/// The paths of a pool's metadata and data (regular files or block devices), and of its catalog.
 public record PoolFiles(Path metadata, Path data, Path catalog) {
 
-  /// The files of a pool that has a directory to itself.
+  /// Returns the standard files of a pool in its own directory.
   public static PoolFiles in(Path directory) {
     return new PoolFiles(
         directory.resolve("pool.meta"),
@@ -23,27 +22,28 @@ public record PoolFiles(Path metadata, Path data, Path catalog) {
         directory.resolve("pool.catalog"));
   }
 
-  /// A pool whose metadata and data lie anywhere; the catalog is put beside the metadata.
+  /// Returns the files of a pool with arbitrary metadata and data paths. The catalog is next to the
+  /// metadata.
   public static PoolFiles of(Path metadata, Path data) {
     return new PoolFiles(
         metadata, data, metadata.resolveSibling(metadata.getFileName() + ".catalog"));
   }
 
-  /// Metadata without a pool around it, for [io.lumeo.thin.repair.MetadataTools]. Its data is
-  /// `/dev/null`, so it cannot be opened as a pool.
+  /// Returns the files for standalone metadata, for [io.lumeo.thin.repair.MetadataTools]. The data
+  /// path is `/dev/null`, so they cannot be opened as a pool.
   public static PoolFiles ofMetadata(Path metadata) {
     return of(metadata, Path.of("/dev/null"));
   }
 
-  /// The same pool with its catalog elsewhere.
+  /// Returns a copy with a different catalog path.
   public PoolFiles withCatalog(Path elsewhere) {
     return new PoolFiles(metadata, data, elsewhere);
   }
 
-  /// Opens `file`, which is the metadata or the data. In a pool's own directory it is opened as
-  /// [TrustedDirectory] does. Files that were named one by one may be links, as `/dev/vg/lv` is.
+  /// Opens the metadata or data file. In a pool's own directory it applies the checks of
+  /// [TrustedDirectory]. Explicitly named files may be symbolic links, such as `/dev/vg/lv`.
   ///
-  /// @throws StorageException.NotFound if there is none
+  /// @throws StorageException.NotFound if the file does not exist
   /// @throws StorageException.Denied if it is not trusted
   public FileDevice open(Path file, FileDevice.Access access) throws IOException {
     if (!equals(in(metadata.resolveSibling("")))) {
@@ -54,10 +54,10 @@ public record PoolFiles(Path metadata, Path data, Path catalog) {
     } catch (NoSuchFileException _) {
       if (file.equals(metadata) && hasLostMetadata()) {
         throw new StorageException.NotFound(
-            "cannot open %s: no such file, though the pool's data is there".formatted(file),
+            "cannot open %s: no such file, although the pool's data file exists".formatted(file),
             RemedyAction.RESTORE_POOL
                 .of()
-                .withInstruction("put it back, or make it from a dump with '{command}'"));
+                .withInstruction("put it back, or restore it from a dump with '{command}'"));
       }
       throw new StorageException.NotFound(
           "cannot open %s: no such file; check the path".formatted(file));
@@ -66,32 +66,33 @@ public record PoolFiles(Path metadata, Path data, Path catalog) {
     }
   }
 
-  /// Whether data and catalog are there, and the metadata is not.
+  /// Returns whether the data and catalog exist but the metadata does not.
   public boolean hasLostMetadata() {
     return Files.notExists(metadata) && Files.exists(data) && Files.exists(catalog);
   }
 
-  /// Refuses these files for a new pool if a catalog shows that the metadata belongs to one.
+  /// Checks that no catalog claims the metadata for an existing pool.
   ///
-  /// @throws StorageException.AlreadyExists if there is this catalog, or that of the directory
-  ///   whose metadata this is
+  /// @throws StorageException.AlreadyExists if this catalog, or that of the metadata's pool
+  ///     directory, exists
   public void requireNoCatalog() throws IOException {
     var dir = in(metadata.resolveSibling(""));
     var places = dir.metadata.equals(metadata) ? List.of(catalog, dir.catalog) : List.of(catalog);
     for (var place : places) {
       if (Files.exists(place) && Files.size(place) > 0) {
         throw new StorageException.AlreadyExists(
-            "there is a catalog at %s already".formatted(place),
+            "catalog %s already exists".formatted(place),
             RemedyAction.REPAIR_POOL
                 .of()
                 .withInstruction(
-                    "open that pool or choose another place ('{command}' rescues a damaged one)"));
+                    "open that pool or choose another location ('{command}' repairs a"
+                        + " damaged pool)"));
       }
     }
   }
 
-  /// Whether the catalog would be made in a directory that is forgotten at the next start, as that
-  /// of a block device is.
+  /// Returns whether the catalog would be created under `/dev`, next to a block device, and thus
+  /// lost at reboot.
   public boolean isCatalogVolatile() {
     return catalog.toAbsolutePath().normalize().startsWith("/dev")
         && !catalog.toAbsolutePath().normalize().startsWith("/dev/shm");

@@ -15,8 +15,8 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Makes the files of a new pool. When it fails, files it made are gone again, and what was there
-/// is as it was.
+/// Creates the files of a new pool. On failure it deletes the files that it created and leaves
+/// existing ones as they were.
 public final class PoolMaker {
   private static final long MIN_METADATA_BYTES = 16L << 20;
   private static final long METADATA_BYTES_PER_DATA_BLOCK = 64;
@@ -44,7 +44,7 @@ public final class PoolMaker {
         if (made.contains(files.metadata())) {
           metadata.writeZeroes(0, metadata.sizeBytes(), ZeroMode.KEEP_ALLOCATED);
         } else {
-          metadata.allocate(0, metadata.sizeBytes()); // a file made by truncate(1) is one hole
+          metadata.allocate(0, metadata.sizeBytes()); // a file from truncate(1) is sparse
         }
         try {
           Pool.format(metadata, data, format.dataBlockBytes());
@@ -72,7 +72,7 @@ public final class PoolMaker {
     }
   }
 
-  /// Else the next try would find a pool there, and refuse.
+  /// Erases the superblock, so that a retry does not find an existing pool.
   private static void unformat(BlockDevice metadata, Exception cause) {
     try {
       metadata.writeZeroes(0, Superblock.BLOCK_BYTES, ZeroMode.KEEP_ALLOCATED);
@@ -89,14 +89,14 @@ public final class PoolMaker {
     }
     if (sizeBytes <= 0) {
       throw new StorageException.InvalidArgument(
-          "there is no %s file %s and no size for a new one; give a size".formatted(what, path));
+          "%s file %s does not exist; specify a size to create it".formatted(what, path));
     }
     var device = FileDevice.create(path, sizeBytes);
     made.add(path);
     return device;
   }
 
-  /// What was there already grows only after it was found to be no pool of somebody else's.
+  /// Extends an existing file. Call only after checking that it holds no other pool.
   private static void grow(FileDevice device, long sizeBytes) throws IOException {
     if (device.sizeBytes() < sizeBytes) {
       device.extend(sizeBytes);
@@ -118,7 +118,7 @@ public final class PoolMaker {
   private static void requireUnformatted(BlockDevice metadata, Path path) throws IOException {
     if (PoolMetadata.isFormatted(metadata)) {
       throw new StorageException.AlreadyExists(
-          "%s has something in it already; open it as a pool, or zero its first 4 KiB to make a new one"
+          "%s is not empty; open it as a pool, or zero its first 4 KiB to create a new one"
               .formatted(path));
     }
   }

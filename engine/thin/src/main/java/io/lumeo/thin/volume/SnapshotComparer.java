@@ -27,7 +27,8 @@ final class SnapshotComparer {
     var older = unchanging(since);
     if (!Objects.equals(newer.externalOrigin(), older.externalOrigin())) {
       throw new StorageException.InvalidArgument(
-          "'%s' and '%s' have different external origins, of which nobody knows where they differ; ask for all that '%s' holds"
+          ("cannot compare '%s' and '%s': they have different external origins; request the"
+              + " full content of '%s' instead")
               .formatted(snapshot, since, snapshot));
     }
     try (var device = registry.open(newer.id());
@@ -46,7 +47,7 @@ final class SnapshotComparer {
     var volume = registry.get(name);
     if (!volume.isSnapshot()) {
       throw new StorageException.InvalidArgument(
-          "'%s' is no snapshot, and may change while it is compared; take a snapshot of it"
+          "'%s' is not a snapshot and could change during the comparison; take a snapshot of it"
               .formatted(name));
     }
     return volume;

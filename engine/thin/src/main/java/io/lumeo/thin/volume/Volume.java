@@ -5,16 +5,16 @@ import java.time.Instant;
 import java.util.SortedSet;
 import org.jspecify.annotations.Nullable;
 
-/// What the catalog says of a thin device: its name, size, lineage and tags.
+/// A thin device as the catalog describes it: name, size, lineage and tags.
 ///
-/// @param name unique in the pool; `thin-<id>` for a device made outside Lumeo
-/// @param sizeBytes the size of the device as exported
-/// @param kind what it was made as, or became
-/// @param origin the name of the volume or snapshot it was made from, or null; kept when the origin
-///   is deleted
-/// @param createdAt when it was made, or null for a device made outside Lumeo
-/// @param quotaBytes the most it may map, or null for no limit
-/// @param externalOrigin the path of a read-only device or file behind unmapped blocks, or null
+/// @param name unique in the pool; `thin-<id>` for a device created outside Lumeo
+/// @param sizeBytes the exported size of the device
+/// @param kind volume, snapshot or clone
+/// @param origin the name of the volume or snapshot it was created from, or null; kept when the
+///     origin is deleted
+/// @param createdAt the creation time, or null for a device created outside Lumeo
+/// @param quotaBytes the limit on its mapped bytes, or null for no limit
+/// @param externalOrigin the path of a read-only device or file that backs unmapped blocks, or null
 public record Volume(
     String name,
     ThinId id,
@@ -26,9 +26,9 @@ public record Volume(
     @Nullable Long quotaBytes,
     @Nullable String externalOrigin) {
 
-  /// What a volume was made as, or became when it was frozen.
+  /// The type of a volume, set at creation or by freezing.
   public enum Kind {
-    /// Made empty.
+    /// Created empty.
     VOLUME,
     /// A point-in-time copy, or a volume that was frozen; exported read-only.
     SNAPSHOT,
@@ -40,7 +40,7 @@ public record Volume(
     return kind == Kind.SNAPSHOT;
   }
 
-  /// The same as a snapshot.
+  /// Returns a copy of kind [Kind#SNAPSHOT].
   Volume frozen() {
     return new Volume(
         name, id, sizeBytes, Kind.SNAPSHOT, origin, createdAt, tags, quotaBytes, externalOrigin);

@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/// Creates volumes, snapshots and clones, by name or by the kernel's messages. Thread-safe.
+/// Creates volumes, snapshots and clones, by name or from dm-thin pool messages. Thread-safe.
 final class VolumeCreator {
   private final Pool pool;
   private final Catalog catalog;
@@ -33,7 +33,7 @@ final class VolumeCreator {
       switch (PoolMessage.parse(message)) {
         case PoolMessage.CreateThin(var id) -> {
           pool.message(message);
-          registry.forget(id); // also without an entry: this says that the volumes are others now
+          registry.forget(id); // even without an entry, to advance the change count
           registry.names().bind(VolumeRules.unnamed(id), id);
           registry.names().used(id);
         }
@@ -106,7 +106,7 @@ final class VolumeCreator {
     void run() throws IOException;
   }
 
-  /// Writes the entries, makes the devices, commits; takes the entries back when that fails.
+  /// Writes the catalog entries, creates the devices and commits. Removes the entries on failure.
   private void add(List<Volume> volumes, long creationTime, DeviceChange change)
       throws IOException {
     long transactionId = pool.status().transactionId();
@@ -128,8 +128,8 @@ final class VolumeCreator {
     }
   }
 
-  /// Drops the entries again. When a commit failed the pool may know more than was answered: then
-  /// the next opening decides.
+  /// Removes the entries. After a failed commit the devices may exist nevertheless, so the next
+  /// open decides instead.
   private void takeBack(List<Volume> volumes, Exception cause) {
     try {
       if (registry.isIntact()) {
@@ -159,7 +159,7 @@ final class VolumeCreator {
         VolumeRules.sorted(request.tags());
         if (!asked.add(request.name())) {
           throw new StorageException.AlreadyExists(
-              "'%s' is asked for twice in one batch; choose another name"
+              "'%s' appears twice in one batch; choose another name"
                   .formatted(request.name()));
         }
       }

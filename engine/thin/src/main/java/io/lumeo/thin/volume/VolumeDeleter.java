@@ -7,8 +7,8 @@ import io.lumeo.thin.ThinDevice;
 import io.lumeo.thin.ThinId;
 import java.io.IOException;
 
-/// Deletes volumes. A large one loses its name at once and is unmapped in steps, outside the
-/// registry's lock. Thread-safe.
+/// Deletes volumes. A large one loses its name immediately and is unmapped incrementally, outside
+/// the registry's lock. Thread-safe.
 final class VolumeDeleter {
   private static final System.Logger LOG = System.getLogger(VolumeDeleter.class.getName());
 
@@ -28,7 +28,8 @@ final class VolumeDeleter {
     }
   }
 
-  /// Deletes what one change can. Of what is larger, only the name is gone on return, durably.
+  /// Deletes a small volume in one update. For a large one, durably removes only the name and
+  /// returns false.
   private boolean deleteAtOnce(ThinId id, Progress progress) throws IOException {
     try (var _ = registry.lock()) {
       var volume = registry.known(id);
@@ -54,13 +55,13 @@ final class VolumeDeleter {
     } catch (StorageException.Busy e) {
       var busy =
           new StorageException.Busy(
-              "'%s' is open; close what uses it and try again".formatted(volume.name()));
+              "'%s' is open; close it and try again".formatted(volume.name()));
       busy.initCause(e);
       throw busy;
     }
   }
 
-  /// Whether others would wait noticeably for all of it to be given back in one change.
+  /// Returns whether freeing the device in one update would noticeably block other operations.
   boolean isLarge(ThinId id) throws IOException {
     return pool.details(id).mappedBlocks() > ThinDevice.UNMAP_STEP_BLOCKS;
   }
@@ -73,7 +74,7 @@ final class VolumeDeleter {
     }
   }
 
-  /// Returns false when something is left for later.
+  /// Returns false if work remains.
   private boolean giveBack(ThinId id, Progress progress) {
     try {
       if (pool.deleteInSteps(id, progress)) {
@@ -84,12 +85,12 @@ final class VolumeDeleter {
     } catch (IOException e) {
       LOG.log(
           System.Logger.Level.WARNING,
-          "what a deleted volume held is not given back yet: {0}",
+          "cannot reclaim the space of a deleted volume yet: {0}",
           e.getMessage());
     }
     try (var _ = registry.lock()) {
       boolean isLeft =
-          registry.names().isNameless(id); // else it is gone, and its number may be another's
+          registry.names().isNameless(id); // otherwise its id may have been reused
       if (isLeft) {
         registry.queueDeletion(id);
       }

@@ -11,9 +11,8 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/// Which thin device has which name, and which ids are free. Every device of the pool has a name
-/// here, but those that are being deleted. Not thread-safe: callers hold the lock of
-/// [VolumeRegistry].
+/// A two-way index of volume names and thin ids that also allocates ids. Every device has a name,
+/// except those being deleted. Not thread-safe: callers hold the lock of [VolumeRegistry].
 final class VolumeNames {
   private final Map<String, ThinId> ids = new HashMap<>();
   private final Map<ThinId, String> names = new HashMap<>();
@@ -25,13 +24,13 @@ final class VolumeNames {
     names.put(id, name);
   }
 
-  /// Takes the name away; the id stays in use.
+  /// Removes the name but keeps the id in use.
   void unname(ThinId id) {
     unbind(id);
     nameless.add(id);
   }
 
-  /// Whether it is in use without a name.
+  /// Returns whether the id is in use without a name.
   boolean isNameless(ThinId id) {
     return nameless.contains(id);
   }
@@ -56,8 +55,8 @@ final class VolumeNames {
     var id = ids.get(name);
     if (id == null) {
       throw new StorageException.NotFound(
-          "there is no volume or snapshot '%s'".formatted(VolumeRules.printable(name)),
-          RemedyAction.LIST_VOLUMES.of().withInstruction("'{command}' shows what there is"));
+          "volume or snapshot '%s' does not exist".formatted(VolumeRules.printable(name)),
+          RemedyAction.LIST_VOLUMES.of().withInstruction("run '{command}' to list volumes"));
     }
     return id;
   }
@@ -73,12 +72,12 @@ final class VolumeNames {
     return all;
   }
 
-  /// An id is in use, or was.
+  /// Records that an id is or was in use.
   void used(ThinId id) {
     nextId = Math.max(nextId, id.value() + 1);
   }
 
-  /// Ids that are free: the next ones never used, or, when those are used up, the lowest free ones.
+  /// Allocates never-used ids or, once those are exhausted, the lowest free ones.
   List<ThinId> newIds(int count) throws StorageException {
     var free = new ArrayList<ThinId>(count);
     while (free.size() < count && nextId <= ThinId.MAX) {

@@ -26,7 +26,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// An entry is written before its device is created and removed after the device is deleted. A
 /// crash can therefore leave an entry without a device, which [#reconcile] drops, but never a
-/// device of ours without an entry. Devices that other programs created appear as `thin-<id>`.
+/// Lumeo-created device without an entry. Devices that other programs created appear as
+/// `thin-<id>`.
 ///
 /// One lock serializes all changes to the set of volumes. A method that does not take [#lock()]
 /// itself expects its caller to hold it.
@@ -40,12 +41,12 @@ public final class VolumeRegistry implements Closeable {
 
   private final VolumeNames names = new VolumeNames();
 
-  /// The sizes of devices that others made, once asked for. Nobody can map more than that here.
+  /// The cached sizes of devices created by other programs. Writes cannot map blocks beyond them.
   private final Map<ThinId, Long> foreignSizes = new HashMap<>();
 
   private final ExternalOrigins externalOrigins = new ExternalOrigins();
 
-  /// Deleted devices that still hold something, and that nobody is giving back.
+  /// Deleted devices that still hold blocks and are not currently being reclaimed.
   private final Queue<ThinId> pendingDeletions = new ArrayDeque<>();
 
   /// A held lock.
@@ -84,9 +85,9 @@ public final class VolumeRegistry implements Closeable {
     }
   }
 
-  /// Drops entries whose device is gone or is another one now: their creation was never committed,
-  /// or somebody else deleted them. A pool that cannot be written keeps them: after a repair the
-  /// device may be there again.
+  /// Drops entries whose device is missing or was replaced, because its creation was never
+  /// committed or another program deleted it. A read-only pool keeps them, because a repair may
+  /// bring the device back.
   void reconcile() throws IOException {
     var present = new HashMap<ThinId, DeviceDetails>();
     for (var details : pool.devices()) {
@@ -125,9 +126,8 @@ public final class VolumeRegistry implements Closeable {
     }
   }
 
-  /// Writes down how rollbacks ended of which that could not be written when they did. Whether one
-  /// was done is seen by the tick on which its device last took part in a snapshot, which is told
-  /// no more after the next.
+  /// Records the outcome of rollbacks that could not be recorded at the time. The outcome is
+  /// inferred from the device's snapshot time, which the next snapshot overwrites.
   void settleRollbacks() throws IOException {
     if (catalog.rollbacks().isEmpty()) {
       return;
@@ -140,7 +140,7 @@ public final class VolumeRegistry implements Closeable {
     catalog.put(settle(present));
   }
 
-  /// What holds of devices whose rollback was begun and is not known to have ended.
+  /// Determines the valid entry of each device with a pending rollback.
   private List<Catalog.Entry> settle(Map<ThinId, DeviceDetails> present) {
     var settled = new ArrayList<Catalog.Entry>();
     for (var rollback : catalog.rollbacks()) {
@@ -192,8 +192,8 @@ public final class VolumeRegistry implements Closeable {
   Volume known(ThinId id) throws StorageException {
     if (!names.contains(id)) {
       throw new StorageException.NotFound(
-          "thin device %s was deleted meanwhile".formatted(id),
-          RemedyAction.LIST_VOLUMES.of().withInstruction("'{command}' shows what there is"));
+          "thin device %s was deleted concurrently".formatted(id),
+          RemedyAction.LIST_VOLUMES.of().withInstruction("run '{command}' to list volumes"));
     }
     return volume(id);
   }
@@ -205,7 +205,8 @@ public final class VolumeRegistry implements Closeable {
         : foreign(id);
   }
 
-  /// A device that others made: as large as what it mapped when it was first looked at.
+  /// Describes a device created by another program. Its size is the end of its mappings when first
+  /// seen.
   private Volume foreign(ThinId id) {
     return new Volume(
         VolumeRules.unnamed(id),
@@ -224,7 +225,7 @@ public final class VolumeRegistry implements Closeable {
       return (pool.highestMappedBlock(id) + 1) * pool.dataBlockBytes();
     } catch (IOException e) {
       LOG.log(
-          System.Logger.Level.WARNING, "the size of thin device " + id + " could not be told", e);
+          System.Logger.Level.WARNING, "cannot determine the size of thin device " + id, e);
       return 0;
     }
   }
@@ -234,7 +235,7 @@ public final class VolumeRegistry implements Closeable {
     try (var _ = lock()) {
       if (names.contains(name)) {
         throw new StorageException.AlreadyExists(
-            "there is a volume or snapshot '%s' already; choose another name".formatted(name));
+            "volume or snapshot '%s' already exists; choose another name".formatted(name));
       }
     }
   }
@@ -251,7 +252,7 @@ public final class VolumeRegistry implements Closeable {
     return mode != PoolMode.READ_ONLY && mode != PoolMode.FAIL;
   }
 
-  /// Once, by whoever sees first that its device is gone: another may have its number soon.
+  /// Removes the entry of a deleted device exactly once, because its id may soon be reused.
   void forgetDeleted(ThinId id) throws IOException {
     try (var _ = lock()) {
       if (names.isNameless(id)) {
@@ -263,8 +264,8 @@ public final class VolumeRegistry implements Closeable {
   void forget(ThinId id) throws IOException {
     var entry = catalog.entry(id);
     unbind(id);
-    pendingDeletions.remove(id); // who gets the number next keeps what it holds
-    catalog.drop(List.of(id)); // also where it has no entry: a change that is counted
+    pendingDeletions.remove(id); // must not delete the id's next owner
+    catalog.drop(List.of(id)); // even without an entry, to advance the change count
     if (entry != null) {
       closeIfUnused(entry.volume().externalOrigin());
     }
@@ -297,7 +298,7 @@ public final class VolumeRegistry implements Closeable {
     return after;
   }
 
-  /// With what was known of its origin.
+  /// Creates an entry that keeps the recorded origin id.
   Catalog.Entry entry(Volume volume) throws IOException {
     var known = catalog.entry(volume.id());
     return entry(volume, known == null ? null : known.originId());

@@ -40,20 +40,21 @@ final class VolumeResizer {
       var volume = registry.known(id);
       if (volume.isSnapshot()) {
         throw new StorageException.InvalidArgument(
-            "'%s' is a snapshot and does not change; clone it and resize the clone"
+            "cannot resize '%s': it is a snapshot; clone it and resize the clone"
                 .formatted(volume.name()));
       }
       return volume;
     }
   }
 
-  /// Without the lock until it is recorded, since it may wait for space that somebody else has to
-  /// make.
+  /// Runs without the lock until the size is recorded, because it may wait for another thread to
+  /// free space.
   private Volume shrink(Volume before, long sizeBytes) throws IOException {
     try (var device = registry.open(before.id())) {
       var shrink = shrink(device, before, sizeBytes);
       try {
-        // Else a power cut could leave it small with all it had, to be seen when it grows again.
+        // Otherwise a power failure could keep the old mappings, exposing them when the volume
+        // grows.
         device.flush();
         return recordShrunk(before, device, shrink, sizeBytes);
       } catch (IOException | RuntimeException e) {
@@ -84,7 +85,7 @@ final class VolumeResizer {
     }
   }
 
-  /// A shrink failed: handles are as large again as the catalog says.
+  /// Resets open handles to the catalog's size after a failed shrink.
   private void openAsListed(ThinDevice device, ThinDevice.Shrink shrink, Exception cause) {
     try (var _ = registry.lock()) {
       device.takeBack(shrink, registry.known(device.id()).sizeBytes());
@@ -113,7 +114,7 @@ final class VolumeResizer {
 
   private static StorageException changedMeanwhile(Volume volume) {
     return new StorageException.Busy(
-        "the size of '%s' was changed meanwhile; look at it and resize again if it is still to be"
+        "the size of '%s' was changed concurrently; check it and retry if needed"
             .formatted(volume.name()));
   }
 }

@@ -35,28 +35,28 @@ final class VolumeRollback {
       var source = registry.known(snapshotId);
       if (target.isSnapshot()) {
         throw new StorageException.InvalidArgument(
-            "'%s' is a snapshot and does not change; roll back a volume, or clone the snapshot"
+            "cannot roll back '%s': it is a snapshot; roll back a volume, or clone the snapshot"
                 .formatted(target.name()));
       }
       if (target.id().equals(source.id())) {
         throw new StorageException.InvalidArgument(
-            "'%s' cannot be rolled back to itself; name a snapshot".formatted(target.name()));
+            "'%s' cannot be rolled back to itself; specify a snapshot".formatted(target.name()));
       }
       registry.settleRollbacks();
       var externalOrigin = registry.externalOrigin(source);
       var after = target.withSize(source.sizeBytes()).withExternalOrigin(source.externalOrigin());
       rollBackContent(target, after, source.id(), externalOrigin);
-      catalog.assume(registry.entry(after)); // it is so, whether that can be written down or not
+      catalog.assume(registry.entry(after)); // applies even if the catalog cannot be written
       return registry.update(target, _ -> after);
     }
   }
 
-  /// Whenever the power is cut, the volume's size and external origin are those of what is in it:
-  /// which of them hold is seen in the metadata.
+  /// Keeps the size and external origin consistent with the content across a power failure: the
+  /// metadata shows which of the two entries applies.
   private void rollBackContent(
       Volume target, Volume after, ThinId source, @Nullable BlockDevice externalOrigin)
       throws IOException {
-    if (registry.isIntact()) { // else the pool refuses
+    if (registry.isIntact()) { // otherwise the pool rejects the rollback
       int tick = Math.toIntExact(pool.status().snapshotTime() + 1);
       catalog.put(registry.entry(target), new Catalog.Rollback(registry.entry(after), tick));
     }
@@ -79,7 +79,7 @@ final class VolumeRollback {
     }
   }
 
-  /// A device for what a volume had before a rollback, which is deleted from the beginning.
+  /// Creates the entry of a device that receives the volume's old content, only to be deleted.
   private Catalog.Entry heirOf(Volume target, ThinId id) {
     var status = pool.status();
     var volume =
@@ -97,8 +97,8 @@ final class VolumeRollback {
         volume, status.transactionId(), Math.toIntExact(status.snapshotTime() + 1), null);
   }
 
-  /// Nothing was rolled back. After a commit that failed it may be all the same, which the next
-  /// opening sees; so it does when this cannot be written.
+  /// Clears the pending rollback after a failure. If the commit failed, it may have taken effect
+  /// nevertheless. The next open resolves that case, and also a failure to write the catalog here.
   private void takeBackRollback(Volume target, @Nullable ThinId heir, Exception cause) {
     try {
       if (registry.isIntact()) {

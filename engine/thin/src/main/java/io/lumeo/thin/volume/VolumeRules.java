@@ -11,14 +11,14 @@ import java.util.TreeSet;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/// What volumes and tags may be called, and how large they may be.
+/// Validates volume names, tags, sizes and quotas.
 public final class VolumeRules {
   private static final Pattern NAME = Pattern.compile("[A-Za-z0-9+_.][A-Za-z0-9+_.-]{0,126}");
   private static final Pattern TAG = Pattern.compile("[A-Za-z0-9+_.:/=@-]{1,255}");
   private static final Pattern UNNAMED = Pattern.compile("thin-(0|[1-9][0-9]{0,7})");
 
-  /// Less than a number of 64 bits holds by the largest data block, so that where the last block of
-  /// a volume ends is such a number too.
+  /// Leaves a margin of one maximum-size data block, so that the end of a volume's last block fits
+  /// in a `long`.
   private static final long MAX_BYTES =
       Long.MAX_VALUE - (long) DataBlocks.MAX_SECTORS * BlockDevice.SECTOR_BYTES + 1;
 
@@ -27,7 +27,8 @@ public final class VolumeRules {
   static void checkName(String name) throws StorageException {
     if (!NAME.matcher(name).matches() || name.equals(".") || name.equals("..")) {
       throw new StorageException.InvalidArgument(
-          "'%s' is not a volume name; use 1 to 127 letters, digits, '+', '_', '.' and '-', not starting with '-'"
+          ("invalid volume name '%s': expected 1 to 127 letters, digits, '+', '_', '.' or"
+              + " '-', not starting with '-'")
               .formatted(printable(name)));
     }
   }
@@ -36,12 +37,12 @@ public final class VolumeRules {
     checkName(name);
     if (isUnnamed(name)) {
       throw new StorageException.InvalidArgument(
-          "names like '%s' are kept for devices made outside Lumeo; choose another"
+          "names like '%s' are reserved for devices created outside Lumeo; choose another"
               .formatted(name));
     }
   }
 
-  /// What a device is called that others made.
+  /// Returns the name of a device created by another program.
   public static String unnamed(ThinId id) {
     return "thin-" + id;
   }
@@ -62,7 +63,7 @@ public final class VolumeRules {
     for (var tag : tags) {
       if (!TAG.matcher(tag).matches()) {
         throw new StorageException.InvalidArgument(
-            "'%s' is not a tag; use 1 to 255 letters, digits and '+_.:/=@-'"
+            "invalid tag '%s': expected 1 to 255 letters, digits or '+_.:/=@-'"
                 .formatted(printable(tag)));
       }
     }
@@ -72,19 +73,19 @@ public final class VolumeRules {
   static void checkSize(long sizeBytes) throws StorageException {
     if (sizeBytes <= 0 || sizeBytes % BlockDevice.SECTOR_BYTES != 0) {
       throw new StorageException.InvalidArgument(
-          "a volume of %d bytes is not possible; give a positive multiple of 512 bytes"
+          "invalid volume size of %d bytes: expected a positive multiple of 512 bytes"
               .formatted(sizeBytes));
     }
     if (sizeBytes > MAX_BYTES) {
       throw new StorageException.InvalidArgument(
-          "a volume of %d bytes is too large; the largest has %d".formatted(sizeBytes, MAX_BYTES));
+          "a volume of %d bytes is too large; the maximum is %d".formatted(sizeBytes, MAX_BYTES));
     }
   }
 
   static void checkQuota(@Nullable Long quotaBytes) throws StorageException {
     if (quotaBytes != null && quotaBytes < 0) {
       throw new StorageException.InvalidArgument(
-          "a quota of %d bytes is not possible; give zero or more".formatted(quotaBytes));
+          "invalid quota of %d bytes: must not be negative".formatted(quotaBytes));
     }
   }
 }

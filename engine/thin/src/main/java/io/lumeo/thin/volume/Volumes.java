@@ -31,13 +31,12 @@ import java.util.UUID;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// A pool as people use it: volumes, snapshots and clones by name.
+/// Manages the volumes, snapshots and clones of a thin pool by name.
 ///
-/// This class opens and closes the pool's files, and delegates each operation on volumes to a class
-/// of its own. They share the `VolumeRegistry`, which keeps names and thin devices consistent.
+/// This class opens and closes the pool's files, and delegates each volume operation to a dedicated
+/// class. They share the `VolumeRegistry`, which keeps names and thin devices consistent.
 ///
-/// All methods may be called by many threads; changes of the set of volumes are made one after the
-/// other, I/O is not.
+/// Thread-safe. Changes to the set of volumes are serialized; I/O is not.
 public final class Volumes implements Closeable {
   private static final System.Logger LOG = System.getLogger(Volumes.class.getName());
   private final PoolFiles files;
@@ -52,19 +51,19 @@ public final class Volumes implements Closeable {
   private final VolumeResizer resizer;
   private final SnapshotComparer comparer;
 
-  /// How a pool is made.
+  /// The parameters of a new pool.
   ///
   /// @param dataBlockBytes 64 KiB to 1 GiB in steps of 64 KiB
-  /// @param dataBytes the size of the data file, or 0 to take what is there whole
-  /// @param metadataBytes the size of the metadata file, or 0 to choose by the data's size
+  /// @param dataBytes the size of the data file, or 0 to use all of the existing one
+  /// @param metadataBytes the size of the metadata file, or 0 to derive it from the data size
   public record Format(
       long dataBlockBytes, long dataBytes, long metadataBytes, PoolOptions options) {}
 
-  /// The pool as a whole; sizes in bytes.
+  /// A pool's physical and provisioned capacity, in bytes.
   ///
-  /// @param virtualBytes the sizes of all volumes, snapshots and clones together; as much as a
-  ///   number of 64 bits holds when it is more
-  /// @param virtualBytesWithoutSnapshots the same, snapshots not counted
+  /// @param virtualBytes the total size of all volumes, snapshots and clones, saturating at
+  ///     [Long#MAX_VALUE]
+  /// @param virtualBytesWithoutSnapshots the total excluding snapshots
   public record Capacity(
       PoolStatus status,
       int volumeCount,
@@ -72,18 +71,18 @@ public final class Volumes implements Closeable {
       long virtualBytes,
       long virtualBytesWithoutSnapshots) {
 
-    /// How many times the data device is promised, snapshots counted.
+    /// The ratio of virtual size to data size, including snapshots.
     public double overProvisioning() {
       return (double) virtualBytes / status.dataTotalBytes();
     }
 
-    /// How many times the data device is promised to volumes and clones.
+    /// The ratio of virtual size to data size, excluding snapshots.
     public double overProvisioningWithoutSnapshots() {
       return (double) virtualBytesWithoutSnapshots / status.dataTotalBytes();
     }
   }
 
-  /// One snapshot of a batch. Its origin is an id, which a concurrent rename cannot move.
+  /// One snapshot of a batch. The origin is an id, so a concurrent rename does not affect it.
   public record SnapshotRequest(String name, ThinId origin, Set<String> tags) {}
 
   private Volumes(
@@ -107,15 +106,14 @@ public final class Volumes implements Closeable {
     pool.beforeFirstCommit(catalog::withdrawNote);
   }
 
-  // Making, opening, closing
+  // Lifecycle
 
-  /// Makes a pool and opens it. Files that are not there are made: the data sparse, the metadata
-  /// whole, so that no commit can fail because the host's disk is full. A metadata file or device
-  /// that is there must be all zeroes at its start, so that no other pool is overwritten. When it
-  /// fails, files it made are gone again.
+  /// Creates and opens a pool. Missing files are created: the data sparse, and the metadata fully
+  /// allocated so that a full host disk cannot fail a commit. Existing metadata must start with
+  /// zeroes, to avoid overwriting another pool. On failure, newly created files are deleted.
   ///
-  /// @throws StorageException.AlreadyExists if there is something in the metadata already
-  /// @throws StorageException.InvalidArgument if a size is not possible
+  /// @throws StorageException.AlreadyExists if the metadata is not empty
+  /// @throws StorageException.InvalidArgument if a size is invalid
   public static Volumes create(PoolFiles files, Format format) throws IOException {
     return create(files, format, PoolClock.system());
   }
@@ -125,35 +123,38 @@ public final class Volumes implements Closeable {
     return open(files, null, clock);
   }
 
-  /// The size of new metadata: what the format says, or chosen by the size of the data.
+  /// Returns the size of new metadata: as specified in `format`, or derived from the data size.
   ///
-  /// @param dataDeviceBytes the size of the data device that is there, or 0
+  /// @param dataDeviceBytes the size of the existing data device, or 0
   public static long metadataBytes(Format format, long dataDeviceBytes) {
     return PoolMaker.metadataBytes(format, dataDeviceBytes);
   }
 
-  /// The most metadata that the format can address; what a file has beyond is never used.
+  /// Returns the maximum metadata size that the format can address. Any excess is unused.
   public static long maxMetadataBytes() {
     return PoolMetadata.maxBytes();
   }
 
   /// Opens a pool under an exclusive lock on its files.
   ///
-  /// @param options how it is to behave, or null for what was kept in its catalog
-  /// @throws StorageException.Busy if another has it open; the message names the holder
+  /// @param options the pool options, or null for those stored in the catalog
+  /// @throws StorageException.Busy if it is already open; the message names the lock holder
   /// @throws StorageException.NotFound if a file is missing
-  /// @throws StorageException.Damaged if what is there is not a pool's metadata, or not whole
+  /// @throws StorageException.Damaged if the metadata is invalid or damaged
   public static Volumes open(PoolFiles files, @Nullable PoolOptions options) throws IOException {
     return open(files, options, PoolClock.system());
   }
 
-  /// Opens a pool as [#open], for whoever has others waiting: what deleted volumes still hold is
-  /// left to [#giveBack].
+  /// Like [#open], but returns quickly by leaving the space of deleted volumes to [#giveBack].
+  ///
+  /// @throws IOException if the pool is in use, missing or damaged
   public static Volumes openAtOnce(PoolFiles files) throws IOException {
     return open(files, null, PoolClock.system(), (_, _) -> false);
   }
 
-  /// Opens a pool as [#open], never to be written, whatever its catalog says.
+  /// Like [#open], but read-only regardless of the stored options.
+  ///
+  /// @throws IOException if the pool is in use, missing or damaged
   public static Volumes openReadOnly(PoolFiles files) throws IOException {
     try (var catalog = Catalog.open(files.catalog())) {
       return open(files, catalog.options().withReadOnly(true));
@@ -185,8 +186,10 @@ public final class Volumes implements Closeable {
     }
   }
 
-  /// Opens a pool on devices that nobody else has open. They are closed with it; by the caller if
-  /// this fails.
+  /// Opens a pool on devices that the caller has exclusive access to. The pool takes ownership of
+  /// them; on failure the caller closes them.
+  ///
+  /// @throws StorageException.Damaged if the metadata or catalog is damaged
   public static Volumes open(
       PoolFiles files,
       BlockDevice metadata,
@@ -235,7 +238,8 @@ public final class Volumes implements Closeable {
     return closeable;
   }
 
-  /// Finishes I/O, commits, and releases the locks. Devices that are still open fail from then on.
+  /// Waits for in-flight I/O, commits and releases the locks. Devices that are still open fail
+  /// afterwards.
   @Override
   public void close() throws IOException {
     try (var _ = registry.lock();
@@ -248,7 +252,8 @@ public final class Volumes implements Closeable {
     }
   }
 
-  /// Only who has changed the pool writes a note. After a failure the last commit is in doubt.
+  /// Writes the record only if the pool has changed, and not after a failure, when the last commit
+  /// is uncertain.
   private void noteLastCommit() {
     if (!catalog.isNoteDue() || mode() == PoolMode.READ_ONLY || mode() == PoolMode.FAIL) {
       return;
@@ -258,52 +263,57 @@ public final class Volumes implements Closeable {
     } catch (IOException e) {
       LOG.log(
           System.Logger.Level.WARNING,
-          "the last commit could not be noted in {0}, so a repair without the superblock would have to guess it: {1}",
+          "cannot write the shutdown record to {0}: {1}; if the superblock is lost, a"
+              + " repair will have to guess the last commit",
           files.catalog(),
           e.getMessage());
     }
   }
 
-  // The pool
+  // Pool-wide operations
 
-  /// Where the pool lives.
+  /// Returns the pool's file paths.
   public PoolFiles files() {
     return files;
   }
 
-  /// Who the pool is, whatever its files are called and wherever they are moved.
+  /// Returns the pool's uuid, which survives renaming and moving its files.
   public UUID uuid() {
     return catalog.uuid();
   }
 
-  /// Who a volume is, whatever it is called. A volume that takes the number of a deleted one is
-  /// another; of a device that others made, nothing but the number is known.
+  /// Returns a volume's uuid, which survives renames. A volume that reuses a deleted volume's id
+  /// gets a different uuid, except for devices created by other programs, of which only the id is
+  /// known.
   public String uuid(Volume volume) {
     return catalog.uuid(volume);
   }
 
-  /// How often names, sizes, tags, lineage or options were changed, over all of the pool's life;
-  /// not what is written to volumes. Who made a plan sees by it whether the plan still holds.
+  /// Returns the number of changes to names, sizes, tags, lineage or options over the pool's
+  /// lifetime. Data writes do not count. Planners use it to detect stale plans.
   public long changeCount() {
     try (var _ = registry.lock()) {
       return catalog.changeCount();
     }
   }
 
-  /// How the pool behaves now.
+  /// Returns the current options.
   public PoolOptions options() {
     return pool.options();
   }
 
-  /// How the pool will behave when it is opened next, unless its opener says otherwise.
+  /// Returns the options stored in the catalog, which the next open uses by default.
   public PoolOptions keptOptions() {
     try (var _ = registry.lock()) {
       return catalog.options();
     }
   }
 
-  /// Changes what can be changed on an open pool, and keeps it for the next opening. Whether the
-  /// pool is read-only is only kept: it is decided when it is opened.
+  /// Applies the options that can change at runtime, and stores all of them. The read-only flag
+  /// takes effect at the next open.
+  ///
+  /// @throws StorageException.ReadOnly if the pool was opened read-only and another option changes
+  /// @throws IOException if the catalog cannot be written
   public void setOptions(PoolOptions options) throws IOException {
     try (var _ = registry.lock()) {
       var kept = catalog.options();
@@ -317,33 +327,36 @@ public final class Volumes implements Closeable {
     }
   }
 
-  /// The state now, without a commit.
+  /// Returns the current status without committing.
   public PoolStatus status() {
     return pool.status();
   }
 
-  /// How many bytes of each part of the data device are used, in at most `parts` parts of equal
-  /// length.
+  /// Returns the used bytes in each of at most `parts` equal regions of the data device.
+  ///
+  /// @throws IOException if the pool is closed or has failed, or its metadata cannot be read
   public List<Long> usedBytes(int parts) throws IOException {
     return pool.usedBytes(parts);
   }
 
-  /// As in [#status], without waiting for what is being done.
+  /// Returns the current mode without blocking.
   public PoolMode mode() {
     return pool.mode();
   }
 
-  /// As in [#status], without waiting for what is being done.
+  /// Returns the needs-check flag without blocking.
   public boolean needsCheck() {
     return pool.needsCheck();
   }
 
-  /// The kernel's status line of the pool, after a commit.
+  /// Commits and returns the kernel's status line.
+  ///
+  /// @throws IOException if the commit fails
   public String statusLine() throws IOException {
     return pool.statusLine();
   }
 
-  /// What the pool has and what it promises.
+  /// Returns the pool's physical and provisioned capacity.
   public Capacity capacity() {
     int snapshots = 0;
     long all = 0;
@@ -364,28 +377,38 @@ public final class Volumes implements Closeable {
     return bytesBefore + Math.min(volume.sizeBytes(), Long.MAX_VALUE - bytesBefore);
   }
 
-  /// Adds someone who hears of events, on whatever thread raised them and without any lock held.
+  /// Adds an event listener. It is called on a thread that raised events, with no locks held.
   public void listen(Consumer<PoolEvent> listener) {
     pool.listen(listener);
   }
 
-  /// Fails writes that wait for space, now and until there is some. For stopping.
+  /// Fails writes that wait for space, now and until space is available. Used at shutdown.
   public void refuseWaiting() {
     pool.refuseWaiting();
   }
 
-  /// Carries out one of the kernel's message strings. Devices made so appear as `thin-<id>`; a
-  /// snapshot made so is a clone, as large as its origin.
+  /// Executes a dm-thin pool message. Devices created this way appear as `thin-<id>`; a snapshot
+  /// becomes a clone with its origin's size.
+  ///
+  /// @throws StorageException.InvalidArgument if the message is invalid
+  /// @throws IOException if the operation fails
   public void message(String message) throws IOException {
     creator.message(message);
   }
 
-  /// Grows the data device to `newBytes`. Durable on return.
+  /// Extends the data device to `newBytes`. Durable on return.
+  ///
+  /// @throws StorageException.InvalidArgument if the data would shrink
+  /// @throws IOException if the pool is not writable, is out of metadata space, or an I/O error
+  ///     occurs
   public void extendData(long newBytes) throws IOException {
     pool.extendData(newBytes);
   }
 
-  /// Grows the metadata device to `newBytes`. Durable on return.
+  /// Extends the metadata device to `newBytes`. Durable on return.
+  ///
+  /// @throws StorageException.InvalidArgument if the metadata would shrink
+  /// @throws StorageException.OutOfSpace if the host's disk is full
   public void extendMetadata(long newBytes) throws IOException {
     try (var _ = registry.lock()) {
       registry.requireWritable();
@@ -395,56 +418,57 @@ public final class Volumes implements Closeable {
         metadataFile.extend(wanted);
         metadataFile.writeZeroes(before, wanted - before, ZeroMode.KEEP_ALLOCATED);
       }
-      // All of it: an earlier try may have made the file larger and found no space for it.
+      // Allocate the entire file: an earlier attempt may have extended it and then run out of
+      // space.
       allocate(metadataFile);
       pool.extendMetadata(newBytes);
     }
   }
 
-  /// Makes sure that no commit can fail because the host's disk is full.
+  /// Preallocates the metadata, so that a full host disk cannot fail a commit.
   private static void allocate(BlockDevice metadata) throws IOException {
     metadata.allocate(0, Math.min(metadata.sizeBytes(), PoolMetadata.maxBytes()));
   }
 
-  /// As [#allocate], of metadata that somebody else made with holes in it. A pool on a full disk is
-  /// opened all the same: how else could anything in it be deleted?
+  /// Like [#allocate], for sparse metadata created by another program. A pool on a full disk must
+  /// still open, so that volumes can be deleted.
   private static void allocateIfThereIsRoom(BlockDevice metadata) throws IOException {
     try {
       allocate(metadata);
     } catch (StorageException.OutOfSpace e) {
       LOG.log(
           System.Logger.Level.WARNING,
-          "the metadata has no space of its own for all it may hold, and the pool will stop when it"
-              + " needs that: {0}",
+          "cannot preallocate the metadata, so the pool will stop when it needs that space: {0}",
           e.getMessage());
     }
   }
 
   /// Makes everything written so far durable.
+  ///
+  /// @throws IOException if the commit fails
   public void flush() throws IOException {
     pool.commit();
   }
 
   // Volumes
 
-  /// Checks a name: letters, digits and `+_.-`, not starting with `-`, 1 to 127 of them.
+  /// Validates a name: 1 to 127 letters, digits and `+_.-`, not starting with `-`.
   ///
-  /// @throws StorageException.InvalidArgument with the rule
+  /// @throws StorageException.InvalidArgument if it is invalid
   public static void checkName(String name) throws StorageException {
     VolumeRules.checkName(name);
   }
 
-  /// Checks a name that something is to be given: as [#checkName], and none of those that are kept
-  /// for devices made outside Lumeo.
+  /// Like [#checkName], and also rejects names reserved for devices created outside Lumeo.
   ///
-  /// @throws StorageException.InvalidArgument with the rule
+  /// @throws StorageException.InvalidArgument if it is invalid or reserved
   public static void checkNewName(String name) throws StorageException {
     VolumeRules.checkNewName(name);
   }
 
-  /// Checks the size of a volume: a positive multiple of 512 bytes, up to 8 EiB less 1 GiB.
+  /// Validates a volume size: a positive multiple of 512 bytes, up to 8 EiB minus 1 GiB.
   ///
-  /// @throws StorageException.InvalidArgument with the rule
+  /// @throws StorageException.InvalidArgument if it is invalid
   public static void checkSize(long sizeBytes) throws StorageException {
     VolumeRules.checkSize(sizeBytes);
   }
@@ -454,29 +478,28 @@ public final class Volumes implements Closeable {
     return registry.list();
   }
 
-  /// The volume of that name.
+  /// Returns the volume with this name.
   ///
-  /// @throws StorageException.NotFound if there is none
+  /// @throws StorageException.NotFound if the volume does not exist
   public Volume get(String name) throws StorageException {
     return registry.get(name);
   }
 
-  /// The volume with this id, whatever it is called by now.
+  /// Returns the volume with this id.
   ///
-  /// @throws StorageException.NotFound if it was deleted
+  /// @throws StorageException.NotFound if the volume does not exist
   public Volume get(ThinId id) throws StorageException {
     return registry.get(id);
   }
 
-  /// Makes an empty volume. Nothing is allocated for it. Durable on return.
+  /// Creates an empty volume without allocating data blocks. Durable on return.
   ///
-  /// @param sizeBytes a positive multiple of 512, up to 8 EiB less 1 GiB
-  /// @param quotaBytes the most it may map, or null for no limit
-  /// @param externalOrigin a file or device that is read where the volume has not been written, or
-  ///   null
+  /// @param sizeBytes a positive multiple of 512, up to 8 EiB minus 1 GiB
+  /// @param quotaBytes the limit on its mapped bytes, or null for no limit
+  /// @param externalOrigin a file or device that backs unwritten ranges, or null
   /// @throws StorageException.AlreadyExists if the name is taken
-  /// @throws StorageException.InvalidArgument if the name, the size or a tag is not possible
-  /// @throws StorageException.NotFound if the external origin is not there
+  /// @throws StorageException.InvalidArgument if the name, the size or a tag is invalid
+  /// @throws StorageException.NotFound if the external origin does not exist
   public Volume createVolume(
       String name,
       long sizeBytes,
@@ -487,43 +510,51 @@ public final class Volumes implements Closeable {
     return creator.createVolume(name, sizeBytes, tags, quotaBytes, externalOrigin);
   }
 
-  /// Checks a name that something here is to be given: as [#checkNewName], and nothing has it.
+  /// Like [#checkNewName], and also checks that the name is unused.
   ///
   /// @throws StorageException.AlreadyExists if the name is taken
   public void checkFree(String name) throws StorageException {
     registry.checkFree(name);
   }
 
-  /// Makes a point-in-time copy of a volume, clone or snapshot. Shares everything until one of them
-  /// changes.
+  /// Creates a copy-on-write snapshot of a volume, clone or snapshot.
+  ///
+  /// @throws StorageException.NotFound if the origin does not exist
+  /// @throws StorageException.AlreadyExists if the name is taken
   public Volume createSnapshot(String name, String origin, Set<String> tags) throws IOException {
     return createSnapshots(List.of(new SnapshotRequest(name, get(origin).id(), tags))).getFirst();
   }
 
-  /// Makes many snapshots at one moment, on one tick of the snapshot clock, in one transaction: all
-  /// or none.
+  /// Creates several snapshots atomically, in one transaction and one tick of the snapshot clock.
+  ///
+  /// @throws StorageException.NotFound if an origin does not exist
+  /// @throws StorageException.AlreadyExists if a name is taken or repeated
   public List<Volume> createSnapshots(List<SnapshotRequest> requests) throws IOException {
     return creator.share(requests, Volume.Kind.SNAPSHOT, null);
   }
 
-  /// Makes a writable volume that starts as `origin` is now; usually of a snapshot.
+  /// Creates a writable volume with the current content of `origin`, usually a snapshot.
+  ///
+  /// @throws StorageException.NotFound if the origin does not exist
+  /// @throws StorageException.AlreadyExists if the name is taken
   public Volume createClone(String name, String origin, Set<String> tags) throws IOException {
     return createClone(name, get(origin).id(), tags, null);
   }
 
-  /// The same of the volume with this id, and with a quota of its own.
+  /// Clones the volume with this id.
   ///
-  /// @param quotaBytes the most it may map, or null for what its origin may
+  /// @param quotaBytes the limit on the clone's mapped bytes, or null to inherit the origin's
+  /// @throws StorageException.NotFound if the origin does not exist
+  /// @throws StorageException.AlreadyExists if the name is taken
   public Volume createClone(String name, ThinId origin, Set<String> tags, @Nullable Long quotaBytes)
       throws IOException {
     return creator.createClone(name, origin, tags, quotaBytes);
   }
 
-  /// Makes a snapshot of a volume itself: it stays what it is now, and nobody writes to it any
-  /// more. There is no way back; a clone of it can be written to. Durable on return, with all that
-  /// was written.
+  /// Permanently converts a volume into a read-only snapshot. It can still be cloned. Durable on
+  /// return, including all earlier writes.
   ///
-  /// @throws StorageException.Busy if somebody has it open
+  /// @throws StorageException.Busy if the volume is open
   public Volume freeze(ThinId id) throws IOException {
     try (var _ = registry.lock()) {
       registry.requireWritable();
@@ -537,99 +568,127 @@ public final class Volumes implements Closeable {
     }
   }
 
-  /// Deletes a volume, snapshot or clone. Snapshots of it live on.
+  /// Deletes a volume, snapshot or clone. Its snapshots are not affected.
   ///
-  /// What it holds is given back in steps if that is much, while others go on: see [#giveBack].
+  /// A large volume's space is reclaimed incrementally, concurrently with other operations; see
+  /// [#giveBack].
   ///
-  /// @throws StorageException.Busy if somebody has it open
+  /// @throws StorageException.Busy if the volume is open
   public void delete(String name, Progress progress) throws IOException {
     delete(get(name).id(), progress);
   }
 
-  /// Deletes the volume with this id, as [#delete(String, Progress)].
+  /// Like [#delete(String, Progress)], by id.
+  ///
+  /// @throws StorageException.NotFound if the volume does not exist
+  /// @throws StorageException.Busy if it is open
   public void delete(ThinId id, Progress progress) throws IOException {
     deleter.delete(id, progress);
   }
 
-  /// Gives back what deleted volumes still hold, and what volumes held before they were rolled
-  /// back. Others are served meanwhile. What cannot be given back now, or when it is stopped, is
-  /// given back by the next call or when the pool is opened next.
+  /// Reclaims the space of deleted volumes and of content replaced by rollbacks, concurrently with
+  /// other operations. After a failure or cancellation, the next call or the next open continues.
   public void giveBack(Progress progress) {
     deleter.giveBack(progress);
   }
 
-  /// Makes the volume's content and size that of the snapshot, which stays. Works while the volume
-  /// is open: reads and writes see the one or the other. What it held before is given back.
+  /// Resets a volume's content and size to those of a snapshot, which is kept, and reclaims the old
+  /// content. The volume may be open: each read or write sees either the old or the new content.
+  ///
+  /// @throws StorageException.NotFound if either does not exist
+  /// @throws StorageException.InvalidArgument if the target is a snapshot or is the source
   public Volume rollback(String volumeName, String snapshotName) throws IOException {
     var after = rollback(get(volumeName).id(), get(snapshotName).id());
     giveBack(Progress.NONE);
     return after;
   }
 
-  /// Rolls back the volume with this id to the snapshot with that, as [#rollback(String, String)].
-  /// If it held much before, that is left to [#giveBack].
+  /// Like [#rollback(String, String)], by id, but leaves large old content to [#giveBack].
+  ///
+  /// @throws StorageException.NotFound if either does not exist
+  /// @throws StorageException.InvalidArgument if the target is a snapshot or is the source
   public Volume rollback(ThinId volumeId, ThinId snapshotId) throws IOException {
     return rollback.rollback(volumeId, snapshotId);
   }
 
-  /// Changes the size. Growing costs nothing; shrinking gives back what lies beyond the new end,
-  /// and needs a data block if the new end lies inside a shared one.
+  /// Resizes a volume. Growing allocates nothing. Shrinking frees the blocks past the new end, and
+  /// needs a data block if the new end is inside a shared one.
   ///
-  /// @throws StorageException.Busy if another changed the size or rolled back meanwhile; of what
-  ///   the volume held before that, what a shrink was to give back may be gone all the same
+  /// @throws StorageException.Busy on a concurrent resize or rollback; a shrink may already have
+  ///     freed part of the earlier content
   public Volume resize(String name, long sizeBytes) throws IOException {
     VolumeRules.checkSize(sizeBytes);
     return resize(get(name).id(), sizeBytes);
   }
 
-  /// Changes the size of the volume with this id, as [#resize(String, long)].
+  /// Like [#resize(String, long)], by id.
+  ///
+  /// @throws StorageException.NotFound if the volume does not exist
+  /// @throws StorageException.InvalidArgument if the size is invalid or the volume is a snapshot
+  /// @throws StorageException.Busy on a concurrent resize or rollback
   public Volume resize(ThinId id, long sizeBytes) throws IOException {
     return resizer.resize(id, sizeBytes);
   }
 
-  /// The same for whoever has decided by the size that it had: what was to make it larger must not
-  /// make it smaller when another was faster.
+  /// Resizes a volume only if its size is still `fromBytes`, so that an intended extension cannot
+  /// shrink it after a concurrent one.
   ///
-  /// @throws StorageException.Busy if it has not `fromBytes` any more
+  /// @throws StorageException.Busy if the size differs
   public Volume resize(ThinId id, long fromBytes, long sizeBytes) throws IOException {
     return resizer.resize(id, fromBytes, sizeBytes);
   }
 
-  /// Gives a volume another name. What has it open keeps it open.
+  /// Renames a volume. Open handles stay valid.
+  ///
+  /// @throws StorageException.NotFound if the volume does not exist
+  /// @throws StorageException.AlreadyExists if the new name is taken
   public Volume rename(String name, String newName) throws IOException {
     return registry.rename(name, newName);
   }
 
-  /// Renames a volume and replaces its tags in one write: a power cut leaves both or neither. A
-  /// device made outside Lumeo may get its name `thin-<id>` back.
+  /// Renames a volume and replaces its tags atomically. A device created outside Lumeo may be
+  /// renamed back to `thin-<id>`.
+  ///
+  /// @throws StorageException.NotFound if the volume does not exist
+  /// @throws StorageException.AlreadyExists if the new name is taken
   public Volume relabel(ThinId id, String newName, Set<String> tags) throws IOException {
     return registry.relabel(id, newName, tags);
   }
 
   /// Replaces the tags.
+  ///
+  /// @throws StorageException.NotFound if the volume does not exist
+  /// @throws StorageException.InvalidArgument if a tag is invalid
   public Volume setTags(String name, Set<String> tags) throws IOException {
     return registry.setTags(name, tags);
   }
 
-  /// Limits how much the volume may map, from now on; null is no limit. What is mapped beyond
-  /// stays.
+  /// Limits the volume's mapped bytes; null removes the limit. Existing mappings are kept.
+  ///
+  /// @throws StorageException.NotFound if the volume does not exist
+  /// @throws StorageException.InvalidArgument if the quota is negative
   public Volume setQuota(String name, @Nullable Long quotaBytes) throws IOException {
     return setQuota(get(name).id(), quotaBytes);
   }
 
-  /// Limits the volume with this id, as [#setQuota(String, Long)].
+  /// Like [#setQuota(String, Long)], by id.
+  ///
+  /// @throws StorageException.NotFound if the volume does not exist
+  /// @throws StorageException.InvalidArgument if the quota is negative
   public Volume setQuota(ThinId id, @Nullable Long quotaBytes) throws IOException {
     return registry.setQuota(id, quotaBytes);
   }
 
-  /// What the pool's metadata says of each volume, by name. Cheap.
+  /// Returns the device details of all volumes, by name. Inexpensive.
+  ///
+  /// @throws IOException if the pool is closed or has failed, or its metadata cannot be read
   public Map<String, DeviceDetails> details() throws IOException {
     var devices = pool.devices();
     try (var _ = registry.lock()) {
       var byName = HashMap.<String, DeviceDetails>newHashMap(devices.size());
       for (var device : devices) {
         var name = registry.names().name(device.id());
-        // One that was made or deleted between the two looks is not there.
+        // Skips a volume that was created or deleted between the two reads.
         if (name != null) {
           byName.put(name, device);
         }
@@ -638,8 +697,10 @@ public final class Volumes implements Closeable {
     }
   }
 
-  /// What the pool's metadata says of one volume; empty if it was deleted meanwhile. Cheap, however
-  /// many others there are.
+  /// Returns the device details of one volume; empty if it has been deleted. Inexpensive regardless
+  /// of the volume count.
+  ///
+  /// @throws IOException if the pool is closed or has failed, or its metadata cannot be read
   public Optional<DeviceDetails> details(Volume volume) throws IOException {
     try {
       return Optional.of(pool.details(volume.id()));
@@ -648,34 +709,39 @@ public final class Volumes implements Closeable {
     }
   }
 
-  /// What the volume holds of the pool. Deleting it frees the exclusive bytes. Walks what is
-  /// exclusive.
+  /// Computes a volume's space usage by scanning its exclusive blocks, which deleting it would
+  /// free.
+  ///
+  /// @throws StorageException.NotFound if the volume does not exist
+  /// @throws IOException if the scan fails or is canceled
   public DeviceUsage usage(String name, Progress progress) throws IOException {
     return usage(get(name).id(), progress);
   }
 
-  /// The same of the volume with this id.
+  /// Like [#usage(String, Progress)], by id.
+  ///
+  /// @throws StorageException.NotFound if the volume does not exist
+  /// @throws IOException if the scan fails or is canceled
   public DeviceUsage usage(ThinId id, Progress progress) throws IOException {
     return pool.usage(id, progress);
   }
 
-  /// Tells where a snapshot may hold something else than another one: `DATA` has to be read, `HOLE`
-  /// held something there and reads as zeroes here; what is not told is the same in both. So
-  /// whoever has a copy of the other one, and gives it the size of the snapshot, makes a copy of
-  /// the snapshot of it by what is told alone.
+  /// Visits the extents in which a snapshot may differ from a base snapshot. `DATA` extents must be
+  /// read, `HOLE` extents had data in the base and now read as zeroes, and unreported ranges are
+  /// identical. Resizing a copy of the base and applying these extents therefore reproduces the
+  /// snapshot.
   ///
-  /// It is told by where blocks lie, in whole data blocks; one that was written again with what it
-  /// held is among them. It takes as long as the difference is large, however large the volume is.
-  /// Others go on meanwhile, but neither snapshot can be deleted. The two need not be of the same
-  /// volume, nor need the other one be older.
+  /// The comparison uses mappings, at data block granularity, so it also reports blocks rewritten
+  /// with the same content. Its cost is proportional to the difference and not to the volume size.
+  /// Other operations continue, but neither snapshot can be deleted. The two need not belong to the
+  /// same volume, and the base need not be older.
   ///
-  /// What an external origin shows through holes belongs to a snapshot, and is told as data.
+  /// Ranges backed by an external origin are part of a snapshot and are reported as data.
   ///
-  /// @param since the name of the other one, or null to compare with a volume that never held
-  ///   anything
-  /// @param begin the byte from which on to tell: who stopped goes on at the end of the last extent
-  /// @throws StorageException.InvalidArgument if one of them is no snapshot, and so may change
-  ///   meanwhile, or they have different external origins
+  /// @param since the name of the base snapshot, or null to compare with an empty volume
+  /// @param begin the byte offset to start at; to resume, pass the end of the last extent
+  /// @throws StorageException.InvalidArgument if either is not a snapshot, or their external
+  ///     origins differ
   public void changes(String snapshot, @Nullable String since, long begin, ExtentVisitor visitor)
       throws IOException {
     comparer.changes(snapshot, since, begin, visitor);
@@ -690,37 +756,46 @@ public final class Volumes implements Closeable {
     comparer.inherited(snapshot, visitor);
   }
 
-  /// Gives back whole data blocks that hold only zeroes. Returns the bytes unmapped.
+  /// Unmaps data blocks that contain only zeroes. Returns the bytes unmapped.
+  ///
+  /// @throws StorageException.NotFound if the volume does not exist
+  /// @throws StorageException.ReadOnly if it is a snapshot or the pool is read-only
   public long trimZeroes(String name, Progress progress) throws IOException {
     return trimZeroes(get(name).id(), progress);
   }
 
-  /// The same of the volume with this id.
+  /// Like [#trimZeroes(String, Progress)], by id.
+  ///
+  /// @throws StorageException.NotFound if the volume does not exist
+  /// @throws StorageException.ReadOnly if it is a snapshot or the pool is read-only
   public long trimZeroes(ThinId id, Progress progress) throws IOException {
     try (var device = open(id)) {
       return device.trimZeroes(progress);
     }
   }
 
-  /// Opens a volume for I/O; a snapshot read-only. While it is open it is not deleted.
+  /// Opens a volume for I/O; a snapshot is opened read-only. An open volume cannot be deleted.
   ///
-  /// A device that others made gets an entry with this: from now on its size does not depend on
-  /// what it maps.
+  /// A device created by another program gets a catalog entry, so its size no longer depends on its
+  /// mappings.
+  ///
+  /// @throws StorageException.NotFound if the volume or its external origin does not exist
   public ThinDevice open(String name) throws IOException {
     return open(get(name).id());
   }
 
-  /// Opens the volume with this id, as [#open(String)].
+  /// Like [#open(String)], by id.
+  ///
+  /// @throws StorageException.NotFound if the volume or its external origin does not exist
   public ThinDevice open(ThinId id) throws IOException {
     return registry.open(id);
   }
 
   // Tools
 
-  /// Checks a pool that nobody has open: its structure, and the reference counts of metadata and of
-  /// data.
+  /// Checks the structure and the metadata and data reference counts of a closed pool.
   ///
-  /// @throws StorageException.Busy if somebody has it open
+  /// @throws StorageException.Busy if the pool is open
   public static CheckReport check(PoolFiles files, Progress progress) throws IOException {
     return MetadataTools.check(files, progress);
   }

@@ -15,8 +15,8 @@ import org.jetbrains.lincheck.datastructures.StressOptions;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Isolated;
 
-/// The look-up path of one device: look-ups without a lock beside mapping, unmapping, commits and a
-/// snapshot that shares every node. Each look-up answers what was so at one moment.
+/// Tests that a device's lock-free lookups are linearizable with mapping, unmapping, commits and a
+/// snapshot that shares every node.
 @Param(name = "block", gen = IntGen.class, conf = "1:4")
 @Isolated
 public final class MappingLincheckTest {
@@ -77,7 +77,7 @@ public final class MappingLincheckTest {
     metadata.release(sealed.freed());
   }
 
-  /// What it must look like.
+  /// The sequential specification.
   public static final class Sequential {
     private final TreeMap<Integer, Boolean> mapped = new TreeMap<>();
 
@@ -104,7 +104,7 @@ public final class MappingLincheckTest {
   @Test
   void aLookUpAnswersWhatWasSoAtOneMoment() {
     new StressOptions()
-        .invocationTimeout$lincheck(Timeouts.HANG.toMillis()) // its own is 20 s
+        .invocationTimeout$lincheck(Timeouts.HANG.toMillis()) // the default is 20 s
         .iterations(10)
         .invocationsPerIteration(300)
         .threads(3)

@@ -54,8 +54,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/// Damages sound metadata by hand, each time with the checksum made right again: the check must
-/// find it. The kinds of damage are those that tell the versions of `thin_check` apart.
+/// Corrupts clean metadata and recomputes the checksum; the check must detect it. The kinds of
+/// damage are those on which versions of `thin_check` differ.
 class MetadataCheckTest {
   private static final long BLOCK_BYTES = 64 << 10;
   private static final int DATA_BLOCKS = 5000;
@@ -121,7 +121,7 @@ class MetadataCheckTest {
     assertThat(report.needsCheck()).isFalse();
   }
 
-  /// One kind of damage, and a word of the problem that must be told.
+  /// One kind of damage, and text that the reported problem must contain.
   record Damage(String name, String problem, Change change) {
     @Override
     public String toString() {
@@ -156,18 +156,18 @@ class MetadataCheckTest {
             "metadata block size 9", "9 sectors", image -> image.setU32(0, METADATA_BLOCK_SIZE, 9)),
         damage(
             "more metadata blocks than the device has",
-            "cut short",
+            "truncated",
             image -> image.setU64(0, METADATA_MAP + NR_BLOCKS, image.blocks() + 1)),
         damage(
             "no metadata blocks",
-            "claims 0",
+            "size of 0 blocks",
             image -> image.setU64(0, METADATA_MAP + NR_BLOCKS, 0)),
         damage(
             "more data blocks than can be counted",
             "data space map claims",
             image -> image.setU64(0, DATA_MAP + NR_BLOCKS, 1L << 50)),
         damage("superblock checksum", "checksum", image -> corrupt(image, 0, 0x030)),
-        damage("time went back", "clock shows 1", image -> image.setU32(0, TIME, 1)),
+        damage("time went back", "snapshot clock is 1", image -> image.setU32(0, TIME, 1)),
         damage(
             "held root is a node",
             "metadata snapshot",
@@ -203,46 +203,46 @@ class MetadataCheckTest {
             "data index checksum",
             "checksum",
             image -> corrupt(image, image.u64(0, DATA_MAP + BITMAP_ROOT), 100)),
-        damage("misplaced node", "misplaced", MetadataCheckTest::misplace),
-        damage("node flags 3", "flags are 3", image -> image.setU32(leaf(image), FLAGS, 3)),
+        damage("misplaced node", "misdirected", MetadataCheckTest::misplace),
+        damage("node flags 3", "invalid flags 3", image -> image.setU32(leaf(image), FLAGS, 3)),
         damage("253 entries", "253", image -> image.setU32(leaf(image), MAX_ENTRIES, 253)),
-        damage("unsorted keys", "after", image -> image.setU64(leaf(image), image.key(1), 0)),
+        damage("unsorted keys", "out of order", image -> image.setU64(leaf(image), image.key(1), 0)),
         damage("under-full leaf", "only 80", image -> image.setU32(leaf(image), NR_ENTRIES, 80)),
         damage(
             "too many entries",
-            "claims to hold",
+            "invalid entry count",
             image -> image.setU32(leaf(image), NR_ENTRIES, 4000)),
         damage(
             "keys beyond the parent's",
-            "belong",
+            "outside its range",
             image -> {
               int last = image.u32(leaf(image), NR_ENTRIES) - 1;
               image.setU64(leaf(image), image.key(last), 900);
             }),
         damage(
             "a node that is its own child",
-            "referred to",
+            "references but",
             image -> {
               long root = image.rootOf(0);
               image.setU64(root, image.value(root, 0, 8), root);
             }),
         damage(
             "a child outside the metadata",
-            "referred to",
+            "out of range",
             image -> {
               long root = image.rootOf(0);
               image.setU64(root, image.value(root, 0, 8), 1L << 33);
             }),
         damage(
             "a child that is a bitmap",
-            "holds a space-map bitmap",
+            "is a space-map bitmap",
             image -> {
               long root = image.rootOf(0);
               image.setU64(root, image.value(root, 0, 8), image.dataBitmap());
             }),
         damage(
             "a mapping root in the details",
-            "values",
+            "value size",
             image -> {
               long leaf = image.firstLeaf(image.u64(0, MAPPING_ROOT));
               image.setU64(leaf, image.value(leaf, 0, 8), details(image));
@@ -253,20 +253,20 @@ class MetadataCheckTest {
     return List.of(
         damage(
             "in the details and not in the top level",
-            "details and no mappings",
+            "details but no mappings",
             image -> {
               long leaf = image.firstLeaf(image.u64(0, MAPPING_ROOT));
               image.setU32(leaf, NR_ENTRIES, image.u32(leaf, NR_ENTRIES) - 1);
             }),
         damage(
             "in the top level and not in the details",
-            "mappings and no details",
+            "mappings but no details",
             image ->
                 image.setU32(
                     details(image), NR_ENTRIES, image.u32(details(image), NR_ENTRIES) - 1)),
         damage(
             "mapped blocks",
-            "details say 601",
+            "details record 601",
             image -> image.setU64(details(image), image.value(details(image), 0, 24), 601)),
         damage(
             "an id of 25 bits",
@@ -277,7 +277,7 @@ class MetadataCheckTest {
             }),
         damage(
             "created in the future",
-            "has the time 77",
+            "has time 77",
             image -> image.setU32(details(image), image.value(details(image), 0, 24) + 16, 77)),
         damage(
             "mapped in the future",
@@ -293,15 +293,15 @@ class MetadataCheckTest {
     return List.of(
         damage(
             "metadata leak",
-            "referred to 0 times and counted 1",
+            "0 references but a reference count of 1",
             image -> image.setCount(image.metadataBitmap(), 511, 1)),
         damage(
             "metadata counted too low",
-            "counted 0",
+            "reference count of 0",
             image -> image.setCount(image.metadataBitmap(), (int) leaf(image), 0)),
         damage(
             "metadata counted twice",
-            "counted 2",
+            "reference count of 2",
             image -> image.setCount(image.metadataBitmap(), (int) details(image), 2)),
         damage(
             "overflow entry missing",
@@ -309,14 +309,14 @@ class MetadataCheckTest {
             image -> image.setCount(image.metadataBitmap(), 511, 3)),
         damage(
             "overflow count wrong",
-            "counted",
+            "reference count",
             image -> {
               long leaf = image.firstLeaf(image.u64(0, METADATA_MAP + REF_COUNT_ROOT));
               image.setU32(leaf, image.value(leaf, 0, 4), 1000);
             }),
         damage(
             "overflow count below three",
-            "only 2 times",
+            "count of only 2",
             image -> {
               long leaf = image.firstLeaf(image.u64(0, METADATA_MAP + REF_COUNT_ROOT));
               image.setU32(leaf, image.value(leaf, 0, 4), 2);
@@ -325,7 +325,7 @@ class MetadataCheckTest {
             "nr_allocated", "allocated", image -> image.setU64(0, METADATA_MAP + NR_ALLOCATED, 7)),
         damage(
             "counts beyond the last block",
-            "beyond",
+            "past the end",
             image -> image.setCount(image.metadataBitmap(), 512, 1)));
   }
 
@@ -333,15 +333,15 @@ class MetadataCheckTest {
     return List.of(
         damage(
             "data leak",
-            "data block 4999 is referred to 0 times",
+            "data block 4999 has 0 references",
             image -> image.setCount(image.dataBitmap(), 4999, 1)),
         damage(
             "data counted too low",
-            "data block 0 is referred",
+            "data block 0 has ",
             image -> image.setCount(image.dataBitmap(), 0, 0)),
         damage(
             "data overflow count wrong",
-            "counted 1000",
+            "reference count of 1000",
             image -> {
               long leaf = image.firstLeaf(image.u64(0, DATA_MAP + REF_COUNT_ROOT));
               image.setU32(leaf, image.value(leaf, 0, 4), 1000);
@@ -356,14 +356,14 @@ class MetadataCheckTest {
             }),
         damage(
             "data overflow entry left behind",
-            "another in the overflow tree",
+            "also in the overflow tree",
             image -> {
               long leaf = image.firstLeaf(image.u64(0, DATA_MAP + REF_COUNT_ROOT));
               image.setCount(image.dataBitmap(), (int) image.u64(leaf, image.key(0)), 2);
             }),
         damage(
             "mapped twice",
-            "referred to",
+            "references but",
             image -> image.setU64(leaf(image), image.value(leaf(image), 0, 8), mapping(image, 1))),
         damage(
             "mapped out of range",
@@ -377,7 +377,7 @@ class MetadataCheckTest {
             image -> image.setU64(0, DATA_MAP + NR_ALLOCATED, 607)),
         damage(
             "data counts beyond the last block",
-            "beyond",
+            "past the end",
             image -> image.setCount(image.dataBitmap(), DATA_BLOCKS, 1)),
         damage(
             "bitmap missing",
@@ -420,7 +420,7 @@ class MetadataCheckTest {
     bytes.set(ValueLayout.JAVA_BYTE, offset, (byte) (bytes.get(ValueLayout.JAVA_BYTE, offset) ^ 1));
   }
 
-  /// Puts a whole sound node where another belongs.
+  /// Copies a valid node over another.
   private static void misplace(MetadataImage image) {
     image.block(leaf(image)).copyFrom(image.block(details(image)));
   }
@@ -437,8 +437,8 @@ class MetadataCheckTest {
         .allMatch(problem -> !problem.contains("\n"));
   }
 
-  /// What the metadata space map is made of: its index, a bitmap, the root of its counts of three
-  /// and more; and its number of blocks.
+  /// Damages each part of the metadata space map: its index, a bitmap, the overflow root and the
+  /// block count.
   private static Stream<Damage> spaceMapDamages() {
     return Stream.of(
         damage(
@@ -454,7 +454,7 @@ class MetadataCheckTest {
             "root out of reach",
             "metadata block 1099511627776 ",
             image -> image.setU64(0, METADATA_MAP + BITMAP_ROOT, 1L << 40)),
-        damage("block count", "claims 0", image -> image.setU64(0, METADATA_MAP + NR_BLOCKS, 0)));
+        damage("block count", "size of 0 blocks", image -> image.setU64(0, METADATA_MAP + NR_BLOCKS, 0)));
   }
 
   @ParameterizedTest
@@ -534,7 +534,7 @@ class MetadataCheckTest {
     PoolModelTest.assertSound(device);
   }
 
-  /// Of a metadata file that is whole but for a space map, a dump can still be taken.
+  /// Metadata whose only damage is in a space map can still be dumped.
   @ParameterizedTest
   @MethodSource("spaceMapDamages")
   void aDumpNeedsNoSpaceMap(Damage damage) throws IOException {
@@ -549,7 +549,7 @@ class MetadataCheckTest {
     assertThat(after.toByteArray()).isEqualTo(before.toByteArray());
   }
 
-  /// All but what a newer format may mean.
+  /// All kinds of damage except those that may indicate a newer format.
   private static Stream<Damage> repairable() {
     return damages().filter(damage -> !damage.name().matches("version.*|.*compat.*"));
   }
@@ -582,7 +582,7 @@ class MetadataCheckTest {
     }
   }
 
-  /// The two habits of thin-provisioning-tools 0.9.0, and what the kernel leaves behind.
+  /// The two quirks of thin-provisioning-tools 0.9.0, and the kernel's leftover bytes.
   @Test
   void habitsOfOtherWritersAreNoProblem() throws IOException {
     var image = sound();
@@ -605,10 +605,10 @@ class MetadataCheckTest {
         var zeroes = new MemoryDevice(1 << 20);
         var foreign = new MemoryDevice(1 << 20)) {
       foreign.write(0, MemorySegment.ofArray(new byte[] {'P', 'K', 3, 4}));
-      assertOneProblem(empty, "too few");
+      assertOneProblem(empty, "too small");
       assertOneProblem(zeroes, "not formatted");
       assertOneProblem(foreign, "not thin-pool metadata");
-      assertOneProblem(new SliceDevice(sound().device(), 0, 100 * 4096), "cut short");
+      assertOneProblem(new SliceDevice(sound().device(), 0, 100 * 4096), "truncated");
     }
   }
 
@@ -619,7 +619,7 @@ class MetadataCheckTest {
         .contains(problem);
   }
 
-  /// Whatever a disk makes of the metadata, the check ends and says something.
+  /// The check must terminate with a report for any corruption.
   @SeededTest(seeds = 300)
   void anyBytesAreJudged(Random random) throws IOException {
     var image = sound();
@@ -649,7 +649,7 @@ class MetadataCheckTest {
     var problems = check(image).problems();
 
     assertThat(problems).hasSize(101);
-    assertThat(problems.getLast()).matches("and 40[0-9] problems more");
+    assertThat(problems.getLast()).matches("and 40[0-9] more problems");
   }
 
   @Test

@@ -28,12 +28,11 @@ import java.util.function.LongFunction;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/// What the field's suites for dm-thin try with pools that need a check, and how a pool comes to
-/// need one: disks that fail in the middle of things.
+/// The standard dm-thin test scenarios for the needs-check flag, and the disk failures that set it.
 class NeedsCheckScenariosTest {
 
-  /// A pool with a device of two committed blocks (1 and 2), on which something then went wrong
-  /// beyond the last commit, is read-only, needs a check, and has what was committed.
+  /// Asserts that the pool is read-only, needs a check, and still has the device's two committed
+  /// blocks (1 and 2).
   private static void assertBackAtLastCommit(ScenarioPool scenario, ThinDevice device)
       throws IOException {
     var pool = scenario.pool();
@@ -48,14 +47,14 @@ class NeedsCheckScenariosTest {
         .hasMessageContaining("needs a check");
     assertThatThrownBy(device::flush)
         .isInstanceOf(StorageException.Failed.class)
-        .hasMessageContaining("went back to its last commit");
+        .hasMessageContaining("rolled back to its last commit");
     assertThat(scenario.eventsOf(PoolEvent.ModeChanged.class))
         .extracting(PoolEvent.ModeChanged::to)
         .containsExactly(PoolMode.READ_ONLY);
     assertThatThrownBy(pool::close).isInstanceOf(StorageException.Failed.class);
   }
 
-  /// Reopening gives read-only mode until the mark is taken away.
+  /// Asserts that the pool reopens read-only until the flag is cleared.
   private static void assertReadOnlyUntilCleared(ScenarioPool scenario) throws IOException {
     scenario.checkSound();
     try (var again =
@@ -93,7 +92,7 @@ class NeedsCheckScenariosTest {
     return device;
   }
 
-  /// What a disk says that fails.
+  /// An injected disk failure.
   private static final class Broken extends IOException {
     private static final long serialVersionUID = 1;
 
@@ -102,7 +101,7 @@ class NeedsCheckScenariosTest {
     }
   }
 
-  /// The one kind of operation fails once, and only once: what comes after goes well.
+  /// Fails one kind of operation exactly once.
   private static Fault once(Operation kind, LongFunction<Boolean> offset) {
     boolean[] done = {false};
     return (operation, at, _) -> {
@@ -254,7 +253,7 @@ class NeedsCheckScenariosTest {
     device.write(2 * BLOCK, bytes(3, BLOCK));
     scenario.data.inject(once(Operation.FLUSH, _ -> true));
     assertThatThrownBy(device::flush).isInstanceOf(Broken.class);
-    // As the kernel: what is mapped and exclusive can be overwritten.
+    // As in the kernel, mapped exclusive blocks can be overwritten.
     device.write(0, bytes(7, 100));
     assertHolds(device, 0, 100, 7);
     var pool = scenario.pool();
@@ -277,8 +276,8 @@ class NeedsCheckScenariosTest {
     }
   }
 
-  /// The superblock was written and its flush failed: after a power cut either commit may be there.
-  /// What the last one made exclusive is still a snapshot's in the one before.
+  /// The superblock was written but its flush failed, so either commit may survive a power failure.
+  /// Blocks that the last commit unshared still belong to a snapshot in the previous one.
   @Test
   void nothingIsOverwrittenWhileTheLastCommitMayBeAnother() throws IOException {
     var scenario = new ScenarioPool(16);
@@ -384,8 +383,8 @@ class NeedsCheckScenariosTest {
     scenario.checkSound();
   }
 
-  /// Any single operation of either disk fails, at any point of a history: the pool is sound, has
-  /// every acknowledged flush, and has not lost what it did not say it had.
+  /// Fails any single operation of either disk, at any point of a history. The pool must stay
+  /// consistent, keep every acknowledged flush, and lose nothing silently.
   @SeededTest(seeds = 60)
   void oneFailureAnywhereLosesNothingThatWasAcknowledged(Random random) throws IOException {
     var scenario =

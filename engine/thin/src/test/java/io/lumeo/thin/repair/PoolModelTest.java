@@ -13,8 +13,8 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.Random;
 
-/// Random histories beside a plain model: the same content after every step, sound metadata after
-/// every commit.
+/// Runs random histories against a model: equal content after every step, and consistent metadata
+/// after every commit.
 public class PoolModelTest {
   private static final long METADATA_BYTES = 4L << 20;
   private static final long BLOCK_BYTES = 64 << 10;

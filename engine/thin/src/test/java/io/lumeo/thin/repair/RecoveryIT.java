@@ -43,7 +43,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// From a damaged pool to one that serves. `thin_check` judges every result.
+/// Recovers damaged pools. `thin_check` verifies every result.
 class RecoveryIT {
   private static final long BLOCK = 64 << 10;
   private static final int WRITTEN = 600;
@@ -114,7 +114,7 @@ class RecoveryIT {
     assertServes();
   }
 
-  /// Each session begins at the lowest free block, so block numbers tell no order.
+  /// Each session starts at the lowest free block, so block numbers do not indicate order.
   @SeededTest(seeds = 3, nightly = 30)
   void afterAnyHistoryTheRootOfTheLastCloseIsKnown(Random random) throws IOException {
     for (int session = 0; session < 8; session++) {
@@ -252,7 +252,7 @@ class RecoveryIT {
     assertThat(files.catalog()).doesNotExist();
   }
 
-  /// As by the kernel: one commit leaves the noted roots as they are.
+  /// Like a kernel commit, which leaves the recorded roots intact.
   @Test
   void theNoteIsNotBelievedAfterACommitByOthers() throws IOException {
     try (var volumes = Volumes.open(files.withCatalog(directory.resolve("other")), null)) {
@@ -275,7 +275,7 @@ class RecoveryIT {
     assertThat(bestWithoutSuperblock().noted()).isFalse();
   }
 
-  /// What a repair of [#image] would take.
+  /// Returns the root that a repair of [#image] would select.
   private Candidate bestWithoutSuperblock() throws IOException {
     try (var device = new MemoryDevice(image.blocks() * MetadataImage.BLOCK);
         var data = FileDevice.open(files.data(), FileDevice.Access.READ_ONLY);
@@ -316,7 +316,7 @@ class RecoveryIT {
               .orElseThrow()
               .block();
     }
-    assertThatThrownBy(() -> repair(511, 0)).hasMessageContaining("no candidate");
+    assertThatThrownBy(() -> repair(511, 0)).hasMessageContaining("not a root candidate");
 
     assertThat(repair(older, 0).losses())
         .containsExactly(new Loss("logs", 2, Loss.Kind.GONE, 0, 10 * BLOCK));
@@ -353,7 +353,7 @@ class RecoveryIT {
   @Test
   void theSizeOfADataBlockIsNeverGuessed() throws IOException {
     wipe(0);
-    assertThatThrownBy(() -> repair(0, 2 * BLOCK)).hasMessageContaining("not of 131072");
+    assertThatThrownBy(() -> repair(0, 2 * BLOCK)).hasMessageContaining("not 131072");
     Files.delete(files.catalog());
     assertThatThrownBy(() -> repair(0, 0)).hasMessageContaining("--block-size");
 
@@ -371,7 +371,7 @@ class RecoveryIT {
 
     assertThatThrownBy(() -> repair(0, 0))
         .isInstanceOf(StorageException.AlreadyExists.class)
-        .hasMessageContainingAll("pool.meta.damaged", "Only if nothing was written since");
+        .hasMessageContainingAll("pool.meta.damaged", "only if nothing was written since");
   }
 
   @Test
@@ -483,16 +483,16 @@ class RecoveryIT {
   void aDumpThatIsWrongChangesNothing() throws IOException {
     var before = Files.readAllBytes(files.metadata());
     Map.of(
-            "cut short", dump.replace("</superblock>", ""),
-            "follows its end", dump + dump,
-            "the data device only", dump.replace("\"3000\"", "\"3001\""),
+            "unexpected end of file", dump.replace("</superblock>", ""),
+            "after the closing tag", dump + dump,
+            "the data device has only", dump.replace("\"3000\"", "\"3001\""),
             "data_begin is not a number", dump.replace("data_begin=\"1\"", "data_begin=\"2999\""),
-            "comes after", dump.replace("origin_begin=\"1\"", "origin_begin=\"0\""),
-            "mapped_blocks says", dump.replaceAll("<single.*", ""),
-            "device 0 already", dump.replace("dev_id=\"1\"", "dev_id=\"0\""),
-            "no <def>", dump.replaceAll("<single.*", "<ref name='x'/>"),
-            "does not belong", dump.replace("single_", "double_"),
-            "and the pool of 65536", dump.replace("\"128\"", "\"256\"").replace("3000", "1000"))
+            "is out of order", dump.replace("origin_begin=\"1\"", "origin_begin=\"0\""),
+            "but its mapped_blocks is", dump.replaceAll("<single.*", ""),
+            "duplicate device 0", dump.replace("dev_id=\"1\"", "dev_id=\"0\""),
+            "<ref> to an undefined name", dump.replaceAll("<single.*", "<ref name='x'/>"),
+            "unexpected <double_mapping>", dump.replace("single_", "double_"),
+            "but the pool's is 65536", dump.replace("\"128\"", "\"256\"").replace("3000", "1000"))
         .forEach((why, xml) ->
             assertThatThrownBy(() -> restore(xml))
                 .isInstanceOf(StorageException.InvalidArgument.class)

@@ -19,8 +19,8 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Random;
 
-/// A pool on two crashing disks with a simulated clock, and short words for what scenarios do with
-/// it. Closing it checks the metadata.
+/// A pool on two crashing disks with a simulated clock, and helpers for scenario tests. Closing it
+/// checks the metadata.
 public final class ScenarioPool implements AutoCloseable {
   public static final int BLOCK = 64 << 10;
   public static final long METADATA_BYTES = 4L << 20;
@@ -72,7 +72,7 @@ public final class ScenarioPool implements AutoCloseable {
     return reopen(PoolOptions.DEFAULT);
   }
 
-  /// Lets the power fail now, and opens what is left. The old pool is forgotten as it is.
+  /// Simulates a power failure and reopens the pool. The old instance is abandoned.
   public Pool crash(Random random) throws IOException {
     metadata = metadata.crash(random);
     data = data.crash(random);
@@ -120,7 +120,7 @@ public final class ScenarioPool implements AutoCloseable {
     assertThat(new MetadataCheck(metadata, Progress.NONE).run().problems()).isEmpty();
   }
 
-  /// Closes the pool; what is left is sound and opens.
+  /// Closes the pool, and checks that it is consistent and reopens.
   @Override
   public void close() throws IOException {
     pool.close();

@@ -14,8 +14,8 @@ import java.util.Random;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/// What the field's suites for dm-thin try with the transaction id, a volume manager's
-/// compare-and-swap number.
+/// The standard dm-thin test scenarios for the transaction id, a volume manager's compare-and-swap
+/// number.
 class TransactionIdScenariosTest {
 
   @Test

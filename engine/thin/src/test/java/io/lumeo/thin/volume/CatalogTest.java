@@ -71,7 +71,7 @@ class CatalogTest {
     return Catalog.open(file);
   }
 
-  /// A line as it must be, written down here once more.
+  /// Formats a line independently of the production code.
   private static String line(String record) {
     var crc = new CRC32C();
     crc.update(record.getBytes(StandardCharsets.UTF_8));
@@ -392,7 +392,7 @@ class CatalogTest {
     assertThat(directory.toFile().list()).containsExactly("catalog");
   }
 
-  /// The power was cut while the file was written anew beside itself.
+  /// The power failed during a compaction.
   @Test
   void aLeftoverOfARewriteIsNoHarm() throws IOException {
     try (var catalog = open()) {
@@ -407,7 +407,7 @@ class CatalogTest {
     assertThat(directory.toFile().list()).containsExactly("catalog");
   }
 
-  /// An interrupt closes the file that a thread is writing, be it written anew or appended to.
+  /// An interrupt closes the file during either a rewrite or an append.
   @Test
   void whoIsInterruptedFindsThatOutAfterTheChange() throws IOException {
     try (var catalog = open()) {
@@ -428,7 +428,7 @@ class CatalogTest {
     try (var catalog = Catalog.open(directory.resolve("missing").resolve("catalog"))) {
       assertThatThrownBy(() -> catalog.put(List.of(entry(1, "v"))))
           .isInstanceOf(IOException.class)
-          .hasMessageContaining("could not be written");
+          .hasMessageContaining("cannot write");
       assertThat(catalog.entries()).isEmpty();
 
       Files.createDirectory(directory.resolve("missing"));

@@ -28,8 +28,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Volumes that hold much are deleted and rolled back in steps: one can see how far it is, others
-/// are served meanwhile, and wherever it ends it goes on later.
+/// Tests incremental deletion and rollback of large volumes: progress reports, concurrent
+/// operations, and resumption after an interruption.
 class LargeDeletionIT {
   private static final long BLOCK = 64 << 10;
   private static final int BLOCKS = 60_000;
@@ -54,7 +54,7 @@ class LargeDeletionIT {
     write("small", 0, 10);
   }
 
-  /// What is in the data does not matter here.
+  /// The data content is irrelevant here.
   private static Volumes open(PoolFiles files) throws IOException {
     return Volumes.open(
         files,
@@ -93,7 +93,7 @@ class LargeDeletionIT {
     return of.list().stream().map(Volume::name).toList();
   }
 
-  /// Remembers how far it was told to be, and does something at each step.
+  /// Records the reported progress, and runs an action at each step.
   private static final class Steps implements Progress {
     final List<Long> done = new ArrayList<>();
     private final Step step;
@@ -120,7 +120,7 @@ class LargeDeletionIT {
 
   @Test
   void othersAreServedWhileItIsDeleted() throws IOException {
-    // The first look is before anything is done, under the lock.
+    // The first report precedes all work and is made under the lock.
     var steps =
         new Steps(number ->
             number == 1
@@ -132,7 +132,7 @@ class LargeDeletionIT {
     assertThat(volumes.status().dataUsedBlocks()).isEqualTo(10 + steps.done.size() - 1);
   }
 
-  /// Whoever waits for the number has it before the deletion is over.
+  /// A thread that waits for the id gets it before the deletion returns.
   @Test
   void whoTakesItsNumberAtOnceKeepsIt() throws Exception {
     var id = volumes.get("large").id();
@@ -220,7 +220,7 @@ class LargeDeletionIT {
     assertThat(volumes.status().deviceCount()).isEqualTo(1);
   }
 
-  /// The kernel's messages name devices by number, also one that is deleted and still holds much.
+  /// Pool messages address devices by id, including deleted ones that are not yet reclaimed.
   @Test
   void whoGetsTheNumberOfADeletedVolumeKeepsWhatItHolds() throws IOException {
     var number = volumes.get("large").id();

@@ -66,7 +66,7 @@ class VolumesBadInputTest {
         .isEqualTo(255L * 16_320 * 4096);
   }
 
-  /// Every file of the directory with what is in it.
+  /// Returns the content of every file in the directory.
   private static Map<String, Integer> content(Path directory) throws IOException {
     var content = new TreeMap<String, Integer>();
     try (var paths = Files.walk(directory)) {
@@ -132,7 +132,7 @@ class VolumesBadInputTest {
   @Test
   void emptyShortAndCutMetadata() throws IOException {
     truncate(files.metadata(), MIB / 2);
-    assertRefused(StorageException.Damaged.class, "cut short");
+    assertRefused(StorageException.Damaged.class, "truncated");
     truncate(files.metadata(), 100);
     assertRefused(StorageException.Damaged.class, "100 bytes");
     truncate(files.metadata(), 0);
@@ -185,8 +185,7 @@ class VolumesBadInputTest {
     assertRefused(StorageException.Damaged.class, "100 sectors");
   }
 
-  /// The kernel goes on counting; a time that does not fit into a mapping would change the number
-  /// of its data block.
+  /// The kernel keeps counting; a time that overflows a mapping would change its data block number.
   @ParameterizedTest
   @ValueSource(ints = {Mapping.MAX_TIME + 1, -1})
   void aSnapshotClockBeyondWhatAMappingHolds(int time) throws IOException {
@@ -201,7 +200,7 @@ class VolumesBadInputTest {
   void aShortDataFile() throws IOException {
     truncate(files.data(), 8 * MIB - 1);
 
-    assertRefused(StorageException.Damaged.class, "cut short");
+    assertRefused(StorageException.Damaged.class, "truncated");
   }
 
   @Test
@@ -235,7 +234,7 @@ class VolumesBadInputTest {
     Volumes.open(files, null).close();
   }
 
-  /// Each of the two files is locked: another pool's metadata beside this data changes nothing.
+  /// Both files are locked, so using this data with another pool's metadata fails too.
   @Test
   void dataThatAnotherPoolHasOpenIsNotTaken() throws IOException {
     var other = PoolFiles.in(Files.createDirectory(directory.resolve("other")));

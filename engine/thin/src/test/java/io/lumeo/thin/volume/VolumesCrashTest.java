@@ -29,9 +29,8 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// Cuts the power at every operation on metadata, data and catalog together, under random histories
-/// of what is done to named volumes: each change is found whole or not at all, and once it was
-/// answered it is found.
+/// Simulates a power failure at every operation on the metadata, data and catalog, under random
+/// histories of volume operations. Each change must be atomic, and durable once acknowledged.
 class VolumesCrashTest {
   private static final int MAX_BLOCKS = 8;
   private static final int DATA_BLOCKS = 200;
@@ -39,11 +38,11 @@ class VolumesCrashTest {
   private static final int MANY = 10;
   private static final int CRASHES_AT_EACH = 3;
 
-  /// Names are short, so this many changes of tags make the catalog be written anew soon.
+  /// Names are short, so this many tag changes soon trigger a catalog compaction.
   private static final int HISTORY = 240;
 
-  /// A volume as it is found: what is in the first bytes of each block that it could have, beyond
-  /// its size when it is made larger.
+  /// A volume's observed state: the first bytes of each possible block, including those exposed by
+  /// an extension.
   private record Found(
       Volume.Kind kind,
       int blocks,
@@ -67,7 +66,7 @@ class VolumesCrashTest {
       return new Found(kind, blocks, origin, tags, other);
     }
 
-    /// With nothing from that block on.
+    /// Returns a copy truncated at that block.
     Found cutAt(int count) {
       var left = new ArrayList<>(bytes);
       Collections.fill(left.subList(count, MAX_BLOCKS), 0);
@@ -93,7 +92,7 @@ class VolumesCrashTest {
     private final CrashingDirectory directory = new CrashingDirectory();
     private final List<String> log = new ArrayList<>();
 
-    /// What the volumes are, and what may be found of them after a crash now.
+    /// The current volumes, and their permitted states after a crash.
     private Map<String, Found> now = new TreeMap<>();
 
     private Set<Map<String, Found>> possible = new HashSet<>();
@@ -161,7 +160,7 @@ class VolumesCrashTest {
       }
     }
 
-    /// What is found of every volume, by a Lumeo that makes each as large as it can be.
+    /// Reads every volume after extending it to the maximum size.
     private static Map<String, Found> look(
         CrashingDirectory directory, CrashingDisk metadata, CrashingDisk data) throws IOException {
       var found = new TreeMap<String, Found>();
@@ -197,7 +196,7 @@ class VolumesCrashTest {
       return List.copyOf(values);
     }
 
-    // What is done, and what may be found meanwhile
+    // Operations and their permitted intermediate states
 
     private void step(Volumes volumes) throws IOException {
       int dice = random.nextInt(100);
@@ -244,7 +243,8 @@ class VolumesCrashTest {
       void run() throws IOException;
     }
 
-    /// Does what leads from what is now to `after`, by way of nothing or of what is in `between`.
+    /// Applies a change that results in `after`, with the permitted intermediate states in
+    /// `between`.
     private void change(
         String what, Map<String, Found> after, List<Map<String, Found>> between, Work work)
         throws IOException {
@@ -364,7 +364,7 @@ class VolumesCrashTest {
       change("delete " + name, after, List.of(), () -> volumes.delete(name, Progress.NONE));
     }
 
-    /// Whenever the power is cut, the volume is at least as large as what is in it.
+    /// After any power failure, the volume is at least as large as its content.
     private void rollBack(Volumes volumes) throws IOException {
       var name = any(false);
       var snapshot = any(true);
@@ -383,7 +383,7 @@ class VolumesCrashTest {
           () -> volumes.rollback(name, snapshot));
     }
 
-    /// What is cut off may be gone before the volume is smaller.
+    /// The tail may be freed before the size changes.
     private void resize(Volumes volumes, String name) throws IOException {
       var before = now.get(name);
       int blocks = 1 + random.nextInt(MAX_BLOCKS);

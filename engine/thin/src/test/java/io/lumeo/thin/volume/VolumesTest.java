@@ -136,7 +136,7 @@ class VolumesTest {
     volumes = Volumes.open(files, null, clock);
   }
 
-  // Making and naming
+  // Creating and naming
 
   @Test
   void aVolumeKeepsEverythingSaidOfItWhenThePoolIsOpenedAgain() throws IOException {
@@ -213,7 +213,7 @@ class VolumesTest {
     long largest = (1L << 63) - (1L << 30);
     assertThatThrownBy(() -> volume("v", largest + 512))
         .isInstanceOf(StorageException.InvalidArgument.class)
-        .hasMessageEndingWith("the largest has " + largest);
+        .hasMessageEndingWith("the maximum is " + largest);
     volume("v", largest);
     assertThatThrownBy(() -> volumes.resize("v", Long.MAX_VALUE - 511))
         .isInstanceOf(StorageException.InvalidArgument.class);
@@ -396,8 +396,8 @@ class VolumesTest {
     void run() throws IOException;
   }
 
-  /// Runs it once, between the end of a shrink of a full pool's `v` to one block and its record:
-  /// who hears that there is space is told so there.
+  /// Runs the action once after `v` in a full pool has shrunk to one block, but before that is
+  /// recorded. The free space event is delivered at that point.
   private void whileShrinking(Meanwhile meanwhile) throws IOException {
     volume("v", MIB);
     write("v", 0, MIB, 1);
@@ -423,7 +423,7 @@ class VolumesTest {
     try (var device = volumes.open("v")) {
       assertThatThrownBy(() -> volumes.resize("v", BLOCK))
           .isInstanceOf(StorageException.Busy.class)
-          .hasMessageContaining("'v' was changed meanwhile");
+          .hasMessageContaining("'v' was changed concurrently");
       assertThat(runs).hasPositiveValue();
       assertThat(device.sizeBytes()).isEqualTo(volumes.get("v").sizeBytes());
     }
@@ -638,7 +638,7 @@ class VolumesTest {
     assertThat(byteAt("small", 0)).isEqualTo(1);
   }
 
-  /// A listener that hears of the space is told so between the roll-back and its end.
+  /// The free space event is delivered between the rollback and its completion.
   @Test
   void aRollbackChangesContentAndSizeAtOneMoment() throws IOException {
     volume("v", MIB);
@@ -678,7 +678,7 @@ class VolumesTest {
     assertThat(volumes.get("v").sizeBytes()).isEqualTo(MIB);
   }
 
-  // Devices that others make
+  // Devices created by other programs
 
   @Test
   void devicesThatTheKernelMakesAndDeletesComeAndGo() throws IOException {
@@ -834,7 +834,7 @@ class VolumesTest {
             new PoolEvent.DataExtended(1024, 1600), new PoolEvent.MetadataExtended(1024, 2048));
   }
 
-  /// It may ask another thread for something, which then needs what the pool's user holds.
+  /// A listener may wait for another thread that needs the caller's lock.
   @Test
   void aListenerIsToldWithoutAnyLockHeld() throws IOException {
     var seen = new ArrayList<List<String>>();
@@ -881,7 +881,7 @@ class VolumesTest {
     assertThat(names()).containsExactly("v");
   }
 
-  // What is used
+  // Usage
 
   @Test
   void deletingASnapshotFreesWhatItHasAlone() throws IOException {
@@ -1022,7 +1022,7 @@ class VolumesTest {
     assertThat(byteAt("w", 5)).isEqualTo(6);
   }
 
-  /// As a power cut leaves it just before a rollback would be written down as done.
+  /// Simulates a power failure just before a rollback's completion is recorded.
   private void forgetTheLastChange() throws IOException {
     try (var catalog = Catalog.open(files.catalog())) {
       catalog.withdrawNote();
@@ -1048,7 +1048,7 @@ class VolumesTest {
 
     assertThat(byteAt("w", 5)).isEqualTo(6);
     assertThat(volumes.get("w").sizeBytes()).isEqualTo(MIB);
-    // What was found out is written down: a later snapshot says nothing of the rollback.
+    // The resolved outcome is recorded, so a later snapshot does not affect it.
     snapshot("t", "w");
     reopen();
     assertThat(byteAt("w", 5)).isEqualTo(6);
