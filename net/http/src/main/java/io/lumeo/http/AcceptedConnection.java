@@ -26,7 +26,7 @@ import java.util.Arrays;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 
-/// Presents a connection that another listener has accepted to Helidon's HTTP/1.1 implementation.
+/// Adapts a connection accepted by another listener to Helidon's HTTP/1.1 implementation.
 final class AcceptedConnection implements ConnectionContext, ListenerContext, DataWriter {
   private static final int READ_BYTES = 16 << 10;
   private static final ExecutorService THREADS = Executors.newVirtualThreadPerTaskExecutor();

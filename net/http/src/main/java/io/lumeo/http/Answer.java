@@ -14,57 +14,60 @@ import org.jspecify.annotations.Nullable;
 /// An HTTP response.
 ///
 /// @param content the body
-/// @param kept what may be written down of it: in the audit, and for a client that asks again
+/// @param kept the version of the body that may be stored, in the audit log and for retried
+///     requests
 public record Answer(
     int status, String mediaType, Content content, Content kept, Map<String, String> headers) {
-  /// The body.
+  /// A response body.
   public sealed interface Content {}
 
-  /// All of it. Never compared with another, so the array does no harm.
+  /// A body held in memory. It is never compared, so the array component is harmless.
   @SuppressWarnings("ArrayRecordComponent")
   public record Whole(byte[] bytes) implements Content {}
 
-  /// Written as it comes to be.
+  /// A body that is produced while it is sent.
   public record Flowing(Source source) implements Content {}
 
-  /// Writes a body whose length is not known before.
+  /// Writes a body whose length is not known in advance.
   @FunctionalInterface
   public interface Source {
-    /// Of a body that is empty.
+    /// Writes an empty body.
     Source NOTHING = _ -> {};
 
     /// Writes the whole body. A failure before the first write or flush becomes an error response;
     /// a later one closes the connection, so that the body never looks complete.
+    ///
+    /// @throws IOException if the body cannot be produced or sent
     void writeTo(OutputStream out) throws IOException;
   }
 
-  /// JSON of a record, a list of records, or a tree of maps and lists.
+  /// A 200 response with the JSON of a record, a list of records, or a tree of maps and lists.
   public static Answer ok(@Nullable Object value) {
     return json(200, value);
   }
 
-  /// Something was made; `location` is where it can be asked for.
+  /// A 201 response for the new resource at `location`.
   public static Answer created(String location, Object value) {
     return json(201, value).with("Location", location);
   }
 
-  /// Accepted; `location` shows the progress.
+  /// A 202 response; `location` reports the progress.
   public static Answer accepted(String location, Object task) {
     return json(202, task).with("Location", location).with("Preference-Applied", "respond-async");
   }
 
-  /// It is done, and there is nothing to say.
+  /// A 204 response.
   public static Answer nothing() {
     return of(204, "", new byte[0]);
   }
 
-  /// Something else than JSON.
+  /// A response with a body of any media type.
   public static Answer of(int status, String mediaType, byte[] body) {
     var whole = new Whole(body);
     return new Answer(status, mediaType, whole, whole, Map.of());
   }
 
-  /// What is written while it is sent.
+  /// A 200 response with a streamed body.
   public static Answer flowing(String mediaType, Source source) {
     var flowing = new Flowing(source);
     return new Answer(200, mediaType, flowing, flowing, Map.of());
@@ -75,9 +78,9 @@ public record Answer(
     return flowing(mediaType, source).with("Content-Length", Long.toString(lengthBytes));
   }
 
-  /// A file that no longer changes, read while it is sent.
+  /// A response that streams an immutable file.
   ///
-  /// @throws java.nio.file.NoSuchFileException if it is not there
+  /// @throws java.nio.file.NoSuchFileException if the file does not exist
   public static Answer file(String mediaType, Path file) throws IOException {
     return flowing(mediaType, Files.size(file), out -> Files.copy(file, out));
   }
@@ -99,14 +102,14 @@ public record Answer(
         .with("Cache-Control", headers.getOrDefault("Cache-Control", "no-store"));
   }
 
-  /// The same with one more header.
+  /// Returns a copy with an additional header.
   public Answer with(String name, String value) {
     var all = new HashMap<>(headers);
     all.put(name, value);
     return new Answer(status, mediaType, content, kept, all);
   }
 
-  /// The same, of which only `value` may be written down: the rest holds a secret.
+  /// Returns a copy for which `value` is stored instead of the body, which contains a secret.
   public Answer keeping(Object value) {
     return new Answer(status, mediaType, content, new Whole(Json.write(value)), headers);
   }
@@ -122,9 +125,11 @@ public record Answer(
     return of(problem.status(), ErrorResponse.MEDIA_TYPE, Json.write(problem));
   }
 
-  /// The tree of what may be written down, if that is JSON.
+  /// Returns the recordable body as a JSON tree, or null if it is not JSON.
+  ///
+  /// @throws InvalidJson if it is malformed
   public @Nullable Object keptTree() throws InvalidJson {
-    // A streamed body keeps something whole only through keeping(), which writes JSON.
+    // A streamed response gets a buffered recordable body only from withRecordable(), as JSON.
     boolean isJson = mediaType.endsWith("json") || content instanceof Flowing;
     return kept instanceof Whole(var bytes) && bytes.length > 0 && isJson ? Json.read(bytes) : null;
   }

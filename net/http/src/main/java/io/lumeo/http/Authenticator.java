@@ -25,8 +25,10 @@ public record Authenticator(List<Verifier> verifiers, Supplier<HttpProblem> refu
     Optional<Caller> verify(Request request) throws HttpProblem;
   }
 
-  /// The caller, if there are valid credentials. From then on the connection counts against the
-  /// caller's [limit][HttpLimits#perAccount].
+  /// Returns the caller, if the credentials are valid. From then on the connection counts against
+  /// the caller's [limit][HttpLimits#perAccount].
+  ///
+  /// @throws HttpProblem if a verifier rejects the request
   public Optional<Caller> find(Request request) throws HttpProblem {
     for (var verifier : verifiers) {
       var caller = verifier.verify(request);
@@ -38,7 +40,9 @@ public record Authenticator(List<Verifier> verifiers, Supplier<HttpProblem> refu
     return Optional.empty();
   }
 
-  /// Like [#find], but throws the refusal if there are no valid credentials.
+  /// Like [#find], but requires a caller.
+  ///
+  /// @throws HttpProblem if there are no valid credentials
   public Caller identify(Request request) throws HttpProblem {
     return find(request).orElseThrow(refusal);
   }

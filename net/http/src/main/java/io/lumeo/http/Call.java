@@ -12,15 +12,15 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/// One request, as a route's handler sees it.
+/// A routed and authenticated request, as passed to a route's handler.
 ///
-/// @param caller who asks, and from where
-/// @param target the path and query as they were sent
-/// @param path the named segments of the path
-/// @param query the parameters after the question mark
-/// @param headers by their names
-/// @param body the whole body; empty when there is none
-/// @param progress told how far long work is, for a client that watches
+/// @param caller the client's identity and address
+/// @param target the raw path and query
+/// @param path the path parameters
+/// @param query the query parameters
+/// @param headers the request headers
+/// @param body the request body; empty if there is none
+/// @param progress receives the progress of long operations
 /// @param isRecorded see [#markRecorded]
 public record Call(
     Caller caller,
@@ -44,38 +44,41 @@ public record Call(
         new AtomicBoolean());
   }
 
-  /// Reads the body when a resource asks for it, and only then.
+  /// A request body that is read on demand.
   @FunctionalInterface
   public interface Body {
-    /// The whole body, which must be JSON and within the size limit.
+    /// Reads the entire body.
+    ///
+    /// @throws IOException if it is not JSON, exceeds the size limit or is truncated
     byte[] bytes() throws IOException;
 
-    /// The body, of any type and length. Reading fails if it is truncated or stalls.
+    /// Opens a body of any type and length. Reading fails if it is truncated or stalls.
+    ///
+    /// @throws IOException if the body cannot be read
     default InputStream stream() throws IOException {
       return new ByteArrayInputStream(bytes());
     }
   }
 
-  /// Finds a header by its name, in any case.
+  /// A case-insensitive header lookup.
   @FunctionalInterface
   public interface Headers {
     Optional<String> find(String name);
   }
 
-  /// The same, with another progress listener.
+  /// Returns a copy with a different progress listener.
   public Call watchedBy(ProgressListener watcher) {
     return new Call(caller, target, path, query, headers, body, watcher, isRecorded);
   }
 
-  /// Says whether `ChangeService` records the outcome from here on, so that a failure is not
-  /// recorded twice.
+  /// Sets whether `ChangeService` records the outcome, so that a failure is not recorded twice.
   public void markRecorded(boolean recorded) {
     isRecorded.set(recorded);
   }
 
-  /// Tells how far it is.
+  /// Reports progress.
   ///
-  /// @return whether to go on
+  /// @return whether to continue
   public boolean isAt(long done, long total) {
     return progress.update(done, total);
   }
@@ -86,7 +89,9 @@ public record Call(
     progress.isDoneBy(plan);
   }
 
-  /// The part of the path that the route calls `{name}`.
+  /// Returns the path parameter `{name}`.
+  ///
+  /// @throws IllegalStateException if the route has no such parameter
   public String segment(String name) {
     var value = path.get(name);
     if (value == null) {
@@ -100,12 +105,16 @@ public record Call(
     return Optional.ofNullable(query.get(name));
   }
 
-  /// The body as such a record or sealed interface.
+  /// Parses the JSON body as a record or sealed interface.
+  ///
+  /// @throws IOException if the body is unreadable or does not match `type`
   public <T> T body(Class<T> type) throws IOException {
     return Records.fromTree(Json.read(body.bytes()), type);
   }
 
-  /// A query parameter that is true or false, and false when it is not given.
+  /// Returns a boolean query parameter; false if absent.
+  ///
+  /// @throws StorageException.InvalidArgument if it is neither `true` nor `false`
   public boolean flag(String name) throws StorageException {
     return switch (query.getOrDefault(name, "false")) {
       case "true" -> true;
@@ -116,17 +125,21 @@ public record Call(
     };
   }
 
-  /// A query parameter that is a whole number, if it is given.
+  /// Returns an integer query parameter, if present.
+  ///
+  /// @throws StorageException.InvalidArgument if it is not a non-negative integer
   public Optional<Long> number(String name) throws StorageException {
     var text = query(name);
     if (text.isPresent() && !text.get().matches("\\d{1,18}")) {
       throw new StorageException.InvalidArgument(
-          "query parameter '%s' is a whole number, not '%s'".formatted(name, text.get()));
+          "query parameter '%s' must be a whole number, not '%s'".formatted(name, text.get()));
     }
     return text.map(Long::valueOf);
   }
 
-  /// A query parameter from `least` to `most`, or `otherwise` if it is not given.
+  /// Returns an integer query parameter, or `defaultValue` if absent.
+  ///
+  /// @throws StorageException.InvalidArgument unless it is an integer from `min` to `max`
   public long number(String name, long least, long most, long otherwise) throws StorageException {
     var text = query.get(name);
     return text == null ? otherwise : parseNumber(name, text, least, most);
@@ -134,7 +147,7 @@ public record Call(
 
   /// Parses the value of the parameter `name`.
   ///
-  /// @throws StorageException.InvalidArgument unless it is a whole number from `least` to `most`
+  /// @throws StorageException.InvalidArgument unless it is an integer from `min` to `max`
   public static long parseNumber(String name, String text, long least, long most)
       throws StorageException {
     if (text.matches("\\d{1,18}")
@@ -146,7 +159,9 @@ public record Call(
         "'%s' must be a whole number from %d to %d, not '%s'".formatted(name, least, most, text));
   }
 
-  /// A query parameter from 1 to `most`, if it is given.
+  /// Returns a positive integer query parameter, if present.
+  ///
+  /// @throws StorageException.InvalidArgument unless it is an integer from 1 to `max`
   public Optional<Integer> count(String name, int most) throws StorageException {
     var text = query(name);
     if (text.isPresent()
@@ -157,9 +172,10 @@ public record Call(
     return text.map(Integer::valueOf);
   }
 
-  /// A query parameter that names a constant of an enum, if it is given.
+  /// Returns an enum query parameter, if present.
   ///
-  /// @param refusal the message for another word, with `%s` for that word and for the choices
+  /// @param refusal the error message, with `%s` for the value and for the choices
+  /// @throws StorageException.InvalidArgument if the value names no constant
   public <E extends Enum<E>> Optional<E> word(String name, Class<E> type, String refusal)
       throws StorageException {
     var constants = new LinkedHashMap<String, E>();

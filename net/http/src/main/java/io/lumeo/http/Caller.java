@@ -4,9 +4,9 @@ import java.util.List;
 
 /// The identity behind a request, as the audit log records it.
 ///
-/// @param name the user, or what the token is called
-/// @param via how it authenticated
-/// @param from the address it came from
+/// @param name the user or token name
+/// @param via the authentication method
+/// @param from the client's address
 /// @param scopes a token's scopes; empty for no limit
 public record Caller(String name, Role role, Via via, String from, List<Scope> scopes) {
   /// A caller without scope limits.
@@ -14,31 +14,31 @@ public record Caller(String name, Role role, Via via, String from, List<Scope> s
     this(name, role, via, from, List.of());
   }
 
-  /// The credential used.
+  /// The type of credential used.
   public enum Via {
-    /// The token that lies in the server's directory, which only its owner can read.
+    /// The token file in the server's directory, which only its owner can read.
     OWNER,
-    /// A token that an administrator made.
+    /// A token that an administrator created.
     TOKEN,
-    /// A session in a browser.
+    /// A browser session.
     SESSION,
     /// A TLS client certificate.
     CERTIFICATE,
     /// An IP address that the configuration trusts.
     ADDRESS,
-    /// Nothing: what everybody may ask.
+    /// No credential; limited to public resources.
     NOBODY
   }
 
-  /// Whether its scopes cover this resource.
+  /// Returns whether the caller's scopes cover a resource.
   ///
-  /// @param resource the names in its path
+  /// @param resource the segments of its path
   public boolean reaches(List<String> resource) {
     return scopes.isEmpty() || scopes.stream().anyMatch(scope -> scope.covers(resource));
   }
 
   /// An anonymous caller, limited to public resources.
   public static Caller nobody(String from) {
-    return new Caller("nobody", Role.VIEWER, Via.NOBODY, from);
+    return new Caller("anonymous", Role.VIEWER, Via.NOBODY, from);
   }
 }

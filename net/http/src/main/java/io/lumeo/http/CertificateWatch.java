@@ -22,7 +22,7 @@ final class CertificateWatch implements AutoCloseable {
   private final CountDownLatch closed = new CountDownLatch(1);
   private List<FileTime> used;
 
-  /// @param use takes them from then on
+  /// @param use receives each reloaded TLS configuration
   CertificateWatch(Certificates certificates, Consumer<Tls> use) throws IOException {
     this.certificates = certificates;
     this.use = use;
@@ -44,12 +44,12 @@ final class CertificateWatch implements AutoCloseable {
     try {
       var now = certificates.changedAt();
       if (!now.equals(used)) {
-        used = now; // a mistake is told once
+        used = now; // log each error only once
         use.accept(certificates.read());
-        LOG.log(Level.INFO, "the certificate of {0} is used from now on", certificates.chain());
+        LOG.log(Level.INFO, "reloaded the certificate from {0}", certificates.chain());
       }
     } catch (IOException | RuntimeException e) {
-      LOG.log(Level.WARNING, "the certificate before goes on", e);
+      LOG.log(Level.WARNING, "cannot reload the certificate; keeping the previous one", e);
     }
   }
 

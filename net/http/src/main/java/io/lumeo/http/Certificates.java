@@ -20,14 +20,15 @@ import java.util.Base64;
 import java.util.List;
 import java.util.regex.Pattern;
 
-/// The server's TLS certificate chain and private key, from PEM files.
+/// The PEM files with the server's TLS certificate chain and private key.
 public record Certificates(Path chain, Path key) {
   private static final Pattern KEY =
       Pattern.compile("-----BEGIN PRIVATE KEY-----([^-]+)-----END PRIVATE KEY-----");
 
   /// Reads both files.
   ///
-  /// @throws StorageException.InvalidArgument if they do not hold that, or do not belong together
+  /// @throws StorageException.InvalidArgument if either is invalid, or the key does not match the
+  ///     certificate
   public Tls read() throws IOException {
     try {
       var certificates = certificates();
@@ -40,7 +41,7 @@ public record Certificates(Path chain, Path key) {
           .build();
     } catch (GeneralSecurityException | IllegalArgumentException e) {
       throw new StorageException.InvalidArgument(
-          "%s and %s are no certificate with its key: %s".formatted(chain, key, e.getMessage()));
+          "%s and %s are not a valid certificate and key: %s".formatted(chain, key, e.getMessage()));
     }
   }
 
@@ -53,7 +54,7 @@ public record Certificates(Path chain, Path key) {
       certificates.add((X509Certificate) certificate);
     }
     if (certificates.isEmpty()) {
-      throw new StorageException.InvalidArgument(chain + " holds no certificate in PEM");
+      throw new StorageException.InvalidArgument(chain + " contains no PEM certificate");
     }
     return certificates;
   }
@@ -63,7 +64,8 @@ public record Certificates(Path chain, Path key) {
     var text = KEY.matcher(Files.readString(key, StandardCharsets.ISO_8859_1));
     if (!text.find()) {
       throw new StorageException.InvalidArgument(
-          "%s holds no 'PRIVATE KEY' without a password; make one with 'openssl pkcs8 -topk8 -nocrypt'"
+          ("%s contains no unencrypted 'PRIVATE KEY'; convert the key with 'openssl pkcs8"
+              + " -topk8 -nocrypt'")
               .formatted(key));
     }
     var bytes = Base64.getMimeDecoder().decode(text.group(1));
@@ -71,7 +73,8 @@ public record Certificates(Path chain, Path key) {
         .generatePrivate(new PKCS8EncodedKeySpec(bytes));
   }
 
-  /// Else every browser would be turned away, and nobody would know why.
+  /// Detects a mismatched key early; it would otherwise fail every TLS handshake without
+  /// explanation.
   private void requireFit(PrivateKey privateKey, X509Certificate certificate)
       throws GeneralSecurityException, StorageException {
     var algorithm =
@@ -80,7 +83,7 @@ public record Certificates(Path chain, Path key) {
           case "EC" -> "SHA256withECDSA";
           default -> certificate.getPublicKey().getAlgorithm();
         };
-    var text = "whoever has the key".getBytes(StandardCharsets.US_ASCII);
+    var text = "key pair check".getBytes(StandardCharsets.US_ASCII);
     var signing = Signature.getInstance(algorithm);
     signing.initSign(privateKey);
     signing.update(text);
@@ -93,7 +96,7 @@ public record Certificates(Path chain, Path key) {
     }
   }
 
-  /// When the files were last changed: other times mean that they are to be read again.
+  /// Returns the files' modification times. A change triggers a reload.
   List<FileTime> changedAt() throws IOException {
     return List.of(Files.getLastModifiedTime(chain), Files.getLastModifiedTime(key));
   }

@@ -23,16 +23,16 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 
-/// Bounds the open connections: those of an address until somebody authenticates on them, and from
-/// then on those of that account. Also bounds the time of their transfers.
+/// Limits open HTTP connections: per address until a client authenticates, then per account. It
+/// also enforces transfer timeouts.
 ///
-/// Each connection takes memory of the process that also serves the volumes. A client over its
-/// limit loses its own oldest connection, so idle clients lock nobody out.
+/// Each connection uses memory in the process that also serves the volumes. A client over its limit
+/// loses its own oldest connection, so idle clients cannot lock others out.
 ///
-/// The web server has no such thing, but asks for the options of each connection that it accepts.
-/// Safe for use by several threads.
+/// Helidon has no such feature, so this class hooks into the socket options that it applies to each
+/// accepted connection. Thread-safe.
 public final class ConnectionLimits implements SocketOptions {
-  /// Other socket options stay as they are.
+  /// Supplies all other socket options.
   private static final SocketOptions USUAL = SocketOptions.create();
 
   /// One IPv6 host can use every address of its /64.
@@ -54,7 +54,7 @@ public final class ConnectionLimits implements SocketOptions {
   /// An open connection, and the address or account that it counts against.
   private record Connection(Socket socket, String holder, boolean isAnonymous) {}
 
-  /// @param proxies stand for many clients, so the limit per address is not theirs
+  /// @param proxies exempt from the per-address limit, because each represents many clients
   public ConnectionLimits(HttpLimits limits, Set<InetAddress> proxies) {
     this.limits = limits;
     this.proxies = proxies;
@@ -101,7 +101,7 @@ public final class ConnectionLimits implements SocketOptions {
     }
   }
 
-  /// Closes all but the newest `most` of a group.
+  /// Closes all but the newest `limit` connections of a group.
   private void keep(int most, Predicate<Connection> group) {
     connections.reversed().entrySet().stream()
         .filter(entry -> group.test(entry.getValue()))
@@ -111,26 +111,26 @@ public final class ConnectionLimits implements SocketOptions {
         .forEach(this::close);
   }
 
-  /// Closes a connection if a transfer on it takes too long, unless the result is cancelled first.
-  /// A socket has no time limit for a client that stopped reading, or a body that trickles in.
+  /// Closes a connection after the transfer timeout, unless the result is canceled first. Socket
+  /// timeouts do not cover a client that stops reading, or a body that trickles in.
   Future<?> closeAfterTimeout(Ends ends) {
     return timer.schedule(
         () -> close(ends), limits.transferTimeout().toNanos(), TimeUnit.NANOSECONDS);
   }
 
-  /// Closes a connection; whoever is reading or writing it fails.
+  /// Closes a connection, which fails its pending reads and writes.
   synchronized void close(Ends ends) {
     var connection = connections.remove(ends);
     if (connection != null) {
       try {
         connection.socket().close();
       } catch (IOException e) {
-        LOG.log(Level.DEBUG, "A connection was broken when it was closed", e);
+        LOG.log(Level.DEBUG, "cannot close a connection", e);
       }
     }
   }
 
-  /// Closes what is still open.
+  /// Closes all remaining connections.
   public synchronized void closeAll() {
     keep(0, _ -> true);
     timer.shutdownNow();

@@ -12,8 +12,8 @@ import java.util.List;
 /// @param type `urn:lumeo:problem:<code>`
 /// @param title the title of the code
 /// @param status the HTTP status
-/// @param detail one line: what happened, to what, why, what to do
-/// @param code what a program decides on
+/// @param detail a one-line message with the cause and the remedies
+/// @param code the machine-readable error code
 /// @param reason the detail without the text of the remedies
 public record ErrorResponse(
     String type,
@@ -49,7 +49,7 @@ public record ErrorResponse(
 
       case IOException e -> of(ProblemSource.problemOf(e));
       default ->
-          of(ProblemCode.INTERNAL, "the request failed unexpectedly; the server's log says how");
+          of(ProblemCode.INTERNAL, "internal server error; see the server's log");
     };
   }
 
@@ -76,7 +76,7 @@ public record ErrorResponse(
     };
   }
 
-  /// The same error with a more specific status than that of its code.
+  /// Returns a copy with a more specific status than that of its code.
   public ErrorResponse withStatus(int other) {
     return new ErrorResponse(type, title, other, detail, code, reason, remedies);
   }

@@ -9,9 +9,11 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// One request and its response on a connection, with what they hold until the response is sent.
+/// One HTTP request-response exchange on a connection, and the resources that it holds until the
+/// response is sent.
 public final class Exchange implements AutoCloseable {
-  /// The web server copies what it is given, and keeps the copy until the client has read it.
+  /// The size of each write. Helidon copies written data and keeps the copy until the client has
+  /// read it.
   private static final int SLICE_BYTES = 16 << 10;
 
   private final ConnectionLimits connections;
@@ -21,11 +23,12 @@ public final class Exchange implements AutoCloseable {
 
   private @Nullable Watcher watcher;
 
-  /// Is told when the server waits for the client, on the thread of the exchange.
+  /// A listener for the periods in which the server waits for the client. Called on the exchange's
+  /// thread.
   public interface Watcher {
     void transferBegins();
 
-    /// Is told the bytes of a body that it has moved; 0 if it has failed.
+    /// Called with the number of body bytes transferred; 0 after a failure.
     void transferEnded(int bytes);
   }
 
@@ -38,19 +41,19 @@ public final class Exchange implements AutoCloseable {
     return ends;
   }
 
-  /// The client has shown who it is.
+  /// Counts the connection against an authenticated account.
   ///
-  /// @param account the same text for all connections that share a limit; never an address
+  /// @param account a key that is equal for all connections that share a limit; never an address
   public void authenticated(String account) {
     connections.authenticated(ends, account);
   }
 
-  /// Has `release` run when the response is sent, or the client is gone.
+  /// Runs `release` when the response is sent or the client disconnects.
   public void onClose(Runnable release) {
     releases.add(release);
   }
 
-  /// Tells `watcher` of all transfers from now on.
+  /// Sets the listener for all later transfers.
   public void watch(Watcher watcher) {
     this.watcher = watcher;
   }
@@ -94,15 +97,23 @@ public final class Exchange implements AutoCloseable {
 
   /// A read or a write.
   public interface Transfer {
+    /// Performs the transfer.
+    ///
+    /// @throws IOException if it fails
     void run() throws IOException;
   }
 
-  /// One that gives the number of its bytes, or -1 at the end of a body.
+  /// A transfer that reports its size.
   public interface CountedTransfer {
+    /// Performs the transfer and returns its byte count, or -1 at the end of a body.
+    ///
+    /// @throws IOException if it fails
     int run() throws IOException;
   }
 
-  /// Closes the connection if `transfer` takes too long.
+  /// Runs `transfer`, and closes the connection if it exceeds the transfer timeout.
+  ///
+  /// @throws IOException if it fails or times out
   public void inTime(Transfer transfer) throws IOException {
     counted(() -> {
       transfer.run();
@@ -110,7 +121,9 @@ public final class Exchange implements AutoCloseable {
     });
   }
 
-  /// As [#inTime], and gives what `transfer` gave.
+  /// Like [#inTime], and returns the transfer's byte count.
+  ///
+  /// @throws IOException if it fails or times out
   public int counted(CountedTransfer transfer) throws IOException {
     var timeout = connections.closeAfterTimeout(ends);
     if (watcher != null) {

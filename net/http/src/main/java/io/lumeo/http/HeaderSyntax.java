@@ -3,14 +3,14 @@ package io.lumeo.http;
 import java.util.Map;
 import java.util.regex.Pattern;
 
-/// Checks on header fields that a server without strict validation still needs.
+/// Header checks that are needed even when strict validation is off.
 public final class HeaderSyntax {
   private static final Pattern TOKEN = Pattern.compile("[-!#$%&'*+.^_`|~0-9a-z]+");
 
   private HeaderSyntax() {}
 
-  /// Whether a proxy in front must see the end of a request with these headers where this server
-  /// does. If not, what follows on the connection may have been smuggled past it.
+  /// Returns whether any proxy must agree with this server on where the request ends. If not, later
+  /// requests on the connection may have been smuggled past the proxy.
   public static boolean hasOneEnd(Map<String, String> headers) {
     var length = headers.get("content-length");
     var coding = headers.get("transfer-encoding");
@@ -21,7 +21,7 @@ public final class HeaderSyntax {
             : length == null && coding.equals("chunked"));
   }
 
-  /// In lower case.
+  /// Returns whether `name` is a valid lower-case header name.
   public static boolean isHeaderName(String name) {
     return TOKEN.matcher(name).matches();
   }

@@ -28,11 +28,11 @@ import org.slf4j.MDC;
 record HttpAdapter(HttpServer.Handler handler, Proxies proxies, ConnectionLimits connections) {
   private static final Logger LOG = System.getLogger(HttpAdapter.class.getName());
 
-  /// A connection has its own thread, and Helidon shows its reader only to listeners.
+  /// Each connection has its own thread, and Helidon exposes its reader only to listeners.
   private static final ThreadLocal<DataReader> READER = new ThreadLocal<>();
 
-  /// Also calls the debug log that it displaces. With two listeners, Helidon tells neither the
-  /// headers.
+  /// Also calls the debug logger that it replaces. With two listeners, Helidon passes the headers
+  /// to neither.
   static final Http1ConnectionListener LISTENER =
       new Http1ConnectionListener() {
         private final Http1ConnectionListener log =

@@ -73,9 +73,12 @@ public record HttpClient(
   private static final Http1Config HEAD_LIMITS =
       Http1Config.custom().setMaxLineLength(16 << 10).setMaxHeaderCount(100).build();
 
-  /// Looks a host up, once per request.
+  /// Resolves a host name, once per request.
   @FunctionalInterface
   public interface Resolver {
+    /// Returns the addresses to connect to.
+    ///
+    /// @throws UnknownHostException if the host has no usable address
     InetAddress[] addresses(String host) throws UnknownHostException;
   }
 
@@ -94,7 +97,7 @@ public record HttpClient(
     public byte[] bytes(int maxBytes) throws IOException {
       var bytes = body.readNBytes(maxBytes + 1);
       if (bytes.length > maxBytes) {
-        throw new ProtocolException("its answer is larger than " + maxBytes + " bytes");
+        throw new ProtocolException("the response is larger than " + maxBytes + " bytes");
       }
       return bytes;
     }
@@ -141,6 +144,9 @@ public record HttpClient(
 
   /// Sends a request on a connected socket, for a caller that authenticates the connection itself.
   /// The caller sets the timeouts, reads the body before the next request, and closes the socket.
+  ///
+  /// @throws EOFException if the server closes the connection without a response
+  /// @throws ProtocolException if the response is not HTTP
   public static Response send(
       Socket socket, String method, String target, Map<String, String> headers, byte[] body)
       throws IOException {
@@ -155,7 +161,7 @@ public record HttpClient(
       return response(
           new HttpRequestExecutor().execute(request, connection, HttpCoreContext.create()));
     } catch (NoHttpResponseException _) {
-      throw new EOFException("the server closed the connection without an answer");
+      throw new EOFException("the server closed the connection without a response");
     } catch (HttpException e) {
       throw notHttp(e);
     }
@@ -203,7 +209,7 @@ public record HttpClient(
   }
 
   private static IOException notHttp(Exception cause) {
-    return (IOException) new ProtocolException("its answer is not HTTP").initCause(cause);
+    return (IOException) new ProtocolException("the response is not HTTP").initCause(cause);
   }
 
   private CloseableHttpClient client(AtomicBoolean connected) {

@@ -2,14 +2,13 @@ package io.lumeo.http;
 
 import java.time.Duration;
 
-/// The limits on what clients can hold of the server. The manual's page on the server lists the
-/// same.
+/// The HTTP server's connection limits and transfer timeout. The manual's server page lists them
+/// too.
 ///
-/// @param anonymous connections on which nobody has authenticated, from all addresses together
-/// @param perAddress the same from one address
-/// @param perAccount connections of one user or token
-/// @param transferTimeout for which a client may read nothing of a response, and in which it must
-///   send a body
+/// @param anonymous the maximum unauthenticated connections in total
+/// @param perAddress the maximum unauthenticated connections from one address
+/// @param perAccount the maximum connections of one user or token
+/// @param transferTimeout how long a client may take to send a body, or may stop reading a response
 public record HttpLimits(int anonymous, int perAddress, int perAccount, Duration transferTimeout) {
   public static final HttpLimits DEFAULT = new HttpLimits(1000, 250, 500, Duration.ofMinutes(1));
 }

@@ -18,7 +18,7 @@ public sealed class HttpProblem extends IOException implements ProblemSource
     this(code, detail, "", "");
   }
 
-  /// A header that the answer is to have besides.
+  /// Creates a failure whose response has an additional header.
   public HttpProblem(ProblemCode code, String detail, String header, String value) {
     this(Problem.of(code, "", detail), header, value);
   }

@@ -62,9 +62,12 @@ public final class HttpServer implements AutoCloseable {
     FILES
   }
 
-  /// Answers requests, each on the thread of its connection.
+  /// Handles requests, each on its connection's thread.
   @FunctionalInterface
   public interface Handler {
+    /// Returns the response to a request.
+    ///
+    /// @throws IOException to send an [ErrorResponse]
     Answer answer(Request request) throws IOException;
 
     /// Converts a failure to an [ErrorResponse], and logs an unexpected one.
@@ -137,6 +140,7 @@ public final class HttpServer implements AutoCloseable {
   /// arrive within the transfer timeout.
   ///
   /// @param socket the TCP socket; `in` and `out` may be those of a TLS layer above it
+  /// @throws IOException if the socket fails or the thread is interrupted
   public void serve(Socket socket, InputStream in, OutputStream out, Handler handler)
       throws IOException {
     socket.setSoTimeout(0); // every transfer has a deadline
@@ -191,7 +195,8 @@ public final class HttpServer implements AutoCloseable {
         .directHandlers(refusals.build());
   }
 
-  /// What never reached a resource: a request that is not HTTP, too large, or of another version.
+  /// Responds to a request that never reached a handler: malformed, too large or of an unsupported
+  /// version.
   private static DirectHandler.TransportResponse refuse(
       DirectHandler.TransportRequest request,
       DirectHandler.EventType event,
@@ -207,9 +212,10 @@ public final class HttpServer implements AutoCloseable {
         };
     var detail =
         switch (kind) {
-          case INTERNAL -> "the request failed; the server's log says why";
+          case INTERNAL -> "internal server error; see the server's log";
           case BAD_REQUEST ->
-              "%s: send HTTP/1.1 with one Host, one length, and headers of %d KiB at most"
+              ("%s: expected HTTP/1.1 with one Host header, one body length and at most %d"
+                  + " KiB of headers")
                   .formatted(status.reasonPhrase(), MOST_HEADERS_KIB);
           default -> status.reasonPhrase();
         };

@@ -19,8 +19,7 @@ import java.util.TreeMap;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/// The OpenAPI 3.1 description. It is generated from the routes and their records, so it cannot
-/// disagree with them.
+/// Generates the OpenAPI 3.1 document from the routes and their records, so the two cannot diverge.
 public final class OpenApi {
   /// The parts of a description that do not follow from the routes.
   ///
@@ -35,7 +34,7 @@ public final class OpenApi {
 
   private final Info info;
 
-  /// In the order of their names.
+  /// Sorted by name.
   private final Map<String, Object> schemas = new TreeMap<>();
 
   private final Map<Class<?>, String> names = new HashMap<>();
@@ -77,7 +76,7 @@ public final class OpenApi {
     if (role == null) {
       operation.put("security", List.of());
     } else {
-      operation.put("description", "Needs the role " + Records.word(role) + ".");
+      operation.put("description", "Requires the role " + Records.word(role) + ".");
     }
     var parameters = parameters(route);
     if (!parameters.isEmpty()) {
@@ -87,12 +86,12 @@ public final class OpenApi {
       operation.put("requestBody", Map.of("required", true, "content", content(route.takes())));
     }
     var responses = new LinkedHashMap<String, Object>();
-    responses.put(Integer.toString(route.status), response("done", route.gives()));
+    responses.put(Integer.toString(route.status), response("Success", route.gives()));
     if (route.rehearsal != null) {
       responses.put("200", withDryRun(route, route.rehearsal));
     }
     var problem = Map.of(ErrorResponse.MEDIA_TYPE, Map.of("schema", schema(ErrorResponse.class)));
-    responses.put("default", Map.of("description", "it failed", "content", problem));
+    responses.put("default", Map.of("description", "Error", "content", problem));
     operation.put("responses", responses);
     return operation;
   }
@@ -120,9 +119,9 @@ public final class OpenApi {
   private Map<String, Object> withDryRun(Route route, Class<?> rehearsal) {
     if (route.status == 200 && route.gives() instanceof Shape.One(var done)) {
       var either = Map.of("oneOf", List.of(schema(done), schema(rehearsal)));
-      return Map.of("description", "done, or what a dry run would do", "content", json(either));
+      return Map.of("description", "Success, or the dry-run result", "content", json(either));
     }
-    return response("what a dry run would do", Shape.one(rehearsal));
+    return response("Dry-run result", Shape.one(rehearsal));
   }
 
   private Map<String, Object> content(Shape shape) {
@@ -151,7 +150,7 @@ public final class OpenApi {
     var name = names.get(type);
     if (name == null) {
       name = name(type);
-      names.put(type, name); // first, or a record that contains itself would have no end
+      names.put(type, name); // register first, so that recursive records terminate
       schemas.put(name, type.isSealed() ? oneOf(type) : object(type));
     }
     return Map.of("$ref", "#/components/schemas/" + name);
@@ -228,7 +227,7 @@ public final class OpenApi {
           Map.of("type", "string", "enum", words(enumeration));
       case Class<?> item when item.isRecord() || item.isSealed() -> schema(item);
       case Class<?> simple -> simple(simple);
-      default -> throw new IllegalArgumentException("nothing describes " + type);
+      default -> throw new IllegalArgumentException("no OpenAPI schema for " + type);
     };
   }
 
@@ -250,7 +249,7 @@ public final class OpenApi {
       case "int", "Integer" -> Map.of("type", "integer", "format", "int32");
       case "long", "Long" -> Map.of("type", "integer", "format", "int64");
       case "BigInteger" -> Map.of("type", "integer", "minimum", 0);
-      default -> throw new IllegalArgumentException("nothing describes " + type);
+      default -> throw new IllegalArgumentException("no OpenAPI schema for " + type);
     };
   }
 }

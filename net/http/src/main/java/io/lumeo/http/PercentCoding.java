@@ -11,7 +11,7 @@ import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.Map;
 
-/// The percent-encoding of RFC 3986, in the one form that S3 signatures are made of.
+/// RFC 3986 percent-encoding, in the canonical form that S3 signatures use.
 public final class PercentCoding {
   public static final HexFormat HEX = HexFormat.of().withUpperCase();
 
@@ -30,12 +30,14 @@ public final class PercentCoding {
     return encoded.toString();
   }
 
-  /// The same, but leaves slashes.
+  /// Like [#encode], but keeps slashes.
   public static String encodePath(String path) {
     return encode(path).replace("%2F", "/");
   }
 
-  /// Refuses what is not UTF-8, so that two different names never become one.
+  /// Decodes strictly, so that two different names never decode to the same one.
+  ///
+  /// @throws HttpProblem if the text is not percent-encoded UTF-8
   public static String decode(String text) throws HttpProblem {
     var bytes = ByteBuffer.allocate(text.length());
     try {
@@ -54,14 +56,17 @@ public final class PercentCoding {
     }
   }
 
-  /// Decodes a query string, and rejects a repeated parameter.
+  /// Decodes a query string.
+  ///
+  /// @throws HttpProblem if it is malformed
+  /// @throws StorageException.InvalidArgument if a parameter is repeated
   public static Map<String, String> parameters(String query) throws IOException {
     var parameters = new HashMap<String, String>();
     for (var pair : query.replace('+', ' ').split("&", -1)) {
       var sides = pair.split("=", 2);
       var value = sides.length == 2 ? decode(sides[1]) : "";
       if (!pair.isEmpty() && parameters.put(decode(sides[0]), value) != null) {
-        throw new StorageException.InvalidArgument("a parameter is given twice");
+        throw new StorageException.InvalidArgument("duplicate query parameter");
       }
     }
     return parameters;
@@ -69,6 +74,6 @@ public final class PercentCoding {
 
   public static HttpProblem malformed() {
     return new HttpProblem(
-        ProblemCode.INVALID_ARGUMENT, "the address is not percent-encoded UTF-8");
+        ProblemCode.INVALID_ARGUMENT, "the URL is not percent-encoded UTF-8");
   }
 }

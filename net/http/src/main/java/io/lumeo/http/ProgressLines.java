@@ -8,11 +8,11 @@ import java.lang.System.Logger.Level;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 
-/// Streams the progress of long work as JSON lines: `{"done":…,"total":…}` now and then, and last
-/// the `result` or the `problem`.
+/// Streams the progress of a long operation as JSON lines: periodic `{"done":…,"total":…}` lines,
+/// then the `result` or the `problem`.
 ///
 /// The response starts with the first line, so an earlier failure gets a normal error response. If
-/// the client disconnects, the work is asked to stop.
+/// the client disconnects, the operation is canceled.
 public final class ProgressLines implements ProgressListener {
 
   public static final String MEDIA_TYPE = "application/x-ndjson";
@@ -43,12 +43,12 @@ public final class ProgressLines implements ProgressListener {
     return !gone;
   }
 
-  /// Whether the answer has begun.
+  /// Returns whether the response has started.
   synchronized boolean isBegun() {
     return isBegun;
   }
 
-  /// Says how it ended.
+  /// Writes the final line and closes the stream.
   synchronized void end(Answer answer) {
     var body =
         answer.content() instanceof Answer.Whole(var bytes) && bytes.length > 0
@@ -77,7 +77,7 @@ public final class ProgressLines implements ProgressListener {
       isBegun = true;
       writing.to(out);
     } catch (IOException e) {
-      LOG.log(Level.DEBUG, "A client that watched is gone", e);
+      LOG.log(Level.DEBUG, "the client disconnected from the progress stream", e);
       gone = true;
     }
   }

@@ -1,6 +1,6 @@
 package io.lumeo.http;
 
-/// Receives the progress of a request: a client that watches it, or the task that runs it.
+/// Receives the progress of a request, for a client or for the task that runs it.
 @FunctionalInterface
 public interface ProgressListener {
   /// Ignores progress and never cancels.
@@ -9,6 +9,6 @@ public interface ProgressListener {
   /// Reports `done` of `total`, in any unit. Returns false if the work should stop.
   boolean update(long done, long total);
 
-  /// Reports the id of the plan that carries the request out.
+  /// Reports the id of the plan that executes the request.
   default void isDoneBy(String plan) {}
 }

@@ -12,16 +12,17 @@ import java.io.OutputStream;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/// A request body, with bounds on time and memory. It is read either as a stream or whole. A client
+/// A request body with time and memory limits, read either as a stream or into memory. A client
 /// that waits for `100 Continue` gets it at the first read. Not thread-safe.
 public final class ReceivedBody extends InputStream implements Call.Body {
-  /// The limit for a body that is read whole. A batch of a thousand snapshots fits.
+  /// The size limit for a body that is read into memory. A batch of a thousand snapshots fits.
   public static final int LONGEST_BYTES = 256 << 10;
 
-  /// The same for an unauthenticated request: a password or a provider's callback.
+  /// The size limit for an unauthenticated request, such as a login or an identity provider's
+  /// callback.
   public static final int LONGEST_OF_STRANGERS_BYTES = 8 << 10;
 
-  /// So much has to arrive within the time of a transfer.
+  /// The number of bytes that must arrive within one transfer timeout.
   private static final int SLICE_BYTES = 64 << 10;
 
   private static final int MAX_CHUNK_BYTES = 4 << 20;
@@ -38,7 +39,7 @@ public final class ReceivedBody extends InputStream implements Call.Body {
   private int longestBytes = LONGEST_BYTES;
   private byte @Nullable [] whole;
 
-  /// Of the whole body, or of the current chunk of one in HTTP's chunks.
+  /// The unread bytes of the body, or of the current chunk if it is chunked.
   private long leftBytes;
 
   private boolean ended;
@@ -68,7 +69,9 @@ public final class ReceivedBody extends InputStream implements Call.Body {
     return raw();
   }
 
-  /// The whole body, of any type. It must arrive within one transfer timeout.
+  /// Reads the entire body, of any media type.
+  ///
+  /// @throws IOException if it is too large, truncated, or takes longer than one transfer timeout
   public byte[] raw() throws IOException {
     if (whole == null) {
       var read = new ByteArrayOutputStream();
@@ -106,7 +109,7 @@ public final class ReceivedBody extends InputStream implements Call.Body {
     try {
       return exchange.counted(() -> receive(bytes, from, Math.min(mostBytes, SLICE_BYTES)));
     } catch (IOException | RuntimeException e) {
-      // The web server has many unchecked exceptions for a client that is gone or speaks no HTTP.
+      // Helidon throws various unchecked exceptions for a disconnect or malformed HTTP.
       failure =
           switch (e) {
             case HttpProblem refusal -> refusal;
@@ -117,9 +120,10 @@ public final class ReceivedBody extends InputStream implements Call.Body {
     }
   }
 
-  /// Discards a short rest: a client that is still sending would not see its answer.
+  /// Discards a short unread remainder, because a client that is still sending would not see the
+  /// response.
   ///
-  /// @return whether the connection can take another request
+  /// @return whether the connection can be reused
   boolean finish() {
     if (ended) {
       return true;
@@ -132,7 +136,7 @@ public final class ReceivedBody extends InputStream implements Call.Body {
       exchange.inTime(() -> transferTo(OutputStream.nullOutputStream()));
       return true;
     } catch (IOException _) {
-      return false; // the answer is tried all the same
+      return false; // still try to send the response
     }
   }
 
@@ -154,14 +158,14 @@ public final class ReceivedBody extends InputStream implements Call.Body {
     return wanted == 0 ? -1 : wanted;
   }
 
-  /// The web server holds a whole chunk in memory, and a line of any length. So they are looked at
-  /// before it reads them.
+  /// Validates the next chunk header before Helidon reads it, because Helidon buffers an entire
+  /// chunk and lines of any length.
   private long nextChunkBytes() throws HttpProblem {
     int length = connection.findNewLine(MAX_CHUNK_LINE_BYTES);
     var line = connection.getBuffer(length).readString(length);
     if (!CHUNK_LINE.matcher(line).matches() || Long.parseLong(line, 16) > MAX_CHUNK_BYTES) {
       throw new HttpProblem(
-          ProblemCode.BAD_REQUEST, "a chunk of HTTP has 4 MiB at most, and no extension");
+          ProblemCode.BAD_REQUEST, "an HTTP chunk must be at most 4 MiB and have no extension");
     }
     long bytes = Long.parseLong(line, 16);
     if (bytes == 0
@@ -176,12 +180,12 @@ public final class ReceivedBody extends InputStream implements Call.Body {
         ProblemCode.TOO_LARGE, "the body is larger than " + longestBytes + " bytes");
   }
 
-  /// The body has ended early, or has stalled.
+  /// Thrown when the body ends early or stalls.
   public static final class TruncatedException extends HttpProblem {
     private static final long serialVersionUID = 1;
 
     TruncatedException(Exception cause) {
-      super(ProblemCode.BAD_REQUEST, "the body is cut short or too slow");
+      super(ProblemCode.BAD_REQUEST, "the request body is truncated or timed out");
       initCause(cause);
     }
   }

@@ -29,7 +29,7 @@ public record Request(
     return HexFormat.of().toHexDigits(ThreadLocalRandom.current().nextLong());
   }
 
-  /// Whether its method can change anything.
+  /// Returns whether the method is neither GET nor HEAD.
   public boolean isChange() {
     return !method.equals("GET") && !method.equals("HEAD");
   }
@@ -50,7 +50,7 @@ public record Request(
     return headers().find(name).orElse("");
   }
 
-  /// The host and port that it asks for.
+  /// The requested host and port.
   public String authority() {
     return header("Host");
   }

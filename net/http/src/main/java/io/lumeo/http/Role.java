@@ -2,14 +2,14 @@ package io.lumeo.http;
 
 /// A user's role; each includes the rights of those before it.
 public enum Role {
-  /// Sees everything but secrets.
+  /// Can read everything except secrets.
   VIEWER,
-  /// Makes, changes and deletes storage, and runs policies.
+  /// Can create, change and delete storage, and run policies.
   OPERATOR,
-  /// Manages access and the server's configuration.
+  /// Can manage access and the server's configuration.
   ADMINISTRATOR;
 
-  /// Whether who has this role may do what needs `other`.
+  /// Returns whether this role has all the rights of `other`.
   public boolean includes(Role other) {
     return compareTo(other) >= 0;
   }

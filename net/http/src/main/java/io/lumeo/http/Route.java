@@ -12,17 +12,16 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/// One resource and method: `GET /api/v1/users/{user}`.
+/// An API endpoint: a method, a path template and a handler, such as `GET /api/v1/users/{user}`.
 ///
-/// Reading needs a viewer and changing an operator, unless the route [says otherwise][#needs].
+/// By default, reads require the viewer role and changes the operator role; see [#needs].
 ///
-/// The fluent methods describe it further, and change it in place: call them only before the server
-/// starts.
+/// The fluent methods modify the route in place: call them only before the server starts.
 public final class Route {
-  /// The query parameter that asks what a change would do, and has nothing done.
+  /// The query parameter that previews a change without applying it.
   public static final String DRY_RUN = "dryRun";
 
-  /// The deadline of what reads a whole volume or record, or asks other hosts.
+  /// The deadline for requests that read an entire volume or record, or contact other hosts.
   public static final Duration LONG_DEADLINE = Duration.ofMinutes(15);
 
   private static final Duration USUAL_DEADLINE = Duration.ofMinutes(1);
@@ -34,10 +33,10 @@ public final class Route {
   private final List<String> segments;
   private final String summary;
 
-  /// The role that the caller needs; null if everybody may ask.
+  /// The required role; null for a public route.
   private @Nullable Role role;
 
-  /// Whether it can change anything, and so is audited.
+  /// Whether the route can change state, and is therefore audited.
   private boolean isChange;
 
   private boolean isStorageChange;
@@ -45,31 +44,31 @@ public final class Route {
   /// Whether it is audited although it changes nothing.
   private boolean isAuditedRead;
 
-  /// The fields of the response that make its version; empty for all.
+  /// The response fields that determine its version; empty for all.
   private List<String> versionFields = List.of();
 
-  /// The query parameters it knows, with their JSON schemas.
+  /// The accepted query parameters, with their JSON schemas.
   final Map<String, Map<String, String>> queries = new TreeMap<>();
 
-  /// The bodies of the request and the response, and the status of success.
+  /// The request and response body types, and the success status.
   private Shape takes = new Shape.Nothing();
 
   private Shape gives = new Shape.Nothing();
   int status = 204;
 
-  /// The body of the response to a dry run, if that is another record.
+  /// The response type of a dry run, if it differs.
   @Nullable Class<?> rehearsal;
 
-  /// After this the caller is answered; only a change that has begun goes on.
+  /// The time after which the caller gets a response. Only a change that has started continues.
   private Duration deadline;
 
   /// A route's handler.
   @FunctionalInterface
   public interface Action {
-    /// Answers a call. It may block, and runs concurrently with others.
+    /// Handles a call. It may block, and runs concurrently with others.
     ///
     /// @throws Exception becomes an [ErrorResponse], with the code of a
-    ///   [io.lumeo.problem.ProblemSource]
+    ///     [io.lumeo.problem.ProblemSource]
     Answer answer(Call call) throws Exception;
   }
 
@@ -84,9 +83,9 @@ public final class Route {
     this.deadline = isChange ? LONG_DEADLINE : USUAL_DEADLINE;
   }
 
-  /// A route that takes nothing and gives nothing.
+  /// Creates a route without request or response body.
   ///
-  /// @param summary what it does, in a few words
+  /// @param summary a short description
   public static Route of(String method, String template, String summary, Action action) {
     return new Route(method, template, summary, action);
   }
@@ -143,7 +142,7 @@ public final class Route {
     return queries.containsKey(name);
   }
 
-  /// Lets everybody ask.
+  /// Makes the route public.
   public Route open() {
     role = null;
     return this;
@@ -155,7 +154,7 @@ public final class Route {
     return this;
   }
 
-  /// Marks a pure computation: viewers may ask for it.
+  /// Marks the route as free of side effects, so that viewers may call it.
   public Route harmless() {
     isChange = false;
     return needs(Role.VIEWER).within(USUAL_DEADLINE);
@@ -168,7 +167,8 @@ public final class Route {
     return this;
   }
 
-  /// Marks a read of stored data. It is audited with what its answer [keeps][Answer#keeping].
+  /// Marks a read of stored data. It is audited with the response's [recordable
+  /// body][Answer#keeping].
   public Route audited() {
     isAuditedRead = true;
     return this;
@@ -180,8 +180,8 @@ public final class Route {
     return this;
   }
 
-  /// For an object with measurements among its fields: only a change of these fields makes another
-  /// version of it, which `If-Match` can ask for.
+  /// Restricts the version that `If-Match` checks to these fields, for an object that also contains
+  /// measurements.
   public Route versionedBy(String... fields) {
     versionFields = List.of(fields);
     return this;
@@ -189,7 +189,7 @@ public final class Route {
 
   /// Adds a query parameter.
   ///
-  /// @param type as JSON Schema calls it
+  /// @param type its JSON Schema type
   public Route asking(String query, String type) {
     queries.put(query, Map.of("type", type));
     return this;
@@ -207,7 +207,7 @@ public final class Route {
     return this;
   }
 
-  /// Marks a long list, which is answered in pages.
+  /// Adds the pagination parameters.
   public Route paged() {
     return asking("limit", "integer").asking("after", "string");
   }
@@ -223,20 +223,23 @@ public final class Route {
     return this;
   }
 
-  /// Like [#giving], for something new.
+  /// Like [#giving], with status 201.
   public Route making(Shape body) {
     gives = body;
     status = 201;
     return this;
   }
 
-  /// Takes [#DRY_RUN], and answers that with status 200 and this record in place of its own.
+  /// Accepts [#DRY_RUN], which responds with status 200 and this record type.
   public Route rehearsedAs(Class<?> body) {
     rehearsal = body;
     return asking(DRY_RUN, "boolean");
   }
 
-  /// Runs the handler. A failure of storage becomes the same problem on every route and system.
+  /// Runs the handler. A storage failure maps to the same problem on every route and system.
+  ///
+  /// @throws IOException if the handler fails; other checked exceptions are wrapped in
+  ///     [HttpProblem]
   public Answer answer(Call call) throws IOException {
     try {
       return action.answer(call);
@@ -250,42 +253,44 @@ public final class Route {
     }
   }
 
-  /// Whether it changes fields of one object, which is soon done.
+  /// Returns whether the route is a quick update of one object's fields.
   public boolean isUpdate() {
     return method.equals("PATCH") || method.equals("PUT");
   }
 
-  /// Whether it changes one object that there is already.
+  /// Returns whether the route targets one existing object.
   public boolean hasObject() {
     return isUpdate() || template.contains("{");
   }
 
-  /// The path of that object: a path may go on with what is to be done to it.
+  /// Returns the path of the target object, without a trailing action segment.
   public String pathOfObject(String rawPath) {
     return isUpdate() || template.endsWith("}")
         ? rawPath
         : rawPath.substring(0, Math.max(1, rawPath.lastIndexOf('/')));
   }
 
-  /// Refuses a caller without the role, and a token for something else.
+  /// Checks the caller's role and scopes.
   ///
-  /// @param rawPath that is asked for
+  /// @param rawPath the requested path
+  /// @throws StorageException.Denied if the caller lacks the role, or the path is outside its
+  ///     scopes
   public void admit(Caller caller, String rawPath) throws IOException {
     if (role != null && !caller.role().includes(role)) {
       throw new StorageException.Denied(
-          "%s is %s and this needs %s; ask an administrator"
+          "%s has the role %s, but this request needs %s; ask an administrator"
               .formatted(caller.name(), Records.word(caller.role()), Records.word(role)));
     }
     if (!caller.reaches(resource(Router.decode(rawPath)))) {
       throw new StorageException.Denied(
-          "the token of %s is for %s only; ask an administrator for one that is for this too"
+          "the token of %s is limited to %s; ask an administrator for a token with a wider scope"
               .formatted(
                   caller.name(),
                   caller.scopes().stream().map(Scope::path).collect(Collectors.joining(", "))));
     }
   }
 
-  /// Whether a token of this scope could be for it, or for something that it can be asked about.
+  /// Returns whether the scope covers at least one path that this route matches.
   public boolean liesIn(Scope scope) {
     var names = scope.names();
     var own = resource(segments);
@@ -294,7 +299,7 @@ public final class Route {
             .allMatch(i -> own.get(i).startsWith("{") || own.get(i).equals(names.get(i)));
   }
 
-  /// The names by which scopes know what a path leads to: `volumes`, `db`.
+  /// Returns the path segments that scopes are matched against, such as `volumes`, `db`.
   private static List<String> resource(List<String> segments) {
     return segments.size() > API.size() && segments.subList(0, API.size()).equals(API)
         ? segments.subList(API.size(), segments.size())

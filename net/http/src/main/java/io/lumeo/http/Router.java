@@ -40,7 +40,7 @@ public record Router(List<Route> routes) {
       for (var name : query.keySet()) {
         if (!isPublicRead && !route.hasQuery(name)) {
           throw new StorageException.InvalidArgument(
-              "query parameter '%s' is not known to %s".formatted(name, route.template()));
+              "unknown query parameter '%s' for %s".formatted(name, route.template()));
         }
       }
       return new Call(
@@ -74,9 +74,10 @@ public record Router(List<Route> routes) {
         : methodNotAllowed(request, String.join(", ", allowed));
   }
 
-  /// The route, if there is one.
+  /// Returns the matching route, if any.
   ///
-  /// @param rawPath as it was sent: an encoded slash belongs to a name
+  /// @param rawPath still percent-encoded: an encoded slash is part of a segment
+  /// @throws HttpProblem if the path is malformed
   public Optional<Match> find(String method, String rawPath) throws HttpProblem {
     var wanted = method.equals("HEAD") ? "GET" : method;
     return matches(rawPath)
@@ -85,21 +86,23 @@ public record Router(List<Route> routes) {
   }
 
   public static HttpProblem notFound(Request request) {
-    return new HttpProblem(ProblemCode.NOT_FOUND, "there is no resource " + request.rawPath());
+    return new HttpProblem(ProblemCode.NOT_FOUND, "resource " + request.rawPath() + " does not exist");
   }
 
   public static HttpProblem methodNotAllowed(Request request, String allowed) {
     return new HttpProblem(
         ProblemCode.METHOD_NOT_ALLOWED,
-        "%s does not take %s; it takes %s".formatted(request.rawPath(), request.method(), allowed),
+        "%s does not support %s; allowed methods: %s".formatted(request.rawPath(), request.method(), allowed),
         "Allow",
         allowed);
   }
 
   /// The decoded segments of a path.
+  ///
+  /// @throws HttpProblem if the path is malformed
   public static List<String> decode(String rawPath) throws HttpProblem {
     if (!rawPath.startsWith("/")) {
-      throw new HttpProblem(ProblemCode.BAD_REQUEST, "the path does not begin with a slash");
+      throw new HttpProblem(ProblemCode.BAD_REQUEST, "the path must begin with a slash");
     }
     var names = new ArrayList<String>();
     for (var segment : Route.split(rawPath)) {

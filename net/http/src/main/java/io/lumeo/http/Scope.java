@@ -10,7 +10,7 @@ import java.util.regex.Pattern;
 /// A token's scope: a resource path and everything below it. `metrics` covers the metrics,
 /// `systems/db1/volumes` the volumes of one host.
 ///
-/// @param path without a slash at its ends; what has one in its name is written `vg0%2Fhome`
+/// @param path without leading or trailing slash; a slash in a name is encoded, as in `vg0%2Fhome`
 public record Scope(String path) {
   private static final int LONGEST = 500;
   private static final String NAME = "(?:[\\p{L}\\p{Nd}_.~@:+-]|%\\p{XDigit}{2})+";
@@ -18,26 +18,26 @@ public record Scope(String path) {
 
   /// Parses a scope.
   ///
-  /// @throws StorageException.InvalidArgument if it is none
+  /// @throws StorageException.InvalidArgument if it is invalid
   public static Scope of(String text) throws StorageException {
     if (text.length() > LONGEST || !PATH.matcher(text).matches()) {
       throw new StorageException.InvalidArgument(
-          "'%s' is nothing that a token can be for; write a path such as metrics or systems/db1/volumes"
+          "invalid token scope '%s': expected a path such as metrics or systems/db1/volumes"
               .formatted(text));
     }
     return new Scope(text);
   }
 
-  /// The names in its path.
+  /// Returns the decoded path segments.
   public List<String> names() {
     return Arrays.stream(path.split("/", -1))
         .map(name -> URLDecoder.decode(name.replace("+", "%2B"), StandardCharsets.UTF_8))
         .toList();
   }
 
-  /// Whether this is it, or lies below it.
+  /// Returns whether a resource is at or below this scope.
   ///
-  /// @param resource the names in its path
+  /// @param resource the segments of its path
   public boolean covers(List<String> resource) {
     var names = names();
     return resource.size() >= names.size() && resource.subList(0, names.size()).equals(names);

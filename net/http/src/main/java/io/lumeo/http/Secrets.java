@@ -5,7 +5,7 @@ import java.util.HexFormat;
 
 /// Generates random secrets.
 ///
-/// They have 256 random bits, so nobody can guess them from their hash and a fast one will do.
+/// They have 256 random bits, so even a fast hash of one cannot be brute-forced. Thread-safe.
 public final class Secrets {
   private static final int BITS = 256;
 

@@ -11,7 +11,7 @@ public sealed interface Shape {
   /// A JSON array of such records.
   record Many(Class<?> type) implements Shape {}
 
-  /// Either of the two.
+  /// A JSON record, or an array of them.
   record OneOrMany(Class<?> type) implements Shape {}
 
   /// A body that no record describes.

@@ -7,7 +7,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.function.Supplier;
 
-/// The latest requests that took longer than a threshold. Thread-safe.
+/// A bounded log of recent requests that exceeded a latency threshold. Thread-safe.
 public final class SlowRequests {
   private final Duration threshold;
   private final int capacity;
@@ -35,7 +35,7 @@ public final class SlowRequests {
     }
   }
 
-  /// The latest first.
+  /// Returns the requests, newest first.
   public synchronized List<SlowRequest> list() {
     return List.copyOf(latest);
   }

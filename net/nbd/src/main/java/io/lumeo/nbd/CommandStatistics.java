@@ -1,8 +1,8 @@
 package io.lumeo.nbd;
 
-/// How often a command was asked for, how often it failed, and the bytes it was asked for.
+/// The counters of one NBD command.
 ///
-/// @param requests all that were answered, with an error or without
-/// @param errors those answered with an error
-/// @param bytes the sum of the lengths of those answered without an error
+/// @param requests all completed requests, successful or not
+/// @param errors the failed requests
+/// @param bytes the total length of the successful requests
 public record CommandStatistics(long requests, long errors, long bytes) {}

@@ -6,31 +6,33 @@ import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// A device as one connection sees it.
+/// One connection's handle to an exported block device.
 public interface Export extends Closeable {
-  /// What it is called, also when a client asked for the default export.
+  /// The export's real name, even if the client requested the default export.
   String name();
 
-  /// What is served.
+  /// The exported device.
   BlockDevice device();
 
-  /// Whether writes are refused; a device that is read-only is refused them anyway.
+  /// Whether writes are rejected. A read-only device rejects them regardless.
   default boolean readOnly() {
     return device().isReadOnly();
   }
 
-  /// A line for people; may be empty.
+  /// A one-line description; may be empty.
   default String description() {
     return "";
   }
 
-  /// What it can tell of its bytes besides `base:allocation` and `lumeo:space`, by the name of the
-  /// context, such as `lumeo:since:monday`; null if it knows none of that name.
+  /// Returns a metadata context other than `base:allocation` and `lumeo:space`, such as
+  /// `lumeo:since:monday`; null if the name is unknown.
+  ///
+  /// @throws IOException if the context cannot be opened
   default @Nullable MetadataContext context(String name) throws IOException {
     return null;
   }
 
-  /// How the names of such contexts begin, each up to a colon.
+  /// Returns the name prefixes of the additional contexts, each ending in a colon.
   default List<String> contexts() {
     return List.of();
   }

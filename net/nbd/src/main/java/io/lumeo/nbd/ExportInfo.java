@@ -1,7 +1,7 @@
 package io.lumeo.nbd;
 
-/// What a client learns of an export from the list.
+/// An entry in a server's export list.
 ///
-/// @param name what it is opened by; empty is the default export
-/// @param description a line for people; may be empty
+/// @param name the export name; empty for the default export
+/// @param description a one-line description; may be empty
 public record ExportInfo(String name, String description) {}

@@ -3,10 +3,10 @@ package io.lumeo.nbd;
 import io.lumeo.nbd.protocol.Command;
 import java.util.Map;
 
-/// What happened to one export since the server started.
+/// The counters of one export since the server started.
 ///
-/// @param connections open now
+/// @param connections currently open
 /// @param connectionsTotal opened since the start
-/// @param commands one entry for each command but [Command#DISCONNECT]
+/// @param commands one entry for each command except [Command#DISCONNECT]
 public record ExportStatistics(
     int connections, long connectionsTotal, Map<Command, CommandStatistics> commands) {}

@@ -4,14 +4,16 @@ import io.lumeo.block.StorageException;
 import java.io.IOException;
 import java.util.List;
 
-/// Where a server finds what it serves. Called by many connections at once.
+/// Lists and opens the exports of an NBD server. Implementations must be thread-safe.
 public interface Exports {
-  /// What a client that asks for the list is told; names and descriptions of at most 4096 bytes.
+  /// Lists the exports. Names and descriptions are limited to 4096 bytes.
+  ///
+  /// @throws IOException if the exports cannot be listed
   List<ExportInfo> list() throws IOException;
 
-  /// Opens the export of this name for one connection, which closes it in the end. The empty name
-  /// asks for the default export.
+  /// Opens an export for one connection, which later closes it. The empty name selects the default
+  /// export.
   ///
-  /// @throws StorageException.NotFound if there is none of this name
+  /// @throws StorageException.NotFound if the export does not exist
   Export open(String name) throws IOException;
 }

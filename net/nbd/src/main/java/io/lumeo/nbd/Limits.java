@@ -2,22 +2,21 @@ package io.lumeo.nbd;
 
 import java.time.Duration;
 
-/// What a server grants its clients, so that none of them can hurt it or the others.
+/// The resource limits that protect an NBD server and its clients from any single client.
 ///
-/// @param connections how many may be open at once on each address that the server listens on. One
-///   more takes the place of the oldest that has not chosen an export, or is closed if all have
-/// @param connectionsPerAddress as `connections`, for those from one IPv4 address or IPv6 /64
-/// @param handshake how long a client may take from connecting to choosing an export
-/// @param optionBytes the longest option data that is looked at; longer is skipped and refused
-/// @param payloadBytes the longest READ or WRITE, advertised to clients; at least 1 MiB
-/// @param requestsPerConnection how many requests of a connection may be waiting for the device;
-///   while there are as many, no more are read
-/// @param bytesPerConnection how much memory such requests may hold, in whole buffers, which are up
-///   to twice as large as what is in them; at least `payloadBytes`, and one request of that always
-///   fits
-/// @param bytes as `bytesPerConnection`, over all connections
-/// @param stall how long a client may leave a payload unfinished or replies untaken
-/// @param shutdown how long a closing server waits for requests in flight
+/// @param connections the maximum connections per listening address. A further one evicts the
+///     oldest connection still in the handshake, or is closed if there is none
+/// @param connectionsPerAddress like `connections`, per IPv4 address or IPv6 /64
+/// @param handshake the timeout from connecting to selecting an export
+/// @param optionBytes the maximum option data length; longer options are skipped and rejected
+/// @param payloadBytes the maximum READ or WRITE length, advertised to clients; at least 1 MiB
+/// @param requestsPerConnection the maximum in-flight requests per connection; at the limit the
+///     server stops reading
+/// @param bytesPerConnection the maximum buffer memory of those requests; a buffer is up to twice
+///     the size of its content. At least `payloadBytes`; one request of that size always fits
+/// @param bytes like `bytesPerConnection`, for all connections together
+/// @param stall the timeout for a client that stops sending a payload or reading replies
+/// @param shutdown how long a closing server waits for in-flight requests
 public record Limits(
     int connections,
     int connectionsPerAddress,
@@ -30,7 +29,7 @@ public record Limits(
     Duration stall,
     Duration shutdown) {
 
-  /// For a server that many clients share: 32 MiB requests, 128 MiB in flight.
+  /// Defaults for a server with many clients: 32 MiB requests, 128 MiB in flight.
   public static final Limits DEFAULT =
       new Limits(
           512,
@@ -62,7 +61,7 @@ public record Limits(
     require(!shutdown.isNegative(), "shutdown must not be negative", shutdown);
   }
 
-  /// Sets how many connections each listener keeps: in all, and from one address.
+  /// Returns a copy with different connection limits: per listener and per client address.
   public Limits withConnections(int count, int perAddress) {
     return new Limits(
         count,
@@ -105,7 +104,8 @@ public record Limits(
         shutdown);
   }
 
-  /// Sets what may be in flight: requests and bytes of a connection, bytes of all connections.
+  /// Returns a copy with different in-flight limits: requests and bytes per connection, and total
+  /// bytes.
   public Limits withInFlight(int requestsPerConnection, int bytesPerConnection, long bytes) {
     return new Limits(
         connections,

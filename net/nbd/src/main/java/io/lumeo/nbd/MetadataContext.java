@@ -2,24 +2,28 @@ package io.lumeo.nbd;
 
 import java.io.IOException;
 
-/// Something that an export can tell of all its bytes, as flags: what is allocated, or what has
-/// changed since another moment.
+/// An NBD metadata context: a source of status flags for an export's ranges, such as allocation or
+/// changes since a snapshot.
 @FunctionalInterface
 public interface MetadataContext {
 
-  /// Tells the flags of a range, ascending and without gaps, until the range ends or the visitor
-  /// has enough. Neighbors may have the same flags.
+  /// Visits the flags of a range in ascending order without gaps, until the range ends or the
+  /// visitor stops. Adjacent extents may have equal flags.
+  ///
+  /// @throws IOException if the status cannot be determined or the visitor fails
   void tell(long offset, long lengthBytes, Visitor visitor) throws IOException;
 
-  /// Takes what is told.
+  /// A visitor for extents and their flags.
   @FunctionalInterface
   interface Visitor {
-    /// Takes the next piece, `lengthBytes > 0`. Returns whether to go on.
+    /// Visits the next extent; `lengthBytes > 0`. Returns whether to continue.
+    ///
+    /// @throws IOException to abort the traversal
     boolean take(long lengthBytes, int flags) throws IOException;
   }
 
-  /// One that a client has selected.
+  /// A context that a client has selected.
   ///
-  /// @param id by which the client knows it
+  /// @param id the context id sent to the client
   record Selected(int id, MetadataContext context) {}
 }

@@ -8,8 +8,8 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 
-/// How socket addresses are written for people and in URIs: `127.0.0.1:10809`, `[::1]:10809`, and a
-/// Unix socket as its path.
+/// Formats socket addresses for messages and URIs: `127.0.0.1:10809`, `[::1]:10809`, or the path of
+/// a Unix socket.
 public final class SocketAddresses {
   private static final int GROUPS = 8;
 

@@ -2,18 +2,18 @@ package io.lumeo.nbd;
 
 import java.util.Map;
 
-/// What happened in a server since it started.
+/// The counters of an NBD server since it started.
 ///
-/// @param connections open now, in either phase
+/// @param connections currently open, in either phase
 /// @param accepted connections since the start
-/// @param refused connections closed at once because there were too many
-/// @param evicted connections closed before they chose an export, to make room for newer ones
-/// @param failedHandshakes connections that ended without choosing an export or aborting
-/// @param stalled connections closed because the client left a message unfinished or untaken
-/// @param bytesInFlight what requests hold of the memory now, in whole buffers
-/// @param bufferBytes what requests and connections hold together
-/// @param exports by name, those that were opened at least once and are not
-///   [forgotten][io.lumeo.nbd.server.NbdServer#forget]
+/// @param refused connections closed immediately because of a limit
+/// @param evicted connections closed during the handshake in favor of newer ones
+/// @param failedHandshakes connections that ended without selecting an export or aborting
+/// @param stalled connections closed because the client stalled mid-message
+/// @param bytesInFlight the buffer memory held by requests
+/// @param bufferBytes the buffer memory held by requests and connections
+/// @param exports by name, those opened at least once and not
+///     [removed][io.lumeo.nbd.server.NbdServer#forget]
 public record Statistics(
     int connections,
     long accepted,

@@ -1,12 +1,12 @@
-/// Serves any [io.lumeo.block.BlockDevice] over NBD, and reaches those that others serve.
+/// An NBD server for any [io.lumeo.block.BlockDevice], and a client for remote exports.
 ///
 /// The protocol is the NBD project's `doc/proto.md`. A connection has two phases:
 ///
-/// ```
-///   Handshake    the client asks with options, the server answers   Negotiation (pure), Handshake (socket)
-///   Transmission requests and replies, in any order                 Transmission, RequestStream, ReplyStream
-/// ```
+/// - Handshake: the client sends options and the server replies. `NbdOptionNegotiator` has the
+///   logic, and `NbdServerHandshake` the socket I/O.
+/// - Transmission: requests and replies, in any order. See `NbdRequestProcessor`,
+///   `NbdRequestReader` and `NbdReplyWriter`.
 ///
-/// [NbdServer] accepts connections and holds what they share: limits, buffers, threads and
-/// counters. [NbdClient] is a device at the other end of a connection.
+/// [NbdServer] accepts connections and owns their shared limits, buffers, threads and counters.
+/// [NbdClient] exposes a remote export as a block device.
 package io.lumeo.nbd;

@@ -6,7 +6,7 @@ import io.lumeo.block.ZeroMode;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 
-/// Does everything as another device does; tests override what should be different.
+/// A device that delegates to another. Tests override individual methods.
 public class ForwardingDevice implements BlockDevice {
   private final BlockDevice target;
 

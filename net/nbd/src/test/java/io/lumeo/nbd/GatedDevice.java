@@ -7,8 +7,8 @@ import java.lang.foreign.MemorySegment;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 
-/// Lets whatever touches its first 4 KiB, and every flush, wait until the test lets it go. The rest
-/// is done at once.
+/// A device that blocks every flush and all I/O to its first 4 KiB until the test releases it.
+/// Other I/O completes immediately.
 public final class GatedDevice extends ForwardingDevice {
   private static final int GATED_BYTES = 4096;
   private static final long PATIENCE_SECONDS = Timeouts.HANG.toSeconds();
@@ -27,7 +27,7 @@ public final class GatedDevice extends ForwardingDevice {
     }
   }
 
-  /// Lets `count` calls go.
+  /// Releases `count` calls.
   public void release(int count) {
     gate.release(count);
   }

@@ -26,8 +26,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// Requests as long as the wire can say, which as signed numbers are negative: the whole range is
-/// meant, and nothing but it. On a thin volume of 8 GiB.
+/// Tests requests of the protocol's maximum length, which is negative as a signed number, on a thin
+/// volume of 8 GiB. They must affect exactly the requested range.
 class LargeRequestsTest {
   private static final long SIZE = 8L << 30;
   private static final int BLOCK = 64 << 10;
@@ -55,14 +55,14 @@ class LargeRequestsTest {
     pool.close();
   }
 
-  /// One extent as told: the offset where it begins, its length and its flags.
+  /// A reported extent: its offset, length and flags.
   private record Told(long offset, long lengthBytes, int flags) {
     boolean isHole() {
       return (flags & Protocol.STATE_HOLE) != 0;
     }
   }
 
-  /// The most that clients are told they may send, to the byte.
+  /// Exactly the advertised maximum.
   @Test
   void aWriteOfAllThatIsAnnouncedIsTaken() throws IOException {
     var payload = new byte[32 << 20];
@@ -143,7 +143,7 @@ class LargeRequestsTest {
     }
   }
 
-  /// The answer is as long as answers may be, and the client asks on from where it ends.
+  /// The reply has the maximum size, and the client continues from its end.
   @Test
   void theStatusOfMoreExtentsThanAnAnswerHoldsIsToldInSeveral() throws IOException {
     int marks = 10_000;

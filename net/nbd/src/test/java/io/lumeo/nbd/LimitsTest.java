@@ -123,7 +123,7 @@ class LimitsTest {
     }
   }
 
-  /// A client whose reply cannot be sent whole, so that the server keeps what it took for it.
+  /// Creates a client whose reply cannot be sent completely, so the server keeps its buffer.
   private static RawClient askAndTakeNothing(ServerFixture server) throws IOException {
     var client = server.simple();
     client.fixReceiveBuffer(256 << 10);
@@ -163,7 +163,7 @@ class LimitsTest {
       for (int i = 0; i < 10; i++) {
         client.write(0, i, 0, (byte) 1);
       }
-      device.awaitWaiting(3); // two were relieved, and the reader waits itself
+      device.awaitWaiting(3); // two handed off, and the reader itself is blocked
       device.release(10);
       for (int i = 0; i < 10; i++) {
         assertThat(client.simpleReply().error()).isZero();
@@ -171,7 +171,7 @@ class LimitsTest {
     }
   }
 
-  /// The reader waits with a write and cannot be relieved, which takes a buffer.
+  /// The reader is blocked in a write, and there is no buffer for a handoff.
   @Test
   void repliesAreSentWhenMemoryIsTooShortForAnotherReader() throws Exception {
     var device = new GatedDevice(new MemoryDevice(ServerFixture.SIZE));
@@ -197,7 +197,7 @@ class LimitsTest {
     }
   }
 
-  /// They hold what they may, and that is all they do: whatever others ask for is done at once.
+  /// They hold their share of memory, but other clients' requests complete immediately.
   @Test
   void clientsThatTakeNoRepliesHoldUpNobodyElse() throws Exception {
     var device = new MemoryDevice(UNTAKEN_BYTES);
@@ -236,8 +236,8 @@ class LimitsTest {
     }
   }
 
-  /// A read for which others hold the memory, of a device that fails at its beginning or in its
-  /// middle: then the client has been promised all of it.
+  /// A read without memory, on a device that fails at the start or midway, after the header has
+  /// announced the full length.
   @Test
   void aReadInPiecesThatFailsIsAnErrorAtFirstAndAHangUpLater() throws Exception {
     var gate = new GatedDevice(new MemoryDevice(ServerFixture.SIZE));
@@ -277,8 +277,7 @@ class LimitsTest {
     }
   }
 
-  /// As writes to a full pool do, for a minute or for ever, while other exports have nothing to
-  /// wait for.
+  /// Like writes to a full pool, which may wait indefinitely while other exports are unaffected.
   @Test
   void writesThatWaitForTheDeviceLeaveMemoryToOthers() throws Exception {
     var device = new GatedDevice(new MemoryDevice(ServerFixture.SIZE));
@@ -289,7 +288,8 @@ class LimitsTest {
       var waiting = new ArrayList<RawClient>();
       for (int i = 0; i < 3; i++) {
         waiting.add(server.simple());
-        // Just too large for a connection's buffer: what the third leaves unread fits any socket.
+        // Just too large for a connection's buffer: the third's unread remainder fits in any
+        // socket.
         waiting.getLast().write(0, i, 0, new byte[(int) large() + 1]);
         device.awaitWaiting(1);
       }
@@ -347,7 +347,7 @@ class LimitsTest {
     }
   }
 
-  /// A little more than a power of two is what a buffer is largest for.
+  /// Sizes just above a power of two have the largest buffer overhead.
   @Test
   void whatRequestsHoldOfTheMemoryIsWhatIsCountedWhateverTheirSizes() throws Exception {
     int length = MIB / 2 + 8192;
@@ -366,8 +366,7 @@ class LimitsTest {
       }
       int fitting = (int) (budget / held);
       device.awaitWaiting(fitting);
-      // Five connections have their own buffers; who finds no memory for a request reads into
-      // these.
+      // Five connections have their own buffers, which requests without memory use.
       server.await(statistics ->
           statistics.bytesInFlight() == (long) fitting * held
               && statistics.bufferBytes() == 5 * 2 * large() + (long) fitting * held);

@@ -16,8 +16,8 @@ import java.util.Random;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 
-/// Bytes from strangers, in both phases: whatever they send, the server lives, gives back what it
-/// held for them, and another client notices nothing.
+/// Sends untrusted input in both phases. The server must survive, release its resources and keep
+/// serving another client.
 class NbdFuzzTest {
   private static final int STRANGERS = 20;
   private static final int[] OPTIONS = {1, 2, 3, 5, 6, 7, 8, 9, 10, 11, 4, 77, -1};
@@ -146,7 +146,7 @@ class NbdFuzzTest {
     return SocketChannel.open(server.address());
   }
 
-  /// Sends, and leaves at once or reads for a while what the server has to say.
+  /// Sends the bytes, then disconnects immediately or after reading for a while.
   private static void sendAndHangUp(SocketChannel stranger, ByteBuffer bytes) throws IOException {
     try {
       send(stranger, bytes);

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/// A request that waits for the device holds up no other of its connection, whichever it is.
+/// Tests that a request blocked on the device does not delay others on its connection.
 class OutOfOrderTest {
   private final GatedDevice device = new GatedDevice(new MemoryDevice(ServerFixture.SIZE));
   private ServerFixture server;
@@ -116,7 +116,7 @@ class OutOfOrderTest {
     client.request(Command.TRIM, 0, 1, 0, 512);
     device.awaitWaiting(1);
     overtake();
-    device.close(); // what waits will fail
+    device.close(); // the blocked request will fail
     device.release(1);
     assertThat(client.simpleReply().error()).isNotZero();
   }

@@ -26,8 +26,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/// The power goes away right after a reply: what the reply promised is on the disks, whatever they
-/// did with the rest. A thin pool on two crashing disks is served, as a user's pool is.
+/// Simulates a power failure right after a reply; everything acknowledged as durable must survive.
+/// The export is a thin pool on two crashing disks.
 class PowerCutTest {
   private static final int SIZE = 4 << 20;
   private static final int BLOCK = 64 << 10;
@@ -55,7 +55,7 @@ class PowerCutTest {
       this.lengthBytes = lengthBytes;
     }
 
-    /// What is there when it is done.
+    /// Returns the range's content after the request.
     private byte[] bytes() {
       var bytes = new byte[lengthBytes];
       if (command == Command.WRITE) {
@@ -64,7 +64,7 @@ class PowerCutTest {
       return bytes;
     }
 
-    /// Has it done, with these flags too, and waits for the reply.
+    /// Sends the request with additional flags and waits for the reply.
     void send(RawClient client, int moreFlags) throws IOException {
       if (command == Command.WRITE) {
         client.write(flags | moreFlags, 1, OFFSET, bytes());
@@ -80,8 +80,7 @@ class PowerCutTest {
       return changed;
     }
 
-    /// The same in blocks that a snapshot shares: a trim leaves those alone of which it covers a
-    /// part.
+    /// Returns the result in shared blocks, where a trim leaves partly covered blocks unchanged.
     byte[] appliedToShared(byte[] content) {
       if (command != Command.TRIM) {
         return appliedTo(content);
@@ -160,7 +159,7 @@ class PowerCutTest {
     assertSomeCrashLoses(request.appliedTo(old));
   }
 
-  /// What "multi-conn" promises: a flush covers what was answered on any connection.
+  /// The multi-conn guarantee: a flush covers completed requests of all connections.
   @ParameterizedTest
   @EnumSource
   void whatOneConnectionDidAndAnotherFlushedSurvives(Request request) throws IOException {
@@ -218,7 +217,7 @@ class PowerCutTest {
     assertThat(lost).as("a crash that loses what was not flushed").isTrue();
   }
 
-  /// What a device holds in a pool opened on what a power cut now would leave of the disks.
+  /// Returns a device's content after a simulated power failure.
   private byte[] afterACrash(ThinId id) throws IOException {
     byte[] found = new byte[SIZE];
     try (var reopened =
@@ -233,7 +232,7 @@ class PowerCutTest {
     return found;
   }
 
-  /// A pool that lives in this time commits nothing by itself.
+  /// A clock that never triggers a scheduled commit.
   private record StandingClock(SimulatedClock time) implements PoolClock {
     StandingClock() {
       this(new SimulatedClock());

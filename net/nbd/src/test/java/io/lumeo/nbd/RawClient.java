@@ -14,7 +14,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 
-/// A client driven by hand, byte by byte: it does what a test says, right or wrong.
+/// A byte-level NBD client with which tests can send valid or invalid messages.
 public final class RawClient implements AutoCloseable {
   static final int FIXED_NO_ZEROES = 3;
 
@@ -164,7 +164,7 @@ public final class RawClient implements AutoCloseable {
     return new Chunk(flags, type, cookie, receive(bytes.getInt()));
   }
 
-  /// Chunks up to and with the last of a reply.
+  /// Reads chunks up to and including the last of a reply.
   public List<Chunk> chunks() throws IOException {
     var chunks = new ArrayList<Chunk>();
     do {
@@ -199,7 +199,7 @@ public final class RawClient implements AutoCloseable {
     }
   }
 
-  /// Keeps the kernel from growing the buffer in which it takes replies for this client.
+  /// Prevents the kernel from growing this client's receive buffer.
   void fixReceiveBuffer(int sizeBytes) throws IOException {
     channel.setOption(StandardSocketOptions.SO_RCVBUF, sizeBytes);
   }

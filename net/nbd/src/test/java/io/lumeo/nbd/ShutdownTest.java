@@ -62,7 +62,7 @@ class ShutdownTest {
     }
   }
 
-  /// Asks until the server has noticed that it closes.
+  /// Sends reads until the server starts rejecting them.
   private static int firstErrorOfAReadAsked(RawClient client) throws IOException {
     while (true) {
       client.request(Command.READ, 0, 3, 8192, 1);
@@ -90,7 +90,7 @@ class ShutdownTest {
   void nobodyConnectsAfterwards() throws IOException {
     var server = ServerFixture.of(device);
     server.close();
-    // Refused, or, when the kernel had it in the queue of a socket that is going, hung up on.
+    // Refused, or disconnected if it was already in the closing socket's backlog.
     assertThatThrownBy(server::simple).isInstanceOf(IOException.class);
   }
 

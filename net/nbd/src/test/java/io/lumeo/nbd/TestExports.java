@@ -68,7 +68,7 @@ public final class TestExports implements Exports {
         return "about " + name;
       }
 
-      /// One that is called `told` tells of every byte whether it is an odd one.
+      /// The export named `told` has a context that flags every odd byte.
       @Override
       public @Nullable MetadataContext context(String context) {
         return name.equals("told") && context.equals("test:odd") ? TestExports::odd : null;

@@ -1,9 +1,9 @@
 package io.lumeo.nbd.client;
 
-/// What a client's handshake came to.
+/// The parameters that a client negotiated in the NBD handshake.
 ///
 /// @param flags the transmission flags
-/// @param maxPayloadBytes the longest READ or WRITE the server takes
+/// @param maxPayloadBytes the server's maximum READ or WRITE length
 record Agreement(
     long sizeBytes,
     int flags,

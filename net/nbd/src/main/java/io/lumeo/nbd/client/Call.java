@@ -10,18 +10,18 @@ import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import org.jspecify.annotations.Nullable;
 
-/// A request of the client that waits for its reply.
+/// A client request that is waiting for its reply.
 ///
-/// The thread that receives fills it; the thread that called waits for [#await] and then looks.
+/// The receiver thread fills it in; the calling thread reads it after [#await].
 final class Call {
-  /// An extent that the server told.
+  /// An extent from a block status reply.
   record Told(long lengthBytes, ExtentState state) {}
 
   final Command command;
   final long offset;
   final long lengthBytes;
 
-  /// Where the bytes of a READ go; for other commands empty.
+  /// The destination of a READ; empty for other commands.
   final MemorySegment target;
 
   private final List<Told> extents = new ArrayList<>();
@@ -36,11 +36,11 @@ final class Call {
     this.target = target;
   }
 
-  /// The piece of the target for bytes that the server says are at `from`.
+  /// Returns the slice of the target for reply data at device offset `from`.
   MemorySegment piece(long from, long bytes) throws IOException {
     if (command != Command.READ || from < offset || bytes > offset + lengthBytes - from) {
       throw new IOException(
-          "the NBD server sends bytes %d+%d in reply to %s".formatted(from, bytes, this));
+          "the NBD server sent unexpected bytes %d+%d in reply to %s".formatted(from, bytes, this));
     }
     receivedBytes += bytes;
     return target.asSlice(from - offset, bytes);
@@ -54,26 +54,26 @@ final class Call {
     return extents;
   }
 
-  /// Notes an error; the first one counts.
+  /// Records an error; the first one wins.
   void fail(IOException cause) {
     if (failure == null) {
       failure = cause;
     }
   }
 
-  /// Nothing more will come for this call.
+  /// Marks the reply as complete.
   void complete() {
     if (failure == null && command == Command.READ && receivedBytes != lengthBytes) {
       failure =
           new IOException(
-              "the NBD server sends %d bytes in reply to %s".formatted(receivedBytes, this));
+              "the NBD server sent %d bytes in reply to %s".formatted(receivedBytes, this));
     }
     done.countDown();
   }
 
-  /// Waits for the reply, whoever interrupts.
+  /// Waits uninterruptibly for the reply.
   ///
-  /// @throws IOException the failure that the server tells, or that of the connection
+  /// @throws IOException if the server returns an error or the connection fails
   void await() throws IOException {
     boolean interrupted = false;
     while (true) {
@@ -81,7 +81,7 @@ final class Call {
         done.await();
         break;
       } catch (InterruptedException _) {
-        interrupted = true; // the request is on its way: only its reply ends it
+        interrupted = true; // the request is in flight and cannot be canceled
       }
     }
     if (interrupted) {

@@ -15,7 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 
-/// The client's side of the handshake.
+/// The client side of the NBD handshake.
 final class ClientHandshake {
   private static final int MAX_REPLY_BYTES = 1 << 20;
   private static final int DEFAULT_PREFERRED_BYTES = 4096;
@@ -27,14 +27,14 @@ final class ClientHandshake {
     this.channel = channel;
   }
 
-  /// Chooses an export, with all that the server offers.
+  /// Selects an export, enabling every supported feature that the server offers.
   static Agreement choose(SocketChannel channel, String exportName) throws IOException {
     var handshake = new ClientHandshake(channel);
     handshake.greet();
     return handshake.choose(exportName);
   }
 
-  /// Asks for the list of exports, and ends the negotiation.
+  /// Requests the export list and ends the negotiation.
   static List<ExportInfo> list(SocketChannel channel) throws IOException {
     var handshake = new ClientHandshake(channel);
     handshake.greet();
@@ -64,19 +64,19 @@ final class ClientHandshake {
   private void greet() throws IOException {
     var greeting = read(2 * Long.BYTES + Short.BYTES);
     if (greeting.getLong() != Protocol.NBDMAGIC || greeting.getLong() != Protocol.IHAVEOPT) {
-      throw new IOException("%s is no NBD server".formatted(channel.getRemoteAddress()));
+      throw new IOException("%s is not an NBD server".formatted(channel.getRemoteAddress()));
     }
     int flags = Short.toUnsignedInt(greeting.getShort());
     if ((flags & Protocol.FLAG_FIXED_NEWSTYLE) == 0) {
       throw new StorageException.Unsupported(
-          "%s is an NBD server too old to negotiate".formatted(channel.getRemoteAddress()));
+          "the NBD server at %s is too old: it lacks fixed newstyle negotiation".formatted(channel.getRemoteAddress()));
     }
     write(ByteBuffer.allocate(Integer.BYTES).putInt(flags & 3).flip());
   }
 
   private Agreement choose(String exportName) throws IOException {
     boolean structured = isTaken(Protocol.OPT_STRUCTURED_REPLY, new byte[0]);
-    // Only our own context tells shared data from exclusive data.
+    // Only Lumeo's context distinguishes shared from exclusive data.
     boolean allocation =
         structured && (select(exportName, Allocation.SPACE) || select(exportName, Allocation.BASE));
     var facts = new ExportFacts();
@@ -86,7 +86,7 @@ final class ClientHandshake {
     }
     if (facts.minimumBytes != 1) {
       throw new StorageException.Unsupported(
-          "export \"%s\" takes only whole blocks of %d bytes; export it with blocks of 1"
+          "export \"%s\" requires blocks of %d bytes; export it with a minimum block size of 1"
               .formatted(exportName, facts.minimumBytes));
     }
     return new Agreement(
@@ -114,7 +114,8 @@ final class ClientHandshake {
     return !last.isError() && selected.size() > 1; // one context, and the acknowledgement
   }
 
-  /// GO, asking for the block sizes: a server may insist on some only with who asks.
+  /// Builds the GO payload. It requests the block sizes, which a server may enforce only if
+  /// requested.
   private static byte[] info(String exportName) {
     byte[] name = exportName.getBytes(UTF_8);
     return ByteBuffer.allocate(Integer.BYTES + name.length + 2 * Short.BYTES)
@@ -125,7 +126,7 @@ final class ClientHandshake {
         .array();
   }
 
-  /// Collects what the server tells of an export.
+  /// Collects the server's INFO replies.
   private static final class ExportFacts implements Consumer<Reply> {
     private long sizeBytes;
     private int flags;
@@ -149,7 +150,7 @@ final class ClientHandshake {
           long max = Integer.toUnsignedLong(reply.data.getInt());
           maxPayloadBytes = (int) Math.min(max, DEFAULT_PAYLOAD_BYTES);
         }
-        default -> {} // a client ignores what it does not know
+        default -> {} // clients ignore unknown information types
       }
     }
   }
@@ -158,7 +159,7 @@ final class ClientHandshake {
     return !ask(option, data, _ -> {}).isError();
   }
 
-  /// Sends an option and shows all replies to `each`. Returns the last.
+  /// Sends an option, passes every reply to the callback and returns the last one.
   private Reply ask(int option, byte[] data, Consumer<Reply> each) throws IOException {
     send(option, data);
     while (true) {
@@ -169,7 +170,7 @@ final class ClientHandshake {
       try {
         each.accept(reply);
       } catch (BufferUnderflowException e) {
-        throw new IOException("the NBD server sends a reply that is too short", e);
+        throw new IOException("the NBD server sent a reply that is too short", e);
       }
       if (reply.isFinal()) {
         return reply;
@@ -195,12 +196,12 @@ final class ClientHandshake {
     int lengthBytes = header.getInt();
     if (magic != Protocol.OPTION_REPLY_MAGIC || answered != option) {
       throw new IOException(
-          "the NBD server answers option %d with 0x%016x for option %d"
+          "the NBD server sent an invalid reply to option %d: magic 0x%016x, option %d"
               .formatted(option, magic, answered));
     }
     if (lengthBytes < 0 || lengthBytes > MAX_REPLY_BYTES) {
       throw new IOException(
-          "the NBD server sends an option reply of %d bytes"
+          "the NBD server sent an oversized option reply of %d bytes"
               .formatted(Integer.toUnsignedLong(lengthBytes)));
     }
     return new Reply(type, read(lengthBytes));
@@ -208,7 +209,7 @@ final class ClientHandshake {
 
   private static IOException refused(String exportName, Reply reply) {
     var message =
-        "the NBD server refuses export \"%s\": %s"
+        "the NBD server rejected export \"%s\": %s"
             .formatted(exportName, UTF_8.decode(reply.data.duplicate()));
     return switch (reply.type) {
       case Protocol.REP_ERR_UNKNOWN -> new StorageException.NotFound(message);
@@ -231,7 +232,7 @@ final class ClientHandshake {
     var bytes = ByteBuffer.allocate(lengthBytes);
     while (bytes.hasRemaining()) {
       if (channel.read(bytes) < 0) {
-        throw new EOFException("the NBD server hung up during the handshake");
+        throw new EOFException("the NBD server disconnected during the handshake");
       }
     }
     return bytes.flip();

@@ -29,24 +29,24 @@ import java.util.concurrent.locks.ReentrantLock;
 import jdk.net.ExtendedSocketOptions;
 import org.jspecify.annotations.Nullable;
 
-/// A block device at the other end of an NBD connection.
+/// An NBD client that exposes a remote export as a block device.
 ///
-/// All methods may be called by many threads at once: their requests share the connection, and the
-/// server answers them in any order. When the connection is lost, every call fails with
-/// [StorageException.Failed], and the client is of no more use; it does not reconnect.
+/// Thread-safe: concurrent requests share the connection, and the server replies in any order. Once
+/// the connection is lost, every call fails with [StorageException.Failed]; the client does not
+/// reconnect.
 ///
-/// Ranges longer than the server takes are sent in pieces. What the server does not offer is done
-/// without: zeroes are written, a discard does nothing, all is told to be data. A thread that is
-/// interrupted waits on for its answer; if the interrupt hits it in the middle of sending, though,
-/// the connection closes, as every channel does then.
+/// Ranges above the server's limit are split. Missing server features are emulated: zeroes are
+/// written explicitly, discards do nothing, and all extents are reported as data. An interrupted
+/// thread keeps waiting for its reply, but an interrupt during a send closes the connection, as
+/// with any channel.
 public final class NbdClient implements BlockDevice {
   private static final System.Logger LOG = System.getLogger(NbdClient.class.getName());
 
-  /// The longest range of a command without payload: what the wire can say, in whole pages.
+  /// The maximum length of a command without payload: the protocol's limit, rounded down to a page.
   private static final long MAX_RANGE_BYTES = 0xffff_f000L;
 
   private static final int ZEROES_BYTES = 1 << 20;
-  private static final MemorySegment NOTHING = MemorySegment.NULL; // of no bytes
+  private static final MemorySegment NOTHING = MemorySegment.NULL; // zero-length
 
   private final SocketChannel channel;
   private final SocketAddress address;
@@ -55,7 +55,7 @@ public final class NbdClient implements BlockDevice {
   private final Map<Long, Call> calls = new ConcurrentHashMap<>();
   private final AtomicLong cookies = new AtomicLong();
   private final ReentrantLock sending = new ReentrantLock();
-  private final Buffer header = new Buffer(RequestLayout.BYTES); // guarded by sending
+  private final Buffer header = new Buffer(RequestLayout.BYTES); // guarded by sendLock
   private final Thread receiver;
   private volatile @Nullable IOException lost;
 
@@ -84,7 +84,9 @@ public final class NbdClient implements BlockDevice {
     }
   }
 
-  /// Asks a server what it exports.
+  /// Lists a server's exports.
+  ///
+  /// @throws IOException if the connection or the handshake fails
   public static List<ExportInfo> list(SocketAddress address) throws IOException {
     try (var channel = open(address)) {
       return ClientHandshake.list(channel);
@@ -94,7 +96,7 @@ public final class NbdClient implements BlockDevice {
   private static SocketChannel open(SocketAddress address) throws IOException {
     if (address instanceof InetSocketAddress internet && internet.isUnresolved()) {
       throw new StorageException.NotFound(
-          "there is no host \"%s\"; check its name".formatted(internet.getHostString()));
+          "cannot resolve host \"%s\"; check its name".formatted(internet.getHostString()));
     }
     var channel = SocketChannel.open(address);
     if (address instanceof InetSocketAddress) {
@@ -103,14 +105,16 @@ public final class NbdClient implements BlockDevice {
     return channel;
   }
 
-  /// The user that the server runs as, which the kernel tells of a Unix socket; empty over TCP.
+  /// Returns the server's user from the Unix socket's peer credentials; empty over TCP.
+  ///
+  /// @throws IOException if the credentials cannot be read
   public Optional<UserPrincipal> serverUser() throws IOException {
     return address instanceof InetSocketAddress
         ? Optional.empty()
         : Optional.of(channel.getOption(ExtendedSocketOptions.SO_PEERCRED).user());
   }
 
-  /// The size when the connection was made.
+  /// The size at connection time.
   @Override
   public long sizeBytes() {
     return agreed.sizeBytes();
@@ -135,7 +139,7 @@ public final class NbdClient implements BlockDevice {
         (done, bytes) -> readPiece(offset + done, target.asSlice(done, bytes)));
   }
 
-  /// The receiving thread fills the target itself, unless the target is only for its owner.
+  /// The receiver thread fills the target directly, unless the target is thread-confined.
   private void readPiece(long offset, MemorySegment target) throws IOException {
     if (target.isAccessibleBy(receiver)) {
       send(Command.READ, 0, offset, target.byteSize(), target, NOTHING).await();
@@ -222,29 +226,29 @@ public final class NbdClient implements BlockDevice {
       call.await();
       long from = at;
       for (var told : call.extents()) {
-        long bytes = Math.min(told.lengthBytes(), end - at); // the last may reach beyond
+        long bytes = Math.min(told.lengthBytes(), end - at); // the last may overshoot
         if (bytes > 0 && !visitor.extent(at, bytes, told.state())) {
           return;
         }
         at += bytes;
       }
       if (at == from) {
-        throw new IOException("the NBD server tells no status in reply to " + call);
+        throw new IOException("the NBD server sent no status in reply to " + call);
       }
     }
   }
 
-  /// Ends the connection; calls that wait fail. Does not flush.
+  /// Closes the connection and fails pending requests. Does not flush.
   @Override
   public void close() throws IOException {
     var closed =
         note(new StorageException.Failed("the connection to %s is closed".formatted(this)));
-    // Who is sending now may wait for a server that takes nothing.
+    // Do not wait for the lock: a sender may be blocked on a server that does not read.
     if (channel.isOpen() && sending.tryLock()) {
       try {
         transmit(Command.DISCONNECT, 0, 0, 0, 0, NOTHING);
       } catch (IOException e) {
-        LOG.log(Level.DEBUG, "The server is gone before it was told", e);
+        LOG.log(Level.DEBUG, "Cannot send DISCONNECT to the server", e);
       } finally {
         sending.unlock();
       }
@@ -299,7 +303,7 @@ public final class NbdClient implements BlockDevice {
     }
     var failure = lost;
     if (failure != null) {
-      throw lose(failure); // lost since the call was entered, perhaps too late to be told
+      throw lose(failure); // the abort may have missed this request
     }
     return call;
   }
@@ -356,7 +360,7 @@ public final class NbdClient implements BlockDevice {
     }
   }
 
-  /// The connection is of no more use. The first reason is everyone's.
+  /// Closes the connection and fails all pending requests with the first recorded error.
   private IOException lose(Exception cause) {
     var failure = note(cause);
     try {
@@ -384,7 +388,7 @@ public final class NbdClient implements BlockDevice {
     return cause instanceof StorageException.Failed failed
         ? failed
         : new StorageException.Failed(
-            "the connection to %s is lost: %s; connect again".formatted(this, cause.getMessage()),
+            "the connection to %s was lost: %s; reconnect".formatted(this, cause.getMessage()),
             cause);
   }
 }

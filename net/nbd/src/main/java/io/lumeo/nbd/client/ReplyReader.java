@@ -18,16 +18,15 @@ import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
-/// The client's receiving side: reads replies and gives each to the call it answers.
-///
-/// Used by one thread.
+/// Reads replies on a client connection and dispatches each to its pending request. Not
+/// thread-safe.
 final class ReplyReader {
-  /// Finds calls by cookie.
+  /// The pending requests, by cookie.
   interface Calls {
-    /// The call of this cookie, or null if none waits.
+    /// Returns the request with this cookie, or null.
     @Nullable Call get(long cookie);
 
-    /// The call is answered; its cookie is free again.
+    /// Removes a completed request and frees its cookie.
     void remove(long cookie);
   }
 
@@ -47,8 +46,8 @@ final class ReplyReader {
 
   /// Reads one message.
   ///
-  /// @throws IOException if the connection is lost or the server breaks the protocol: then nothing
-  ///   that follows can be understood
+  /// @throws IOException if the connection is lost or the server violates the protocol; the stream
+  ///     is then unusable
   void readReply() throws IOException {
     fill(Integer.BYTES);
     int magic = buffer.segment().get(U32, position);
@@ -56,7 +55,7 @@ final class ReplyReader {
       case SimpleReplyLayout.MAGIC -> simpleReply();
       case ChunkLayout.MAGIC -> chunk();
       default ->
-          throw new IOException("the NBD server starts a reply with 0x%08x".formatted(magic));
+          throw new IOException("the NBD server sent an invalid reply magic 0x%08x".formatted(magic));
     }
   }
 
@@ -148,7 +147,7 @@ final class ReplyReader {
   private Call call(long cookie) throws IOException {
     var call = calls.get(cookie);
     if (call == null) {
-      throw new IOException("the NBD server answers a request that was not sent: " + cookie);
+      throw new IOException("the NBD server sent a reply with an unknown cookie: " + cookie);
     }
     return call;
   }
@@ -158,7 +157,7 @@ final class ReplyReader {
     call.complete();
   }
 
-  /// Fills `target`, first from what was read ahead.
+  /// Fills `target`, starting with buffered bytes.
   private void receive(MemorySegment target) throws IOException {
     long ahead = Math.min(limit - position, target.byteSize());
     MemorySegment.copy(buffer.segment(), position, target, 0, ahead);
@@ -171,7 +170,7 @@ final class ReplyReader {
     }
   }
 
-  /// Waits until `wanted` bytes are read ahead.
+  /// Blocks until the given number of bytes is buffered.
   private void fill(int wanted) throws IOException {
     if (position + wanted > BUFFER_BYTES) {
       MemorySegment.copy(buffer.segment(), position, buffer.segment(), 0, limit - position);
@@ -189,7 +188,7 @@ final class ReplyReader {
 
   private static int requireOpen(int count) throws EOFException {
     if (count < 0) {
-      throw new EOFException("the NBD server hung up");
+      throw new EOFException("the NBD server disconnected");
     }
     return count;
   }
@@ -197,7 +196,7 @@ final class ReplyReader {
   private static void require(boolean holds, int type, long lengthBytes) throws IOException {
     if (!holds) {
       throw new IOException(
-          "the NBD server sends a chunk of type %d with %d bytes".formatted(type, lengthBytes));
+          "the NBD server sent an invalid chunk of type %d with %d bytes".formatted(type, lengthBytes));
     }
   }
 }

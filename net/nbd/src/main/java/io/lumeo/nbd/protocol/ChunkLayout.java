@@ -36,10 +36,10 @@ public final class ChunkLayout {
   /// The header of a data chunk and the offset before its data.
   public static final int DATA_PREFIX_BYTES = BYTES + Long.BYTES;
 
-  /// A whole hole chunk.
+  /// The total size of a hole chunk.
   public static final int HOLE_BYTES = BYTES + Long.BYTES + Integer.BYTES;
 
-  /// The header of an error chunk and what stands before its message.
+  /// The size of an error chunk without its message.
   public static final int ERROR_PREFIX_BYTES = BYTES + Integer.BYTES + Short.BYTES;
 
   private static final long FLAGS_AT = LAYOUT.byteOffset(groupElement("flags"));
@@ -74,7 +74,7 @@ public final class ChunkLayout {
     segment.set(U32, at + LENGTH_AT, (int) lengthBytes);
   }
 
-  /// Writes what stands before `dataBytes` of data.
+  /// Writes the header and offset of a chunk with `dataBytes` of data.
   public static void writeDataPrefix(
       MemorySegment segment, long at, int flags, long cookie, long offset, long dataBytes) {
     write(segment, at, flags, Protocol.CHUNK_OFFSET_DATA, cookie, Long.BYTES + dataBytes);
@@ -88,7 +88,7 @@ public final class ChunkLayout {
     segment.set(U32, at + BYTES + Long.BYTES, (int) holeBytes);
   }
 
-  /// Writes what stands before a message of `messageBytes`.
+  /// Writes the fields that precede an error message of `messageBytes`.
   public static void writeErrorPrefix(
       MemorySegment segment, long at, int flags, long cookie, int error, int messageBytes) {
     int payloadBytes = Integer.BYTES + Short.BYTES + messageBytes;

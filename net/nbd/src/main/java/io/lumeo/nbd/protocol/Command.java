@@ -8,7 +8,7 @@ import static io.lumeo.nbd.protocol.Protocol.CMD_FLAG_REQ_ONE;
 
 import org.jspecify.annotations.Nullable;
 
-/// What a request asks for. FUA is valid with every command, and ignored where nothing is written.
+/// An NBD command type. FUA is valid with every command, and ignored by those that write nothing.
 public enum Command {
   READ(0, CMD_FLAG_DF),
   WRITE(1, 0),
@@ -42,7 +42,7 @@ public enum Command {
     return (flags & ~validFlags) == 0;
   }
 
-  /// Whether a read-only export refuses it.
+  /// Returns whether the command modifies data, so that a read-only export rejects it.
   public boolean changes() {
     return this == WRITE || this == TRIM || this == WRITE_ZEROES;
   }

@@ -3,7 +3,8 @@ package io.lumeo.nbd.protocol;
 import io.lumeo.block.StorageException;
 import java.io.IOException;
 
-/// The error of a reply. The numbers are the protocol's own, whatever `errno` is here.
+/// An NBD error code. The numbers are defined by the protocol, independently of the platform's
+/// `errno`.
 public enum NbdError {
   EPERM(1),
   EIO(5),
@@ -24,7 +25,7 @@ public enum NbdError {
     return code;
   }
 
-  /// What a client is told when its command failed with `failure`.
+  /// Maps a command's failure to the error sent to the client.
   public static NbdError of(Command command, IOException failure) {
     return failure instanceof StorageException known ? of(command, known) : EIO;
   }
@@ -45,19 +46,19 @@ public enum NbdError {
     };
   }
 
-  /// A disk that ends is full there for who writes; for all others the range is wrong.
+  /// Returns the error for an out-of-range request: ENOSPC for writes, otherwise EINVAL.
   public static NbdError outOfRange(Command command) {
     return command == Command.WRITE || command == Command.WRITE_ZEROES ? ENOSPC : EINVAL;
   }
 
-  /// The failure that a client meets when a server answered `code`.
+  /// Maps a server's error code to the exception that the client throws.
   public static IOException toFailure(int code, String what) {
     for (var error : values()) {
       if (error.code == code) {
-        return error.toFailure("The NBD server answers %s to %s".formatted(error, what));
+        return error.toFailure("The NBD server returned %s for %s".formatted(error, what));
       }
     }
-    return new IOException("The NBD server answers error %d to %s".formatted(code, what));
+    return new IOException("The NBD server returned error %d for %s".formatted(code, what));
   }
 
   private IOException toFailure(String message) {

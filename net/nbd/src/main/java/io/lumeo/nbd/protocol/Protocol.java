@@ -4,7 +4,7 @@ import static java.nio.ByteOrder.BIG_ENDIAN;
 
 import java.lang.foreign.ValueLayout;
 
-/// The numbers of the NBD protocol, named as in `doc/proto.md` without their `NBD_` prefixes.
+/// The constants of the NBD protocol, named as in `doc/proto.md` without the `NBD_` prefix.
 public final class Protocol {
   private Protocol() {}
 
@@ -53,7 +53,7 @@ public final class Protocol {
   public static final int REP_ERR_SHUTDOWN = 0x8000_0007;
   public static final int REP_ERR_TOO_BIG = 0x8000_0009;
 
-  // What INFO and GO tell.
+  // Information types of INFO and GO.
   public static final int INFO_EXPORT = 0;
   public static final int INFO_NAME = 1;
   public static final int INFO_DESCRIPTION = 2;

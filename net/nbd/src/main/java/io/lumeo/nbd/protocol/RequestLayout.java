@@ -9,8 +9,7 @@ import java.lang.foreign.MemoryLayout;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.StructLayout;
 
-/// The request message: what a client sends in the transmission phase, followed by the payload of a
-/// WRITE.
+/// The wire layout of a request in the transmission phase. A WRITE's payload follows it.
 public final class RequestLayout {
   public static final int MAGIC = 0x25609513;
 

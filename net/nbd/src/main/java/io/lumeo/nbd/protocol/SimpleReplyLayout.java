@@ -8,7 +8,7 @@ import java.lang.foreign.MemoryLayout;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.StructLayout;
 
-/// The simple reply message, followed by the bytes read when it answers a READ.
+/// The wire layout of a simple reply. A READ's data follows it.
 public final class SimpleReplyLayout {
   public static final int MAGIC = 0x67446698;
 

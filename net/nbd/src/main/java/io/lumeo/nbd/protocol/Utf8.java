@@ -6,11 +6,11 @@ import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
-/// The protocol's strings: UTF-8 without NUL, at most 4096 bytes.
+/// Encodes and decodes NBD protocol strings: UTF-8 without NUL, at most 4096 bytes.
 public final class Utf8 {
   private Utf8() {}
 
-  /// The text of all remaining bytes, or null if they are no such string.
+  /// Decodes all remaining bytes, or returns null if they are not a valid string.
   public static @Nullable String decode(ByteBuffer bytes) {
     if (bytes.remaining() > Protocol.MAX_STRING_BYTES) {
       return null;
@@ -19,11 +19,11 @@ public final class Utf8 {
       var text = StandardCharsets.UTF_8.newDecoder().decode(bytes).toString();
       return text.indexOf('\0') < 0 ? text : null;
     } catch (CharacterCodingException _) {
-      return null; // not UTF-8: the answer is null
+      return null; // not UTF-8
     }
   }
 
-  /// The bytes of `text`, or of as many of its first characters as a string may hold.
+  /// Encodes `text`, truncated to the maximum length at a character boundary.
   public static byte[] truncated(String text) {
     var bytes = ByteBuffer.allocate(Protocol.MAX_STRING_BYTES);
     StandardCharsets.UTF_8.newEncoder().encode(CharBuffer.wrap(text), bytes, true);

@@ -6,8 +6,8 @@ import io.lumeo.nbd.protocol.NbdError;
 import io.lumeo.nbd.protocol.Protocol;
 import org.jspecify.annotations.Nullable;
 
-/// Decides which requests of a session are refused before its device is asked: what the protocol
-/// forbids, what was not agreed on, what is outside the export.
+/// Validates requests before they reach the device. It rejects protocol violations, features that
+/// were not negotiated and ranges outside the export.
 final class Admission {
   private final BlockDevice device;
   private final boolean readOnly;
@@ -23,17 +23,17 @@ final class Admission {
     this.maxPayloadBytes = maxPayloadBytes;
   }
 
-  /// Why the request is refused, or null if it is not.
+  /// Returns the rejection, or null if the request is valid.
   @Nullable Refusal refusal(Command command, int flags, long offset, long lengthBytes) {
     if (!command.accepts(flags)) {
-      return invalid("The command does not take these flags");
+      return invalid("Invalid flags for this command");
     }
     if (readOnly && command.changes()) {
       return new Refusal(NbdError.EPERM, "The export is read-only");
     }
     return switch (command) {
       case FLUSH ->
-          offset == 0 && lengthBytes == 0 ? null : invalid("FLUSH has no offset and no length");
+          offset == 0 && lengthBytes == 0 ? null : invalid("FLUSH offset and length must be zero");
       case READ, WRITE -> payloadRefusal(command, flags, offset, lengthBytes);
       case WRITE_ZEROES -> writeZeroesRefusal(flags, offset, lengthBytes);
       case BLOCK_STATUS -> blockStatusRefusal(offset, lengthBytes);
@@ -47,17 +47,17 @@ final class Admission {
       return invalid("DF needs structured replies");
     }
     if (lengthBytes > maxPayloadBytes) {
-      return invalid("The length is above the maximum payload");
+      return invalid("The length exceeds the maximum payload");
     }
     return rangeRefusal(command, offset, lengthBytes);
   }
 
-  /// FAST_ZERO wants to be told at once when zeroing would be no faster than writing. Punching is
-  /// always faster; filling with allocated zeroes is not known to be.
+  /// FAST_ZERO must fail immediately if zeroing would be no faster than writing. Punching is always
+  /// faster; allocating zeroes may not be.
   private @Nullable Refusal writeZeroesRefusal(int flags, long offset, long lengthBytes) {
     int slow = Protocol.CMD_FLAG_FAST_ZERO | Protocol.CMD_FLAG_NO_HOLE;
     if ((flags & slow) == slow) {
-      return new Refusal(NbdError.ENOTSUP, "Zeroes that stay allocated are not fast");
+      return new Refusal(NbdError.ENOTSUP, "FAST_ZERO is not supported with NO_HOLE");
     }
     return rangeRefusal(Command.WRITE_ZEROES, offset, lengthBytes);
   }
@@ -67,7 +67,7 @@ final class Admission {
       return invalid("No metadata context is selected");
     }
     if (lengthBytes == 0) {
-      return invalid("The status of nothing was asked for");
+      return invalid("BLOCK_STATUS length must not be zero");
     }
     return rangeRefusal(Command.BLOCK_STATUS, offset, lengthBytes);
   }

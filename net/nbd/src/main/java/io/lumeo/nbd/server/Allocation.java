@@ -5,18 +5,19 @@ import io.lumeo.block.ExtentState;
 import io.lumeo.nbd.MetadataContext;
 import io.lumeo.nbd.protocol.Protocol;
 
-/// The metadata contexts that every export offers, and how each tells extents.
+/// The allocation metadata contexts that every export offers.
 ///
-/// Both use the same two flags. They differ only in what a device shares with another.
+/// Both use the same two flags, and differ only in how they report shared data.
 public enum Allocation {
-  /// Where there is something to read. Shared data is data: clients take HOLE for "not allocated"
-  /// and leave such a range out of their copies, whether or not it is also ZERO.
+  /// Reports the ranges that contain data, including shared data. Clients treat HOLE as "not
+  /// allocated" and omit such a range from copies, whether or not it is also ZERO.
   BASE(Protocol.BASE_ALLOCATION, 0),
 
-  /// Where a write may need space: flag 1 is set for holes and for shared data.
+  /// Reports the ranges in which a write may need space: flag 1 is set for holes and for shared
+  /// data.
   ///
-  /// A server that offers `base:allocation` alone promises that a write to data never fails with
-  /// ENOSPC. We reserve nothing for shared data, so this context must always be offered.
+  /// A server that offers only `base:allocation` guarantees that a write to data never fails with
+  /// ENOSPC. Lumeo reserves no space for shared data, so it must always offer this context.
   SPACE("lumeo:space", Protocol.STATE_HOLE);
 
   private final String contextName;
@@ -31,7 +32,7 @@ public enum Allocation {
     return contextName;
   }
 
-  /// Whether a query of LIST_META_CONTEXT asks for it: by its name or by its namespace.
+  /// Returns whether a LIST_META_CONTEXT query matches this context's name or namespace.
   boolean isListedFor(String query) {
     return query.endsWith(":") ? contextName.startsWith(query) : contextName.equals(query);
   }
@@ -51,7 +52,7 @@ public enum Allocation {
     };
   }
 
-  /// What a server means by these flags, in either context. Only ZERO lets a reader skip a range.
+  /// Decodes the flags of either context. Only ZERO allows a reader to skip a range.
   public static ExtentState state(int flags) {
     boolean hole = (flags & Protocol.STATE_HOLE) != 0;
     boolean zero = (flags & Protocol.STATE_ZERO) != 0;

@@ -9,10 +9,11 @@ import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.util.Arrays;
 
-/// The answer to a BLOCK_STATUS in one metadata context: neighbors of equal flags are told as one.
+/// The reply to BLOCK_STATUS for one metadata context. Adjacent extents with equal flags are
+/// merged.
 final class BlockStatus {
-  /// The answer may be shorter than the question; with so many it fits into the smallest buffer
-  /// that a connection has for its replies.
+  /// Keeps a reply within a connection's smallest reply buffer. A reply may cover less than the
+  /// requested range.
   static final int MAX_DESCRIPTORS = 1 << 13;
 
   private static final int DESCRIPTOR_BYTES = 2 * Integer.BYTES;
@@ -35,7 +36,7 @@ final class BlockStatus {
     var status = new BlockStatus(selected.id(), firstOnly ? 1 : MAX_DESCRIPTORS);
     selected.context().tell(offset, lengthBytes, status::add);
     if (status.count == 0) {
-      throw new IOException("the export tells nothing of %d+%d".formatted(offset, lengthBytes));
+      throw new IOException("the export reported no status for range %d+%d".formatted(offset, lengthBytes));
     }
     return status;
   }
@@ -45,7 +46,7 @@ final class BlockStatus {
     return ChunkLayout.BYTES + Integer.BYTES + count * DESCRIPTOR_BYTES;
   }
 
-  /// @param last whether no other context is answered after it
+  /// @param last whether this is the last context in the reply
   void write(MemorySegment segment, long from, long cookie, boolean last) {
     ChunkLayout.write(
         segment,

@@ -4,10 +4,10 @@ import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 
-/// Native memory, seen by devices as a segment and by sockets as bytes.
+/// A native memory buffer with a segment view for devices and a byte buffer view for sockets.
 ///
-/// It lives in an automatic arena: handing its segment to native code then costs no reference
-/// count, and a buffer lost with its connection is found by the garbage collector.
+/// It uses an automatic arena, so passing the segment to native code needs no reference counting,
+/// and the garbage collector frees a leaked buffer.
 public final class Buffer {
   private final MemorySegment segment;
   private final ByteBuffer bytes;
@@ -29,8 +29,8 @@ public final class Buffer {
     return bytes.capacity();
   }
 
-  /// The bytes from `from` to `to`, for a channel to fill or empty. There is one such view: it is
-  /// valid until the next call.
+  /// Returns a view of `[from, to)` for channel I/O. The view is reused, so it is valid only until
+  /// the next call.
   public ByteBuffer bytes(int from, int to) {
     return bytes.limit(to).position(from);
   }

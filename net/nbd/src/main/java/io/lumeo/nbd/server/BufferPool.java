@@ -4,12 +4,11 @@ import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.IntFunction;
 
-/// Buffers kept for the next request, up to a total. Their sizes are the powers of two from 4 KiB,
-/// each with [#MARGIN_BYTES] more, so that a reply's header fits before a payload of that size.
+/// A pool of native buffers with a limit on idle memory. Sizes are powers of two from 4 KiB, plus
+/// [#MARGIN_BYTES] for a reply header before the payload. Thread-safe.
 ///
-/// Getting native memory means zeroing it, which for large requests costs as much as the request.
-/// The last buffer given back is the first taken again: it is the one still in the processor's
-/// cache.
+/// Allocating native memory zeroes it, which for a large request costs as much as the request
+/// itself. Buffers are reused in LIFO order, because the last one is still in the CPU cache.
 public final class BufferPool {
   static final int MARGIN_BYTES = 4096;
 
@@ -21,20 +20,20 @@ public final class BufferPool {
   private final long maxIdleBytes;
   private final IntFunction<Buffer> memory;
 
-  /// @param memory makes a buffer of so many bytes, or throws
+  /// @param memory allocates a buffer of the given size, or throws
   BufferPool(long maxIdleBytes, IntFunction<Buffer> memory) {
     this.maxIdleBytes = maxIdleBytes;
     this.memory = memory;
   }
 
-  /// What a buffer of at least `lengthBytes` takes of the memory.
+  /// Returns the actual size of a buffer that holds at least `lengthBytes`.
   public static int sizeBytes(int lengthBytes) {
     return (1 << (SMALLEST_SHIFT + sizeClass(lengthBytes))) + MARGIN_BYTES;
   }
 
-  /// A buffer of at least `lengthBytes`, with anything in it.
+  /// Returns a buffer of at least `lengthBytes` with undefined content.
   ///
-  /// @throws OutOfMemoryError if there is no memory for one; nothing is counted then
+  /// @throws OutOfMemoryError if allocation fails; the counters are then unchanged
   Buffer take(int lengthBytes) {
     var buffer = idle[sizeClass(lengthBytes)].pollFirst();
     if (buffer == null) {
@@ -46,7 +45,7 @@ public final class BufferPool {
     return buffer;
   }
 
-  /// Gives a buffer back, which nobody may use any more.
+  /// Returns a buffer to the pool. It must not be used afterwards.
   void give(Buffer buffer) {
     heldBytes.addAndGet(-buffer.sizeBytes());
     if (idleBytes.addAndGet(buffer.sizeBytes()) > maxIdleBytes) {
@@ -56,12 +55,12 @@ public final class BufferPool {
     }
   }
 
-  /// What waits here for its next use.
+  /// The total size of idle buffers.
   long idleBytes() {
     return idleBytes.get();
   }
 
-  /// What is in use.
+  /// The total size of buffers in use.
   long heldBytes() {
     return heldBytes.get();
   }

@@ -1,7 +1,8 @@
 package io.lumeo.nbd.server;
 
-/// The bytes that all connections together may hold for requests in flight. Nobody waits for some:
-/// others may hold them for as long as a client leaves its replies untaken or a pool is full.
+/// A server-wide memory budget for in-flight requests. Acquisition never blocks, because other
+/// connections may hold bytes for as long as a client does not read its replies or a pool is full.
+/// Thread-safe.
 public final class ByteBudget {
   private final long total;
   private volatile long free;
@@ -23,7 +24,7 @@ public final class ByteBudget {
     free += lengthBytes;
   }
 
-  /// Whether so many can be had at this moment; nothing always can.
+  /// Returns whether `lengthBytes` are available now; always true for zero.
   boolean has(long lengthBytes) {
     return lengthBytes <= free;
   }

@@ -42,17 +42,17 @@ final class Connection implements Watch.Watched {
     this.handshakeDeadlineNanos = System.nanoTime() + resources.limits().handshake().toNanos();
   }
 
-  /// Serves the client to the end, on a thread of its own.
+  /// Starts serving the client on a dedicated thread.
   void start() {
     resources.readers().execute(this::run);
   }
 
-  /// Where it came in.
+  /// The connection limiter of the listener that accepted it.
   Door<Connection> door() {
     return door;
   }
 
-  /// Who it serves, from the choice of an export to the end.
+  /// The client, once it has selected an export and until the connection ends.
   Optional<NbdServer.Client> client() {
     return Optional.ofNullable(client);
   }
@@ -62,7 +62,7 @@ final class Connection implements Watch.Watched {
     var serving = transmission;
     if (serving == null) {
       if (nowNanos - handshakeDeadlineNanos > 0) {
-        LOG.log(Level.DEBUG, "A client takes too long to choose an export");
+        LOG.log(Level.DEBUG, "Handshake timed out");
         closeChannel();
       }
     } else if (serving.isStalled(nowNanos)) {
@@ -73,9 +73,9 @@ final class Connection implements Watch.Watched {
     }
   }
 
-  /// Refuses what comes from now on.
+  /// Rejects all later requests.
   ///
-  /// @param silently whether that gets no reply at all
+  /// @param silently whether to drop them without a reply
   void refuseMore(boolean silently) {
     unanswered = silently;
     draining = true;
@@ -85,20 +85,20 @@ final class Connection implements Watch.Watched {
     }
   }
 
-  /// Finishes what is in flight, and then ends. Returns when that is answered, or after `timeout`.
+  /// Waits up to `timeout` for in-flight requests to complete, then ends the connection.
   void drain(Duration timeout) {
     var serving = transmission;
     try {
       if (serving != null) {
         serving.awaitDrained(timeout);
       }
-      channel.shutdownInput(); // the reader sees the end of the stream, and ends
+      channel.shutdownInput(); // the reader sees EOF and exits
     } catch (IOException | InterruptedException e) {
-      LOG.log(Level.DEBUG, "A connection ends while it is shut down", e);
+      LOG.log(Level.DEBUG, "Connection closed during shutdown", e);
     }
   }
 
-  /// Ends it whatever is in flight.
+  /// Closes the socket without waiting for in-flight requests.
   void closeChannel() {
     try {
       channel.close();
@@ -119,8 +119,8 @@ final class Connection implements Watch.Watched {
     try {
       next = new Transmission(channel, session, resources, counters, () -> end(session, counters));
     } catch (RuntimeException | Error e) {
-      // Most likely no memory for its buffers: this client goes, its export is free again.
-      LOG.log(Level.ERROR, "A connection cannot be served", e);
+      // Most likely out of buffer memory: drop this client and release its export.
+      LOG.log(Level.ERROR, "Cannot serve a connection", e);
       end(session, counters);
       return;
     }
@@ -131,7 +131,7 @@ final class Connection implements Watch.Watched {
     next.run();
   }
 
-  /// Returns null if it came to nothing and the connection is closed.
+  /// Returns null, after closing the connection, if no export was selected.
   private @Nullable Session handshake() {
     var outcome = Outcome.FAILED_HANDSHAKE;
     try {
@@ -148,9 +148,9 @@ final class Connection implements Watch.Watched {
       }
       outcome = Outcome.ENDED;
     } catch (IOException e) {
-      LOG.log(Level.DEBUG, "A handshake fails: {0}", e.toString());
+      LOG.log(Level.DEBUG, "Handshake failed: {0}", e.toString());
     } catch (RuntimeException | Error e) {
-      LOG.log(Level.ERROR, "A handshake fails", e);
+      LOG.log(Level.ERROR, "Handshake failed", e);
     }
     closeChannel();
     server.ended(this, outcome);
@@ -166,8 +166,7 @@ final class Connection implements Watch.Watched {
     }
   }
 
-  /// Where the client comes from. Those on a Unix socket have no address, but the kernel knows
-  /// whose they are.
+  /// Describes the client: its address, or its user for a Unix socket.
   private String address() {
     try {
       if (channel.getRemoteAddress() instanceof InetSocketAddress remote) {
@@ -176,8 +175,8 @@ final class Connection implements Watch.Watched {
       return channel.getOption(ExtendedSocketOptions.SO_PEERCRED).user().getName()
           + " over the Unix socket";
     } catch (IOException | UnsupportedOperationException e) {
-      LOG.log(Level.DEBUG, "A client is not known", e);
-      return "a client that is not known";
+      LOG.log(Level.DEBUG, "Cannot identify a client", e);
+      return "an unknown client";
     }
   }
 

@@ -13,16 +13,15 @@ import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 
-/// Decides which connections one listener keeps. Each listener has its own door, so a crowd on a
-/// TCP port takes nothing from the Unix socket.
+/// Limits the connections of one listener. Each listener has its own limiter, so a flood on a TCP
+/// port does not affect the Unix socket.
 ///
-/// A connection is *silent* until it has chosen an export. At a limit, the oldest silent one is
-/// evicted for the newcomer. One that has chosen an export never is: an idle disk says nothing for
-/// hours. Safe for use by many threads.
+/// At a limit, a new connection evicts the oldest one that is still in the handshake. An
+/// established connection is never evicted, because a disk may be idle for hours. Thread-safe.
 ///
-/// @param <C> a connection
+/// @param <C> the connection type
 final class Door<C> {
-  /// A host with IPv6 has all the addresses of a /64 to choose from.
+  /// An IPv6 host can use every address of its /64.
   private static final int IPV6_PREFIX_BYTES = 8;
 
   private final Limits limits;
@@ -30,20 +29,20 @@ final class Door<C> {
   private final Map<C, String> sources = new HashMap<>();
   private final Set<C> silent = new LinkedHashSet<>();
 
-  /// Those that have not ended yet. Each still has a thread, so they are bounded too.
+  /// Evicted connections that have not ended yet. Each still has a thread, so they are limited too.
   private final Set<C> evicted = new HashSet<>();
 
-  /// @param evict closes a connection; must not wait
+  /// @param evict closes a connection; must not block
   Door(Limits limits, Consumer<C> evict) {
     this.limits = limits;
     this.evict = evict;
   }
 
-  /// Lets a connection in, unless there is no room and none can be made.
+  /// Admits a connection, unless a limit is reached and none can be evicted.
   synchronized boolean admit(C connection, SocketAddress from) {
     var source = source(from);
     boolean room;
-    // Clients of a Unix socket have no address, and are all its owner's.
+    // Unix socket clients have no address, and all belong to the socket's owner.
     if (from instanceof InetSocketAddress && countFrom(source) >= limits.connectionsPerAddress()) {
       room = evictOldest(other -> source.equals(sources.get(other)));
     } else {
@@ -56,12 +55,12 @@ final class Door<C> {
     return room;
   }
 
-  /// The connection has chosen an export.
+  /// Records that the connection has selected an export.
   synchronized void established(C connection) {
     silent.remove(connection);
   }
 
-  /// The connection has ended.
+  /// Removes a connection that has ended.
   synchronized void leave(C connection) {
     sources.remove(connection);
     silent.remove(connection);

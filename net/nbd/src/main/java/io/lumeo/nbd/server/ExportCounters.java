@@ -6,7 +6,7 @@ import io.lumeo.nbd.protocol.Command;
 import java.util.EnumMap;
 import java.util.concurrent.atomic.LongAdder;
 
-/// Counts what happens to one export, from many threads at once.
+/// The request and connection counters of one export. Thread-safe.
 final class ExportCounters {
   private static final Command[] COMMANDS = Command.values();
 

@@ -6,21 +6,21 @@ import java.time.Duration;
 import java.util.EnumMap;
 import java.util.Map;
 
-/// Decides how loudly the failed requests of one export are logged.
+/// Rate-limits the warnings about an export's failed requests.
 ///
-/// Most clients show only the error's number, so the log must say why storage failed them: a full
-/// file system, a quota, a bad disk. They retry thousands of times, so it says so once a minute for
-/// each error. Safe for use by many threads.
+/// Most clients show only the error number, so the log must give the cause: a full file system, a
+/// quota or a bad disk. Clients retry thousands of times, so each error is logged as a warning once
+/// a minute. Thread-safe.
 final class FailureLog {
   private static final long QUIET_NANOS = Duration.ofMinutes(1).toNanos();
 
   private final Map<NbdError, Long> warnedAtNanos = new EnumMap<>(NbdError.class);
 
-  /// The level for a request that the device has just failed.
+  /// Returns the log level for a request that has just failed.
   Level level(NbdError error, long nowNanos) {
     return switch (error) {
       case ENOSPC, EIO, EPERM, ENOMEM -> isDue(error, nowNanos) ? Level.WARNING : Level.DEBUG;
-      case EINVAL, EOVERFLOW, ENOTSUP, ESHUTDOWN -> Level.DEBUG; // nothing is wrong with storage
+      case EINVAL, EOVERFLOW, ENOTSUP, ESHUTDOWN -> Level.DEBUG; // not a storage fault
     };
   }
 

@@ -10,7 +10,7 @@ import java.nio.channels.SocketChannel;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
-/// The server's handshake over a socket: moves bytes between the client and a [Negotiation].
+/// The socket I/O of the server's handshake, between the client and a [Negotiation].
 final class Handshake {
   private static final int SKIP_BYTES = 8 << 10;
 
@@ -22,10 +22,10 @@ final class Handshake {
     this.negotiation = negotiation;
   }
 
-  /// Comes to terms with the client. Returns null if it ended the connection in order.
+  /// Runs the handshake. Returns null if the client ended the connection cleanly.
   ///
-  /// @param chosen called when the client has chosen an export, before it is told that it has it
-  /// @throws IOException if the client broke the protocol or went away
+  /// @param chosen called when the client has selected an export, before the reply is sent
+  /// @throws IOException if the client violates the protocol or disconnects
   static @Nullable Session run(
       SocketChannel channel,
       Exports exports,
@@ -42,7 +42,7 @@ final class Handshake {
     writeFully(Negotiation.greeting());
     int flags = read(Integer.BYTES).getInt();
     if (!negotiation.acceptClientFlags(flags)) {
-      throw new IOException("the client sets unknown flags: 0x%08x".formatted(flags));
+      throw new IOException("the client set unknown flags: 0x%08x".formatted(flags));
     }
     while (true) {
       var next = option();
@@ -66,7 +66,7 @@ final class Handshake {
     var header = read(Protocol.OPTION_HEADER_BYTES);
     long magic = header.getLong();
     if (magic != Protocol.IHAVEOPT) {
-      throw new IOException("an option starts with 0x%016x".formatted(magic));
+      throw new IOException("invalid option magic 0x%016x".formatted(magic));
     }
     int option = header.getInt();
     long lengthBytes = Integer.toUnsignedLong(header.getInt());
@@ -87,7 +87,7 @@ final class Handshake {
     var bytes = ByteBuffer.allocate(lengthBytes);
     while (bytes.hasRemaining()) {
       if (channel.read(bytes) < 0) {
-        throw new EOFException("the client hung up during the handshake");
+        throw new EOFException("the client disconnected during the handshake");
       }
     }
     return bytes.flip();

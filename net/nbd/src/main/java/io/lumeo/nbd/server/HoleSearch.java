@@ -1,16 +1,14 @@
 package io.lumeo.nbd.server;
 
-/// Decides which large reads look for holes first. Each search without success lets more reads pass
-/// before the next: where nothing but data is read, asking costs nothing in the end.
-///
-/// Used by one thread at a time.
+/// Decides which large reads check for holes first. Unsuccessful searches back off exponentially,
+/// so the cost vanishes on fully allocated devices. Not thread-safe.
 final class HoleSearch {
   private static final int MAX_PAUSE = 255;
 
   private int pause;
   private int left;
 
-  /// Whether to search now. The search counts as one without success until [#found].
+  /// Returns whether to search now. The search counts as unsuccessful until [#found] is called.
   boolean isDue() {
     if (left > 0) {
       left--;

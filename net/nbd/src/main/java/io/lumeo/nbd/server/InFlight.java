@@ -2,12 +2,12 @@ package io.lumeo.nbd.server;
 
 import java.time.Duration;
 
-/// Counts the requests of one connection that wait for the device, and the bytes of the buffers
-/// held for them, here and over all connections.
+/// Limits a connection's in-flight requests and their buffer memory, both per connection and
+/// against the server-wide budget. Thread-safe.
 ///
-/// A request waits for others of its own connection, never for those of another. What is held for
-/// writes is counted as payload besides, of which there may be less: they may stay for ever, while
-/// a pool is full, and are not to take what makes reads fast.
+/// A request waits only for requests of its own connection. Write buffers also count against a
+/// smaller payload budget: they may be held indefinitely while a pool is full, and must not starve
+/// reads.
 final class InFlight {
   private final int maxRequests;
   private final long maxBytes;
@@ -16,8 +16,8 @@ final class InFlight {
   private int requests;
   private long bytes;
 
-  /// @param budget what all connections together may hold
-  /// @param payloads how much of that may be payloads
+  /// @param budget the server-wide memory budget
+  /// @param payloads the part of it available for write payloads
   InFlight(int maxRequests, long maxBytes, ByteBudget budget, ByteBudget payloads) {
     this.maxRequests = maxRequests;
     this.maxBytes = maxBytes;
@@ -29,7 +29,7 @@ final class InFlight {
     return requests == 0;
   }
 
-  /// Counts one request that holds `lengthBytes`, if the limits allow it now.
+  /// Admits a request that holds `lengthBytes`, if the limits allow it now.
   synchronized boolean tryEnter(long lengthBytes) {
     if (!fits(lengthBytes) || !budget.tryTake(lengthBytes)) {
       return false;
@@ -38,8 +38,8 @@ final class InFlight {
     return true;
   }
 
-  /// Counts one request that holds `lengthBytes`, when the limits of this connection allow it.
-  /// False, with nothing counted, when other connections hold too much.
+  /// Admits a request that holds `lengthBytes`, waiting for this connection's limits. Returns
+  /// false, with no effect, if the server-wide budget is exhausted.
   synchronized boolean enter(long lengthBytes) throws InterruptedException {
     while (!fits(lengthBytes)) {
       wait();
@@ -47,10 +47,10 @@ final class InFlight {
     return tryEnter(lengthBytes);
   }
 
-  /// Counts one request that holds nothing, when the limits of this connection allow it.
+  /// Admits a request without a buffer, waiting for this connection's limits.
   void enter() throws InterruptedException {
     boolean entered = enter(0);
-    assert entered : "nothing can always be had";
+    assert entered : "acquiring zero bytes cannot fail";
   }
 
   void leave(long lengthBytes) {
@@ -62,7 +62,7 @@ final class InFlight {
     }
   }
 
-  /// Counts one request that holds a payload in `lengthBytes`, if the limits allow it now.
+  /// Admits a request with a payload buffer of `lengthBytes`, if the limits allow it now.
   synchronized boolean tryEnterWithPayload(long lengthBytes) {
     if (!payloads.tryTake(lengthBytes)) {
       return false;
@@ -87,7 +87,7 @@ final class InFlight {
     leave(lengthBytes);
   }
 
-  /// Counts fewer bytes for a request that turns out to need less.
+  /// Releases bytes that a request turns out not to need.
   void reduce(long lengthBytes) {
     budget.give(lengthBytes);
     synchronized (this) {
@@ -96,12 +96,12 @@ final class InFlight {
     }
   }
 
-  /// Whether one more request with a payload in `lengthBytes` would be within the limits now.
+  /// Returns whether a request with a payload buffer of `lengthBytes` would be admitted now.
   synchronized boolean hasRoomForPayload(long lengthBytes) {
     return fits(lengthBytes) && payloads.has(lengthBytes) && budget.has(lengthBytes);
   }
 
-  /// Waits until nothing is in flight. Returns whether that came within `timeout`.
+  /// Waits until no request is in flight. Returns false on timeout.
   synchronized boolean awaitNone(Duration timeout) throws InterruptedException {
     long deadline = System.nanoTime() + timeout.toNanos();
     while (requests > 0) {

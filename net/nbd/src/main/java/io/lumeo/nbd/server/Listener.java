@@ -23,7 +23,7 @@ import java.util.Set;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BiConsumer;
 
-/// One address on which the server listens.
+/// A listening socket of the NBD server, with its accept thread.
 final class Listener {
   private static final int BACKLOG = 128;
   private static final Set<PosixFilePermission> OWNER_ONLY =
@@ -51,7 +51,7 @@ final class Listener {
       }
       channel.bind(address, BACKLOG);
       if (address instanceof UnixDomainSocketAddress unixAddress) {
-        // Whoever may write it has the disks: that is not for the umask to decide.
+        // Write access to the socket grants access to the disks, so do not rely on the umask.
         Files.setPosixFilePermissions(unixAddress.getPath(), OWNER_ONLY);
       }
       return new Listener(channel);
@@ -97,16 +97,16 @@ final class Listener {
         var client = channel.accept();
         accept.accept(client, client.getRemoteAddress());
       } catch (ClosedChannelException _) {
-        return; // the server stops
+        return; // the server is stopping
       } catch (IOException | RuntimeException | Error e) {
-        // Too many open files, no memory for a thread: others will finish, and then it works again.
+        // Too many open files, or no memory for a thread: transient, until other connections end.
         LOG.log(Level.WARNING, "Accepting a connection on " + text() + " failed", e);
         LockSupport.parkNanos(PAUSE_NANOS);
       }
     }
   }
 
-  /// Removes the socket of a server that died; one that answers is in use.
+  /// Removes the socket file of a dead server. A socket that accepts connections is in use.
   private static void removeLeftBehind(UnixDomainSocketAddress address) throws IOException {
     var path = address.getPath();
     if (!isSocket(path)) {
@@ -117,7 +117,7 @@ final class Listener {
           "The socket %s is in use by another server; stop it or listen elsewhere"
               .formatted(probe.getRemoteAddress()));
     } catch (ConnectException _) {
-      Files.delete(path); // nobody listens
+      Files.delete(path); // no process is listening
     }
   }
 

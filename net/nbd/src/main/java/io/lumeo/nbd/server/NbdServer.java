@@ -31,9 +31,9 @@ import java.util.function.LongSupplier;
 /// var server = NbdServer.builder(exports).listen(new InetSocketAddress("127.0.0.1", 10809)).start();
 /// ```
 ///
-/// Offers fixed newstyle negotiation, structured replies, `base:allocation` and `lumeo:space`,
-/// several connections to one export, and all commands but RESIZE. Requests of a connection are
-/// answered in the order in which they are done. Safe for use by many threads.
+/// Supports fixed newstyle negotiation, structured replies, `base:allocation` and `lumeo:space`,
+/// multiple connections per export, and all commands except RESIZE. Replies are sent in completion
+/// order. Thread-safe.
 public final class NbdServer implements Closeable {
   /// The port that is registered for NBD.
   public static final int DEFAULT_PORT = 10809;
@@ -57,12 +57,12 @@ public final class NbdServer implements Closeable {
     this.resources = resources;
   }
 
-  /// Starts to describe a server of `exports`.
+  /// Returns a builder for a server of `exports`.
   public static Builder builder(Exports exports) {
     return new Builder(exports);
   }
 
-  /// What a server is to be: where it listens and what it grants.
+  /// Configures a server's addresses and limits.
   public static final class Builder {
     private final Exports exports;
     private final List<SocketAddress> addresses = new ArrayList<>();
@@ -75,44 +75,44 @@ public final class NbdServer implements Closeable {
       this.exports = exports;
     }
 
-    /// Listens on a TCP port; port 0 is any that is free. May be called several times.
+    /// Listens on a TCP port; 0 selects a free port. May be called several times.
     public Builder listen(InetSocketAddress address) {
       addresses.add(address);
       return this;
     }
 
-    /// Listens on a Unix socket, which is made for its owner alone, and removed in the end. One
-    /// left behind by a dead server is replaced. May be called several times.
+    /// Listens on a Unix socket that only its owner can access, and removes it on close. A stale
+    /// socket of a dead server is replaced. May be called several times.
     public Builder listen(UnixDomainSocketAddress address) {
       addresses.add(address);
       return this;
     }
 
-    /// Grants clients this much instead of [Limits#DEFAULT].
+    /// Sets the limits; the default is [Limits#DEFAULT].
     public Builder limits(Limits granted) {
       limits = granted;
       return this;
     }
 
-    /// Takes the memory for buffers from there.
+    /// Sets the buffer allocator.
     Builder memory(IntFunction<Buffer> source) {
       memory = source;
       return this;
     }
 
-    /// Takes the threads that read connections from there.
+    /// Sets the pool of connection reader threads.
     Builder readers(Workers source) {
       readers = source;
       return this;
     }
 
-    /// Judges deadlines by this clock, which may be ahead of [System#nanoTime].
+    /// Sets the clock for deadlines, which may be ahead of [System#nanoTime].
     Builder clock(LongSupplier nanos) {
       clock = nanos;
       return this;
     }
 
-    /// Starts to serve.
+    /// Starts the server.
     ///
     /// @throws IOException if it cannot listen on one of the addresses
     public NbdServer start() throws IOException {
@@ -130,12 +130,12 @@ public final class NbdServer implements Closeable {
     }
   }
 
-  /// Where it listens, in the order asked for, with the ports that were chosen.
+  /// Returns the bound addresses with their actual ports, in the configured order.
   public List<SocketAddress> addresses() {
     return listeners.stream().map(Listener::address).toList();
   }
 
-  /// What happened since the start.
+  /// Returns the counters since the start.
   public Statistics statistics() {
     var byName = new TreeMap<String, ExportStatistics>();
     counters.forEach((name, counts) -> byName.put(name, counts.statistics()));
@@ -151,13 +151,13 @@ public final class NbdServer implements Closeable {
         byName);
   }
 
-  /// Forgets what happened to an export that is no more; another may get its name.
+  /// Drops the counters of a removed export, whose name may be reused.
   public void forget(String exportName) {
     counters.remove(exportName);
   }
 
-  /// Who has an export open now, in the order of their addresses. A client that is still
-  /// negotiating is not among them.
+  /// Returns the clients that have an export open, sorted by address. Clients in the handshake are
+  /// excluded.
   public List<Client> clients() {
     return connections.stream()
         .map(Connection::client)
@@ -166,23 +166,22 @@ public final class NbdServer implements Closeable {
         .toList();
   }
 
-  /// One connection of a client.
+  /// One client connection.
   ///
-  /// @param export what [Exports#open] answered for it
-  /// @param address where it comes from, for people: `127.0.0.1:40312`, or `root over the Unix
-  ///   socket`
+  /// @param export the result of [Exports#open] for it
+  /// @param address a display string: `127.0.0.1:40312`, or `root over the Unix socket`
   public record Client(Export export, String address) {}
 
-  /// Stops gracefully: no new connections; requests in flight are finished and answered, new ones
-  /// get ESHUTDOWN; then the connections close. What is not finished within [Limits#shutdown] is
-  /// cut off. Returns when all connections are closed or cut off.
+  /// Stops gracefully: accepts no new connections, completes in-flight requests, fails new ones
+  /// with ESHUTDOWN and then closes the connections. Connections still busy after [Limits#shutdown]
+  /// are closed forcibly. Returns when all are closed.
   @Override
   public void close() {
     stop(false);
   }
 
-  /// As [#close], for a server that comes back: new requests get no answer, so that a client which
-  /// connects again repeats them. qemu would pass ESHUTDOWN on to its guest as an I/O error.
+  /// Like [#close], for a restart: new requests get no reply, so a reconnecting client resends
+  /// them. QEMU would pass ESHUTDOWN to its guest as an I/O error.
   public void closeForRestart() {
     stop(true);
   }
@@ -198,7 +197,7 @@ public final class NbdServer implements Closeable {
       Thread.ofVirtual().start(() -> connection.drain(timeout));
     }
     if (!awaitNoConnections(timeout)) {
-      LOG.log(Level.WARNING, "{0} connections are cut off", connections.size());
+      LOG.log(Level.WARNING, "Forcibly closing {0} connections", connections.size());
       connections.forEach(Connection::closeChannel);
     }
     resources.close();
@@ -270,7 +269,7 @@ public final class NbdServer implements Closeable {
           connections.wait(millis);
         } catch (InterruptedException _) {
           Thread.currentThread().interrupt();
-          return false; // whoever closes is in a hurry
+          return false; // an interrupt ends the grace period
         }
       }
       return true;

@@ -17,15 +17,13 @@ import java.util.List;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
-/// The server's side of option haggling, without the socket: options in, replies out.
+/// The server side of NBD option negotiation, independent of the socket: options in, replies out.
 ///
-/// What is agreed on lives here until an export is chosen: structured replies, the metadata context
-/// (selected for one export name; choosing another name leaves it unselected), and the export that
-/// INFO or SET_META_CONTEXT opened, so that a connection opens each export once.
-///
-/// Used by one thread.
+/// Until an export is selected, it holds the negotiated state: structured replies, the metadata
+/// contexts (valid only for the export name they were selected for), and the export that INFO or
+/// SET_META_CONTEXT opened, so that a connection opens each export once. Not thread-safe.
 final class Negotiation implements Closeable {
-  /// What comes after an option.
+  /// The phase that follows an option.
   enum Next {
     /// Another option.
     OPTION,
@@ -37,7 +35,7 @@ final class Negotiation implements Closeable {
 
   private static final int SMALLEST_PREFERRED_BYTES = 512;
 
-  /// Each takes memory when it is asked about.
+  /// Each selected context uses memory in a block status request.
   private static final int MOST_CONTEXTS = 4;
 
   private final Exports exports;
@@ -60,7 +58,7 @@ final class Negotiation implements Closeable {
     this.shuttingDown = shuttingDown;
   }
 
-  /// What the server says first.
+  /// Returns the server's first handshake message.
   static ByteBuffer greeting() {
     return ByteBuffer.allocate(2 * Long.BYTES + Short.BYTES)
         .putLong(Protocol.NBDMAGIC)
@@ -69,19 +67,21 @@ final class Negotiation implements Closeable {
         .flip();
   }
 
-  /// Takes the client's flags. Returns false if the connection must be dropped because of them.
+  /// Records the client's flags. Returns false if some are unknown and the connection must be
+  /// dropped.
   boolean acceptClientFlags(int flags) {
     fixedNewstyle = (flags & Protocol.FLAG_FIXED_NEWSTYLE) != 0;
     zeroes = (flags & Protocol.FLAG_NO_ZEROES) == 0;
     return (flags & ~(Protocol.FLAG_FIXED_NEWSTYLE | Protocol.FLAG_NO_ZEROES)) == 0;
   }
 
-  /// The longest data of `option` that [#answer] takes; what is longer goes to [#refuseTooLong].
+  /// Returns the maximum data length of `option` for [#answer]. Longer options go to
+  /// [#refuseTooLong].
   int maxDataBytes(int option) {
     return option == Protocol.OPT_EXPORT_NAME ? Protocol.MAX_STRING_BYTES : limits.optionBytes();
   }
 
-  /// Answers an option whose data was longer than [#maxDataBytes] and has been skipped.
+  /// Rejects an option whose data exceeded [#maxDataBytes] and was skipped.
   Next refuseTooLong(int option) {
     if (option == Protocol.OPT_EXPORT_NAME || !fixedNewstyle) {
       return Next.END;
@@ -89,7 +89,7 @@ final class Negotiation implements Closeable {
     return refuse(option, Protocol.REP_ERR_TOO_BIG, "The option's data is too long");
   }
 
-  /// Answers one option. The replies are in [#takeReplies].
+  /// Handles one option. [#takeReplies] returns the replies.
   Next answer(int option, ByteBuffer data) {
     if (!fixedNewstyle && option != Protocol.OPT_EXPORT_NAME) {
       return Next.END;
@@ -116,7 +116,7 @@ final class Negotiation implements Closeable {
     return replies.take();
   }
 
-  /// What was agreed on, once [Next#TRANSMISSION] was the answer. The caller now owns the export.
+  /// Returns the negotiated session after [Next#TRANSMISSION]. The caller then owns the export.
   Session takeSession() {
     var chosen = opened;
     if (chosen == null) {
@@ -130,7 +130,7 @@ final class Negotiation implements Closeable {
         chosen.name.equals(contextsSelectedFor) ? contexts : List.of());
   }
 
-  /// Closes the export of a negotiation that came to nothing.
+  /// Closes the export if the negotiation did not produce a session.
   @Override
   public void close() throws IOException {
     if (opened != null) {
@@ -150,7 +150,7 @@ final class Negotiation implements Closeable {
       replies.exportName(export.device().sizeBytes(), transmissionFlags(export), zeroes);
       return Next.TRANSMISSION;
     } catch (IOException _) {
-      return Next.END; // this option has no error reply: to hang up is the answer
+      return Next.END; // this option has no error reply, so disconnect
     }
   }
 
@@ -183,7 +183,7 @@ final class Negotiation implements Closeable {
     return acknowledge(option);
   }
 
-  /// INFO and GO: the name, a count, and the numbers of what the client would like to know.
+  /// Handles INFO and GO. The data is the export name, a count and the requested information types.
   private Next info(int option, ByteBuffer data, Next afterwards) {
     try {
       var name = string(data);
@@ -218,7 +218,7 @@ final class Negotiation implements Closeable {
       contextsSelectedFor = null; // a new set replaces the old one even when it is refused
     }
     if (!structuredReplies) {
-      return refuse(option, Protocol.REP_ERR_INVALID, "Metadata needs structured replies first");
+      return refuse(option, Protocol.REP_ERR_INVALID, "Metadata contexts require structured replies");
     }
     try {
       var name = string(data);
@@ -259,8 +259,8 @@ final class Negotiation implements Closeable {
     return export.context(name);
   }
 
-  /// No query asks for everything, and a bare namespace for everything in it. Contexts that are one
-  /// for each of many things are told by how their names begin.
+  /// An empty query list matches everything, and a bare namespace everything in it. Parameterized
+  /// contexts are listed by their prefix.
   private Next listMetaContext(Export export, List<String> queries) {
     int option = Protocol.OPT_LIST_META_CONTEXT;
     for (var beginning : export.contexts()) {
@@ -306,7 +306,7 @@ final class Negotiation implements Closeable {
     return structuredReplies ? flags | Protocol.FLAG_SEND_DF : flags;
   }
 
-  /// The device's wish as the protocol wants it: a power of two, within bounds.
+  /// Rounds the device's preferred block size to a power of two within the protocol's bounds.
   private int preferredBytes(Export export) {
     long wished = Math.max(export.device().preferredBlockBytes(), SMALLEST_PREFERRED_BYTES);
     return (int) Math.min(Long.highestOneBit(wished), Integer.highestOneBit(limits.payloadBytes()));
@@ -347,7 +347,7 @@ final class Negotiation implements Closeable {
     return strings;
   }
 
-  /// The next string: its length, then its bytes. Null if it is not one.
+  /// Reads a length-prefixed string; null if it is invalid.
   private static @Nullable String string(ByteBuffer data) {
     int lengthBytes = data.getInt();
     if (lengthBytes < 0 || lengthBytes > data.remaining()) {

@@ -7,11 +7,11 @@ import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
-/// The replies to one option, as bytes.
+/// Encodes the replies to an NBD handshake option.
 final class OptionReplies {
   private final ByteArrayOutputStream bytes = new ByteArrayOutputStream();
 
-  /// The bytes of what was added so far; it starts anew.
+  /// Returns the encoded replies and resets the buffer.
   ByteBuffer take() {
     var taken = ByteBuffer.wrap(bytes.toByteArray());
     bytes.reset();
@@ -81,7 +81,7 @@ final class OptionReplies {
             .array());
   }
 
-  /// The answer to EXPORT_NAME, which has a form of its own.
+  /// Encodes the reply to EXPORT_NAME, which has its own format.
   void exportName(long sizeBytes, int transmissionFlags, boolean zeroes) {
     int padding = zeroes ? Protocol.EXPORT_NAME_ZEROES : 0;
     add(

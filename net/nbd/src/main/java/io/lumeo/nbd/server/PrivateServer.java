@@ -12,7 +12,7 @@ import java.nio.file.Path;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// Serves one device for a while, on a Unix socket that only this user reaches.
+/// A short-lived NBD server for one device, on a Unix socket that only the current user can access.
 public final class PrivateServer implements Closeable {
   private static final String EXPORT = "clone";
   private static final String SOCKET = "nbd.sock";
@@ -25,9 +25,10 @@ public final class PrivateServer implements Closeable {
     this.server = server;
   }
 
-  /// Starts serving.
+  /// Starts the server.
   ///
-  /// @param device which the caller closes, after this
+  /// @param device closed by the caller, after the server
+  /// @throws IOException if the socket or its directory cannot be created
   public static PrivateServer start(BlockDevice device) throws IOException {
     // Mode 0700, and a path that is short enough for a socket.
     var parent = parentDirectory(System.getenv("RUNTIME_DIRECTORY"));
@@ -42,11 +43,10 @@ public final class PrivateServer implements Closeable {
     }
   }
 
-  /// A service of systemd may have a `/tmp` of its own, where the root helper would find no socket.
-  /// Its runtime directory is seen by both.
+  /// Prefers the runtime directory: a systemd service may have a private `/tmp`, which the root
+  /// helper cannot see.
   ///
-  /// @param runtimeDirectories as systemd.exec(5) names them, between colons; null outside a
-  ///   service
+  /// @param runtimeDirectories colon-separated, as in systemd.exec(5); null outside a service
   static Path parentDirectory(@Nullable String runtimeDirectories) {
     var first = Path.of(runtimeDirectories == null ? "" : runtimeDirectories.split(":", -1)[0]);
     return first.isAbsolute() && Files.isWritable(first)
@@ -54,7 +54,7 @@ public final class PrivateServer implements Closeable {
         : Path.of(System.getProperty("java.io.tmpdir"));
   }
 
-  /// As NBD clients write it.
+  /// Returns the export's NBD URI.
   public String address() {
     return "nbd+unix:///" + EXPORT + "?socket=" + directory.resolve(SOCKET);
   }
@@ -68,7 +68,7 @@ public final class PrivateServer implements Closeable {
     }
   }
 
-  /// One device that all connections share, whatever name they ask for.
+  /// One device that all connections share, regardless of the requested name.
   private record OnlyExport(String name, BlockDevice device) implements Exports, Export {
     @Override
     public List<ExportInfo> list() {
@@ -80,7 +80,7 @@ public final class PrivateServer implements Closeable {
       return this;
     }
 
-    /// The device is closed by whoever opened it.
+    /// Does nothing: the caller owns the device.
     @Override
     public void close() {}
   }

@@ -1,10 +1,10 @@
 package io.lumeo.nbd.server;
 
-/// How long the device's reads took lately, to tell memory from disk: a moving average.
+/// A moving average of a device's read latency, used to distinguish cached reads from disk reads.
 ///
-/// Updates may overwrite each other; an estimate may.
+/// Concurrent updates may be lost, which is acceptable for an estimate.
 final class ReadPace {
-  /// Below this a read takes less than waking a worker for it.
+  /// Below this latency, a read is faster than waking a worker.
   private static final long FAST_NANOS = 40_000;
 
   private static final long UNKNOWN_NANOS = 10 * FAST_NANOS;
@@ -16,7 +16,7 @@ final class ReadPace {
     return averageNanos < FAST_NANOS;
   }
 
-  @SuppressWarnings("NonAtomicVolatileUpdate") // see the class
+  @SuppressWarnings("NonAtomicVolatileUpdate") // see the class comment
   void took(long nanos) {
     averageNanos += (nanos - averageNanos) >> WEIGHT_SHIFT;
   }

@@ -2,5 +2,5 @@ package io.lumeo.nbd.server;
 
 import io.lumeo.nbd.protocol.NbdError;
 
-/// Why a request is not even tried.
+/// The error and message for a request that is rejected before execution.
 record Refusal(NbdError error, String message) {}

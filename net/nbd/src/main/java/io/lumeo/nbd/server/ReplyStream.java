@@ -14,16 +14,16 @@ import java.nio.ByteBuffer;
 import java.nio.channels.SocketChannel;
 import java.util.concurrent.locks.ReentrantLock;
 
-/// What the server sends in the transmission phase, gathered so that many replies go out with one
-/// write to the socket. Each reply is whole: the lock is held from its first byte to its last.
+/// Writes replies in the transmission phase, batching many into one socket write. Replies never
+/// interleave: the lock is held from the first byte of each to its last.
 ///
-/// **Who sends.** While the connection's reader works through requests ([#gather]), replies only
-/// gather; it sends them all before it waits for the socket ([#release]). At other times whoever
-/// adds a reply sends it, unless another thread already waits to add one: then that one sends both.
+/// **Flushing.** While the connection's reader processes requests ([#gather]), replies are only
+/// buffered; it flushes them before it blocks on the socket ([#release]). At other times the thread
+/// that adds a reply flushes, unless another thread is waiting to add one and will flush both.
 ///
-/// After a failure of the socket everything is dropped: nobody is there to receive it.
+/// After a socket failure all replies are dropped.
 final class ReplyStream {
-  /// Up to here a reply is copied to the others; a larger one is sent from where it is.
+  /// Replies up to this size are copied into the batch; larger ones are sent from their own buffer.
   private static final int COPY_BYTES = 32 << 10;
 
   private static final System.Logger LOG = System.getLogger(ReplyStream.class.getName());
@@ -45,17 +45,17 @@ final class ReplyStream {
     this.buffer = pool.take(bufferBytes);
   }
 
-  /// How long the client leaves replies untaken.
+  /// Tracks how long the client has not been reading replies.
   Stall stall() {
     return stall;
   }
 
-  /// Lets replies gather until [#release].
+  /// Buffers replies until [#release].
   void gather() {
     gathering = true;
   }
 
-  /// Sends what has gathered.
+  /// Flushes the buffered replies and stops batching.
   void release() {
     lock.lock();
     try {
@@ -66,8 +66,8 @@ final class ReplyStream {
     }
   }
 
-  /// Reads from `device` straight to where the reply's payload belongs, if that can be done at
-  /// once. Returns false, having added nothing, if it cannot.
+  /// Reads from `device` directly into the reply buffer if that does not block. Otherwise returns
+  /// false, with no effect.
   boolean tryRead(BlockDevice device, long cookie, long offset, int lengthBytes)
       throws IOException {
     lock.lock();
@@ -88,11 +88,11 @@ final class ReplyStream {
     }
   }
 
-  /// Answers a READ for which there is no other memory: reads from `device` into this stream's own
-  /// buffer, a large one piece by piece. Other replies wait meanwhile.
+  /// Serves a READ through this writer's own buffer, in pieces if necessary, when no other memory
+  /// is available. Other replies wait.
   ///
-  /// @throws IOException if the device fails at the first piece, and nothing has been said. Later
-  ///   the client has been promised all of it, and only hanging up can tell it
+  /// @throws IOException if the first piece fails, before anything is sent. A later failure closes
+  ///     the connection, because the header has announced the full length
   void readInPieces(BlockDevice device, long cookie, long offset, int lengthBytes)
       throws IOException {
     lock.lock();
@@ -119,7 +119,7 @@ final class ReplyStream {
         transmit(buffer.bytes(0, piece));
       }
     } catch (IOException | RuntimeException | Error e) {
-      LOG.log(Level.WARNING, "A client is dropped in the middle of a reply", e);
+      LOG.log(Level.WARNING, "Dropping a client: a read failed in the middle of its reply", e);
       broken = true;
       hangUp();
     }
@@ -133,14 +133,14 @@ final class ReplyStream {
     }
   }
 
-  /// Answers a BLOCK_STATUS in one context.
+  /// Sends the BLOCK_STATUS reply for one context.
   ///
-  /// @param last whether no other one follows
+  /// @param last whether it is the last context
   void status(long cookie, BlockStatus status, boolean last) {
     lock.lock();
     try {
       boolean fits = makeRoom(status.replyBytes());
-      assert fits : "the longest answer fits into the smallest buffer";
+      assert fits : "the largest status reply must fit in the smallest buffer";
       status.write(buffer.segment(), end, cookie, last);
       end += status.replyBytes();
       sendUnlessOthersWill();
@@ -149,7 +149,7 @@ final class ReplyStream {
     }
   }
 
-  /// Says that a command other than READ succeeded, or a READ of nothing.
+  /// Sends a success reply for a command other than READ, or for an empty READ.
   void success(Command command, long cookie) {
     lock.lock();
     try {
@@ -168,7 +168,7 @@ final class ReplyStream {
     }
   }
 
-  /// Says that a command failed; why, if the client can be told.
+  /// Sends an error reply, with the message if structured replies are enabled.
   void failure(long cookie, NbdError error, String message) {
     byte[] text = structured ? Utf8.truncated(message) : new byte[0];
     lock.lock();
@@ -190,7 +190,7 @@ final class ReplyStream {
     }
   }
 
-  /// Sends a whole reply that stands in the first `lengthBytes` of `reply`.
+  /// Sends the complete reply in the first `lengthBytes` of `reply`.
   void send(Buffer reply, int lengthBytes) {
     lock.lock();
     try {
@@ -207,7 +207,7 @@ final class ReplyStream {
     }
   }
 
-  /// The bytes before the payload of a READ answered in one piece.
+  /// Returns the header size of a single-chunk READ reply.
   int readPrefixBytes() {
     return structured ? ChunkLayout.DATA_PREFIX_BYTES : SimpleReplyLayout.BYTES;
   }
@@ -220,7 +220,7 @@ final class ReplyStream {
     }
   }
 
-  /// Gives the buffer back. Nobody may add replies any more.
+  /// Releases the buffer. No replies may be added afterwards.
   void close() {
     pool.give(buffer);
   }
@@ -261,7 +261,7 @@ final class ReplyStream {
         stall.begin();
       }
     } catch (IOException e) {
-      LOG.log(Level.DEBUG, "A client is gone before its replies", e);
+      LOG.log(Level.DEBUG, "The client disconnected before reading its replies", e);
       broken = true;
     } finally {
       stall.end();

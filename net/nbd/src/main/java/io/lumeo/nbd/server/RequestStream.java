@@ -5,13 +5,13 @@ import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.channels.SocketChannel;
 
-/// What the client sends in the transmission phase, read ahead into one buffer so that one read
-/// from the socket brings many requests.
+/// Reads requests in the transmission phase, buffering so that one socket read yields many
+/// requests.
 ///
-/// A payload is used where it arrived. So that large ones do not have to be moved to make room, a
-/// large request is read to its end and not beyond: the buffer is empty after it and starts anew.
+/// Payloads are used in place. To avoid moving large payloads, a large request is read exactly to
+/// its end, which leaves the buffer empty afterwards.
 ///
-/// Used by one thread at a time, the one that reads the connection ([Transmission] says which).
+/// Confined to the connection's current reader thread; see [Transmission].
 final class RequestStream {
   private static final int LARGE_BYTES = 32 << 10;
 
@@ -28,7 +28,7 @@ final class RequestStream {
     this.buffer = pool.take(bufferBytes);
   }
 
-  /// How long the client leaves a begun request unfinished.
+  /// Tracks how long the client has stalled in the middle of a request.
   Stall stall() {
     return stall;
   }
@@ -49,7 +49,7 @@ final class RequestStream {
     return limit - position;
   }
 
-  /// Passes over bytes that are available.
+  /// Advances past buffered bytes.
   void consume(int lengthBytes) {
     position += lengthBytes;
     if (position == limit) {
@@ -58,10 +58,10 @@ final class RequestStream {
     }
   }
 
-  /// Waits until `wanted` bytes of a request's header are available. Returns false if the client
-  /// hung up between two requests.
+  /// Blocks until the given number of header bytes is buffered. Returns false if the client
+  /// disconnected between requests.
   ///
-  /// @throws EOFException if it hung up within one
+  /// @throws EOFException if it disconnected in the middle of one
   boolean fillHeader(int wanted) throws IOException {
     makeRoom(wanted);
     while (available() < wanted) {
@@ -75,7 +75,7 @@ final class RequestStream {
     return true;
   }
 
-  /// Waits until `wanted` bytes of payload are available, at most the buffer's size.
+  /// Blocks until the given number of payload bytes, at most the buffer size, is buffered.
   void fillPayload(int wanted) throws IOException {
     makeRoom(wanted);
     int to = wanted < LARGE_BYTES ? buffer.sizeBytes() : position + wanted;
@@ -94,7 +94,7 @@ final class RequestStream {
     }
   }
 
-  /// Passes over `lengthBytes` of payload, however many.
+  /// Skips `lengthBytes` of payload, which may exceed the buffer.
   void skip(long lengthBytes) throws IOException {
     long left = lengthBytes;
     while (left > available()) {
@@ -106,7 +106,7 @@ final class RequestStream {
     consume((int) left);
   }
 
-  /// Leaves the buffer to whoever still uses a payload in it and goes on in `next`.
+  /// Continues in `next`, leaving the old buffer to the thread that still uses a payload in it.
   void moveTo(Buffer next) {
     MemorySegment.copy(buffer.segment(), position, next.segment(), 0, available());
     limit -= position;
@@ -140,7 +140,7 @@ final class RequestStream {
 
   private static int requireOpen(int count) throws EOFException {
     if (count < 0) {
-      throw new EOFException("the client hung up within a request");
+      throw new EOFException("the client disconnected in the middle of a request");
     }
     return count;
   }

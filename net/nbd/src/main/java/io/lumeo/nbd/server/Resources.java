@@ -5,18 +5,18 @@ import java.time.Duration;
 import java.util.function.IntFunction;
 import java.util.function.LongSupplier;
 
-/// What the connections of a server share.
+/// The buffers, budgets and threads that an NBD server's connections share.
 ///
-/// **Memory.** What connections take of it is bounded by three sums: what requests in flight hold
-/// (`budget`), what the connections' own buffers hold (large ones within `streams`, small ones for
-/// all others), and what waits in the pool for its next use. Each buffer counts as large as it is.
+/// **Memory** is bounded by three totals: the buffers of in-flight requests (`budget`), the
+/// connections' socket buffers (large ones within `streams`, small ones beyond it), and idle pooled
+/// buffers. Each buffer counts at its full size.
 ///
-/// @param budget for the buffers of requests in flight
-/// @param payloads how much of the budget may hold what is being written, which may wait for ever;
-///   the rest is enough for the largest reply
-/// @param streams for the large buffers between connections and their sockets
+/// @param budget for the buffers of in-flight requests
+/// @param payloads the part of the budget for write payloads, which may wait indefinitely; the rest
+///     suffices for the largest reply
+/// @param streams for the large socket buffers
 /// @param readers the threads that read connections
-/// @param workers the threads that wait for devices
+/// @param workers the threads that perform blocking device I/O
 public record Resources(
     Limits limits,
     BufferPool pool,
@@ -29,9 +29,8 @@ public record Resources(
     implements AutoCloseable {
   private static final long IDLE_BUFFER_BYTES = 48L << 20;
 
-  /// The buffer for each direction of a connection: one of the first connections gets large ones,
-  /// in which many requests and replies go with one call; when there are very many connections, the
-  /// later ones get small ones.
+  /// The buffer sizes for each direction of a connection. Large buffers batch many requests and
+  /// replies per system call; once their budget is used up, further connections get small ones.
   public static final int LARGE_STREAM_BYTES = 512 << 10;
 
   public static final int SMALL_STREAM_BYTES = 64 << 10;
@@ -39,12 +38,12 @@ public record Resources(
   private static final int WORKERS = 64;
   private static final Duration MAX_REST = Duration.ofSeconds(1);
 
-  /// Threads that read connections, as many as it takes.
+  /// Returns an unbounded pool of reader threads.
   static Workers unlimitedReaders() {
     return new Workers("nbd-reader", Integer.MAX_VALUE);
   }
 
-  /// @param memory makes a buffer of so many bytes, or throws
+  /// @param memory allocates a buffer of the given size, or throws
   static Resources within(
       Limits limits, IntFunction<Buffer> memory, Workers readers, LongSupplier clock) {
     long budget = Math.max(limits.bytes(), largestBuffer(limits));
@@ -59,12 +58,13 @@ public record Resources(
         new Watch(rest(limits), clock));
   }
 
-  /// What one request holds at most; it must fit into any limit, or it would wait for ever.
+  /// Returns the largest buffer of a single request. It must fit every limit, or the request would
+  /// wait forever.
   static int largestBuffer(Limits limits) {
     return BufferPool.sizeBytes(limits.payloadBytes() + BufferPool.MARGIN_BYTES);
   }
 
-  /// How large the two buffers of a new connection may be. What is taken is given back by
+  /// Reserves budget for a new connection's two buffers and returns their size. Release it with
   /// [#giveStreams].
   int takeStreams() {
     return streams.tryTake(2L * BufferPool.sizeBytes(LARGE_STREAM_BYTES))
@@ -78,7 +78,7 @@ public record Resources(
     }
   }
 
-  /// Deadlines are met to within a quarter of the shortest.
+  /// Timeouts are enforced to within a quarter of the shortest one.
   private static Duration rest(Limits limits) {
     var shortest =
         limits.handshake().compareTo(limits.stall()) < 0 ? limits.handshake() : limits.stall();

@@ -4,10 +4,10 @@ import io.lumeo.nbd.Export;
 import io.lumeo.nbd.MetadataContext;
 import java.util.List;
 
-/// What a handshake agreed on. Whoever holds the session closes its export.
+/// The result of a server handshake. The session's owner closes its export.
 ///
-/// @param structuredReplies whether READ is answered in chunks and errors carry a message
-/// @param contexts what BLOCK_STATUS is answered with
+/// @param structuredReplies whether READ replies use chunks and errors include a message
+/// @param contexts the metadata contexts selected for BLOCK_STATUS
 record Session(
     String exportName,
     Export export,

@@ -7,9 +7,9 @@ import io.lumeo.nbd.protocol.Protocol;
 import java.io.IOException;
 import java.util.Arrays;
 
-/// Where the range of one READ holds data and where it is known to read as zeroes.
+/// The data and hole runs within the range of one READ.
 ///
-/// Zeroes shorter than 4 KiB are counted as data: a chunk for them would save little.
+/// Holes shorter than 4 KiB are treated as data, because a separate chunk would save little.
 final class SparseMap {
   private static final int SMALLEST_HOLE_BYTES = 4096;
 
@@ -23,7 +23,8 @@ final class SparseMap {
     this.lengthBytes = lengthBytes;
   }
 
-  /// The map of a range. A device that cannot tell has data everywhere: reading will show.
+  /// Maps a range. If the extent query fails, the range is treated as data, and the read reports
+  /// any error.
   static SparseMap of(BlockDevice device, long offset, int lengthBytes) {
     var map = new SparseMap(offset, lengthBytes);
     try {
@@ -39,7 +40,8 @@ final class SparseMap {
     return runs > 1;
   }
 
-  /// The length of the whole structured reply, at most. With holes it is shorter than the range.
+  /// Returns an upper bound on the size of the structured reply. With holes it is smaller than the
+  /// range.
   int replyBytes() {
     long bytes = 0;
     for (int run = 0; run < runs; run += 2) {
@@ -48,7 +50,7 @@ final class SparseMap {
     return (int) bytes + runs * ChunkLayout.HOLE_BYTES;
   }
 
-  /// Reads the data and makes the whole structured reply, holes included.
+  /// Reads the data and builds the complete structured reply, including hole chunks.
   Transmission.Bytes read(BlockDevice device, long cookie, BufferPool pool) throws IOException {
     var buffer = pool.take(replyBytes());
     try {
@@ -94,7 +96,7 @@ final class SparseMap {
     return true;
   }
 
-  /// What a device left out at the end is data.
+  /// Treats any unreported tail of the range as data.
   private void closeAt(long end) {
     if (runs == 0) {
       append(end);

@@ -1,6 +1,6 @@
 package io.lumeo.nbd.server;
 
-/// Notes since when a connection waits for its client in the middle of a message.
+/// Measures how long a connection has been waiting for its client in the middle of a message.
 final class Stall {
   private volatile long sinceNanos;
 

@@ -19,48 +19,46 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
-/// The transmission phase of one connection: takes requests, has the device do them, answers them
-/// in the order in which they are done.
+/// Runs the transmission phase of one connection: reads requests, executes them on the device and
+/// replies in completion order.
 ///
-/// **The reader.** At any time one thread reads the connection and does in place whatever can be
-/// done at once: bytes go between socket buffers and what the device has in memory without a copy
-/// or another thread.
+/// **The reader.** One thread at a time reads the connection and executes non-blocking requests
+/// inline, moving bytes between the socket buffers and the device's memory without an extra copy or
+/// thread.
 ///
-/// What may wait goes one of two ways:
+/// Requests that may block take one of two paths:
 ///
-/// - Reads from a disk, flushes and writes through go to the [Workers], where they wait together.
-/// - Writes, discards and the like usually take microseconds, less than waking another thread, and
-///   sometimes a minute (when a pool waits for space, or the kernel holds back who writes too
-///   fast). The reader does them in place, too, but under [Watch]: if one lasts longer than
-///   [#PATIENCE_NANOS], reading is given to another thread, and the old one becomes the worker of
-///   that request. `slowSince` decides who reads: both sides swap it to 0, and who succeeds has the
-///   role.
+/// - Disk reads, flushes and FUA writes run concurrently on the [Workers].
+/// - Writes, discards and similar requests usually take microseconds, less than waking a thread,
+///   but sometimes a minute (when a pool waits for space, or the kernel throttles writers). The
+///   reader runs them inline, monitored by the [Watch]. If one exceeds [#PATIENCE_NANOS], reading
+///   is handed off to another thread, and the old one finishes that request. `slowSince`
+///   arbitrates: both threads try to swap it to 0, and the winner is the reader.
 ///
 /// ```
 ///            begin slow work           done first: swap to 0
 ///   READING ----------------> SLOW ----------------------------> READING
-///                              |  watch first: swap to 0
-///                              +----> another thread is READING; this one answers and ends
+///                              |  watchdog first: swap to 0
+///                              +----> another thread is READING; this one replies and exits
 /// ```
 ///
-/// **Memory.** Requests that wait, and every buffer that is held for a request, are counted by
-/// [InFlight] before the buffer is taken; at the limit the reader stops reading, and the client's
-/// own socket buffer fills. Nobody waits for memory while holding some, except to be relieved,
-/// which is only tried. Nor does anybody wait for what other connections hold: a full pool keeps
-/// what is written to it, and a client that takes no replies keeps them, for a minute or for ever.
-/// A request that gets no memory is done by the reader itself, through the connection's own
-/// buffers.
+/// **Memory.** [InFlight] accounts for each waiting request and buffer before the buffer is
+/// acquired. At the limit the reader stops reading, which applies backpressure to the client. No
+/// thread waits for memory while holding some; a handoff only tries to acquire it. No thread waits
+/// for other connections' memory either, because a full pool or a client that reads no replies may
+/// hold it indefinitely. The reader executes a request that gets no memory itself, through the
+/// connection's own buffers.
 final class Transmission {
-  /// How long a reader may be away before another takes its place.
+  /// How long a reader may block before another thread takes over.
   static final long PATIENCE_NANOS = Duration.ofMillis(1).toNanos();
 
-  /// From here on a READ looks for holes, so that they need not be sent. Below, asking costs more
-  /// than it can save.
+  /// The READ length from which holes are detected and not sent. For shorter reads the query costs
+  /// more than it saves.
   static final int SPARSE_BYTES = 64 << 10;
 
   private static final int CACHE_PIECE_BYTES = 1 << 20;
 
-  /// Written where a device cannot zero by itself.
+  /// Written if a device does not support zeroing.
   private static final MemorySegment ZEROES = Arena.global().allocate(64 << 10, 4096).asReadOnly();
 
   private static final Refusal SHUTTING_DOWN =
@@ -81,14 +79,14 @@ final class Transmission {
   private final ReadPace readPace = new ReadPace();
   private final AtomicLong slowSince = new AtomicLong();
 
-  /// Whether a thread is on its way to relieve the reader.
+  /// Whether a thread has been started to take over from the reader.
   private final AtomicBoolean relieving = new AtomicBoolean();
 
   private volatile @Nullable Thread reader;
   private volatile boolean draining;
   private volatile boolean ignoring;
 
-  /// Something to be done with the device that may wait. Returns the reply, or null for "done".
+  /// A device operation that may block. Returns the reply payload, or null for plain success.
   private interface Operation {
     @Nullable Payload run() throws IOException;
   }
@@ -98,16 +96,16 @@ final class Transmission {
     @Nullable Payload run(MemorySegment bytes) throws IOException;
   }
 
-  /// What is answered beside that it was done.
+  /// The content of a successful reply.
   sealed interface Payload {}
 
-  /// A whole reply, in the first bytes of a buffer of the pool.
+  /// A complete reply at the start of a pooled buffer.
   record Bytes(Buffer buffer, int lengthBytes) implements Payload {}
 
-  /// @param contexts what each of them says
+  /// @param contexts the status for each selected context
   private record Status(List<BlockStatus> contexts) implements Payload {}
 
-  /// @param afterEnd called once, when the last request is answered and nothing more will be read
+  /// @param afterEnd called once, after reading has ended and the last request has completed
   Transmission(
       SocketChannel channel,
       Session session,
@@ -144,18 +142,18 @@ final class Transmission {
             resources.payloads());
   }
 
-  /// Serves requests until the client ends, or until another thread has taken over.
+  /// Serves requests until the client disconnects or another thread takes over.
   void run() {
     try {
       if (!serve()) {
         return; // another thread reads now
       }
     } catch (IOException e) {
-      LOG.log(Level.DEBUG, "A client of export \"{0}\" is dropped: {1}", session.exportName(), e);
+      LOG.log(Level.DEBUG, "Dropping a client of export \"{0}\": {1}", session.exportName(), e);
     } catch (InterruptedException e) {
-      throw new AssertionError("nobody interrupts the threads of a connection", e);
+      throw new AssertionError("connection threads are never interrupted", e);
     } catch (RuntimeException | Error e) {
-      LOG.log(Level.ERROR, "A client of export \"" + session.exportName() + "\" is dropped", e);
+      LOG.log(Level.ERROR, "Dropping a client of export \"" + session.exportName() + "\"", e);
       if (!Thread.currentThread().equals(reader)) {
         return; // the connection ends when its reader does
       }
@@ -163,13 +161,13 @@ final class Transmission {
     end();
   }
 
-  /// From now on answers new requests with ESHUTDOWN, or leaves them unanswered.
+  /// Fails all later requests with ESHUTDOWN, or drops them without a reply.
   void drain(boolean unanswered) {
     ignoring = unanswered;
     draining = true;
   }
 
-  /// Waits until no request is in flight. Returns whether that came within `timeout`.
+  /// Waits until no request is in flight. Returns false on timeout.
   boolean awaitDrained(Duration timeout) throws InterruptedException {
     return inFlight.awaitNone(timeout);
   }
@@ -181,10 +179,10 @@ final class Transmission {
         || replies.stall().exceeds(limitNanos, nowNanos);
   }
 
-  /// Gives the reading to another thread if the reader has been away for too long. Called by the
-  /// watch.
+  /// Hands reading off to another thread if the reader has been blocked too long. Called by the
+  /// watchdog.
   ///
-  /// The role changes hands in the other thread: when none can be had, the reader still has it.
+  /// The new thread performs the switch, so the reader keeps its role if no thread can be started.
   void relieveReader(long nowNanos) {
     long since = slowSince.get();
     if (since == 0 || nowNanos - since < PATIENCE_NANOS || !relieving.compareAndSet(false, true)) {
@@ -203,17 +201,17 @@ final class Transmission {
         throw e;
       }
     } catch (OutOfMemoryError _) {
-      relieving.set(false); // the reader waits longer: the next look tries again
+      relieving.set(false); // the watchdog's next check retries
     } catch (RuntimeException | Error e) {
       relieving.set(false);
       throw e;
     }
   }
 
-  /// Reads from here on, if the reader has not come back meanwhile.
+  /// Becomes the reader, unless the old reader has resumed in the meantime.
   private void takeOver(long since, Buffer next) {
     boolean won;
-    synchronized (requests) { // who is relieved keeps the buffer until the rest of it is moved
+    synchronized (requests) { // the old reader must not free its buffer during the copy
       won = slowSince.compareAndSet(since, 0);
       if (won) {
         reader = Thread.currentThread();
@@ -228,12 +226,12 @@ final class Transmission {
     }
   }
 
-  /// What it takes to relieve a reader: who is relieved keeps its buffer.
+  /// Returns the memory that a handoff needs, because the old reader keeps its buffer.
   private int reliefBytes() {
     return BufferPool.sizeBytes(streamBytes);
   }
 
-  /// Returns true when the client has ended, false when another thread has taken over.
+  /// Returns true if the client disconnected, false if another thread took over.
   private boolean serve() throws IOException, InterruptedException {
     reader = Thread.currentThread();
     replies.gather();
@@ -249,7 +247,7 @@ final class Transmission {
       int at = requests.position();
       int magic = RequestLayout.magic(segment, at);
       if (magic != RequestLayout.MAGIC) {
-        throw new IOException("a request starts with 0x%08x".formatted(magic));
+        throw new IOException("invalid request magic 0x%08x".formatted(magic));
       }
       int flags = RequestLayout.flags(segment, at);
       var command = Command.of(RequestLayout.type(segment, at));
@@ -266,12 +264,12 @@ final class Transmission {
     }
   }
 
-  /// Serves one request. Returns whether this thread still reads.
+  /// Serves one request. Returns whether this thread is still the reader.
   private boolean serve(
       @Nullable Command command, int flags, long cookie, long offset, long lengthBytes)
       throws IOException, InterruptedException {
     if (command == null) {
-      replies.failure(cookie, NbdError.EINVAL, "The command is unknown");
+      replies.failure(cookie, NbdError.EINVAL, "Unknown command");
       return true;
     }
     var refusal = refusal(command, flags, offset, lengthBytes);
@@ -357,7 +355,7 @@ final class Transmission {
     }
   }
 
-  /// What a READ holds that is answered in one piece.
+  /// Returns the buffer size for a single-chunk READ reply.
   private int readBytes(int lengthBytes) {
     return BufferPool.sizeBytes(replies.readPrefixBytes() + lengthBytes);
   }
@@ -377,7 +375,7 @@ final class Transmission {
     return new Bytes(buffer, prefixBytes + lengthBytes);
   }
 
-  /// Reads what is data and tells the rest as holes.
+  /// Reads the data ranges and sends the rest as holes.
   private boolean readSparse(long cookie, long offset, int lengthBytes)
       throws InterruptedException {
     int heldBytes = readBytes(lengthBytes);
@@ -438,7 +436,7 @@ final class Transmission {
     return null;
   }
 
-  /// A write of more than the request buffer holds goes into a buffer of its own.
+  /// Handles a write larger than the request buffer, using a dedicated buffer.
   private boolean writeLarge(int flags, long cookie, long offset, int lengthBytes)
       throws IOException, InterruptedException {
     replies.release();
@@ -484,8 +482,8 @@ final class Transmission {
     }
   }
 
-  /// A large write for which there is no memory goes through the request buffer. Pieces end where
-  /// blocks of a device do, so that most of those are written whole.
+  /// Streams a large write through the request buffer when no memory is available. Pieces are
+  /// aligned so that most device blocks are written in full.
   private void writeInPieces(int flags, long cookie, long offset, int lengthBytes)
       throws IOException {
     long end = offset + lengthBytes;
@@ -505,7 +503,7 @@ final class Transmission {
     perform(Command.WRITE, cookie, lengthBytes, () -> flushIfAsked(flags));
   }
 
-  /// A buffer for a payload that is counted already. Without one, it is not counted any more.
+  /// Allocates a payload buffer that is already accounted for. Releases the accounting on failure.
   private Buffer takeCounted(int lengthBytes) {
     try {
       return resources.pool().take(lengthBytes);
@@ -520,7 +518,7 @@ final class Transmission {
     inFlight.leaveWithPayload(buffer.sizeBytes());
   }
 
-  /// Has a worker write a copy, so that the next requests need not wait.
+  /// Copies the payload and writes it on a worker, so that later requests need not wait.
   private boolean writeAside(long cookie, MemorySegment payload, Writing writing)
       throws InterruptedException {
     int lengthBytes = (int) payload.byteSize();
@@ -568,13 +566,12 @@ final class Transmission {
     return flushIfAsked(flags);
   }
 
-  /// Only FAST_ZERO may be told that a device cannot do it, or not fast: for all others zeroes are
-  /// written.
+  /// Only a FAST_ZERO request may fail as unsupported or slow; others fall back to writing zeroes.
   private @Nullable Payload writeZeroes(int flags, long offset, long lengthBytes)
       throws IOException {
     if ((flags & Protocol.CMD_FLAG_FAST_ZERO) != 0
         && !device.zeroesByPunching(offset, lengthBytes)) {
-      throw new StorageException.Unsupported("zeroes would have to be written here");
+      throw new StorageException.Unsupported("fast zeroing is not supported for this range");
     }
     var mode =
         (flags & Protocol.CMD_FLAG_NO_HOLE) == 0 ? ZeroMode.MAY_PUNCH : ZeroMode.KEEP_ALLOCATED;
@@ -603,7 +600,7 @@ final class Transmission {
     return null;
   }
 
-  /// A client that asks for this is promised nothing: without memory nothing is done.
+  /// CACHE is advisory, so it does nothing if no memory is available.
   private boolean cache(long cookie, long offset, long lengthBytes) throws InterruptedException {
     int heldBytes = BufferPool.sizeBytes(CACHE_PIECE_BYTES);
     if (!enter(heldBytes)) {
@@ -614,7 +611,7 @@ final class Transmission {
         heldBytes, Command.CACHE, cookie, lengthBytes, () -> cache(offset, lengthBytes));
   }
 
-  /// Reading is what brings bytes into memory.
+  /// Caches the range by reading it.
   private @Nullable Payload cache(long offset, long lengthBytes) throws IOException {
     var buffer = resources.pool().take(CACHE_PIECE_BYTES);
     try {
@@ -637,9 +634,9 @@ final class Transmission {
     return new Status(contexts);
   }
 
-  // The two ways of doing what may wait.
+  // The two paths for requests that may block.
 
-  /// As [#inPlace] for what holds `heldBytes`, which have been counted.
+  /// Like [#inPlace], and then releases the `heldBytes` acquired for the request.
   private boolean inPlaceHolding(
       long heldBytes, Command command, long cookie, long lengthBytes, Operation operation) {
     try {
@@ -649,10 +646,11 @@ final class Transmission {
     }
   }
 
-  /// Has the reader itself do it, under the watch's eye. Returns whether this thread still reads.
+  /// Runs an operation on the reader, monitored by the watchdog. Returns whether this thread is
+  /// still the reader.
   private boolean inPlace(Command command, long cookie, long lengthBytes, Operation operation) {
     if (!inFlight.hasRoomForPayload(reliefBytes())) {
-      replies.release(); // nobody could relieve this thread: replies must not wait for it
+      replies.release(); // no handoff is possible, so flush before blocking
       replies.gather();
     }
     var used = requests.buffer();
@@ -690,7 +688,7 @@ final class Transmission {
     return slowSince.compareAndSet(since, 0);
   }
 
-  /// The last act of a thread that was relieved: its buffer is free now.
+  /// Releases the old reader's buffer after a handoff.
   private void retire(Buffer used) {
     synchronized (requests) {
       resources.pool().give(used);
@@ -698,8 +696,8 @@ final class Transmission {
     inFlight.leaveWithPayload(used.sizeBytes());
   }
 
-  /// Counts a request, and sends what has gathered before it waits for others to be done. False,
-  /// with nothing counted, when other connections hold too much.
+  /// Admits a request, flushing buffered replies before any wait. Returns false, with no effect, if
+  /// the server-wide budget is exhausted.
   private boolean enter(long heldBytes) throws InterruptedException {
     if (inFlight.tryEnter(heldBytes)) {
       return true;
@@ -710,7 +708,7 @@ final class Transmission {
     return entered;
   }
 
-  /// As [#enter] for a payload; false, with nothing counted, when other connections hold too much.
+  /// Like [#enter], for a write payload.
   private boolean enterWithPayload(long heldBytes) throws InterruptedException {
     if (inFlight.tryEnterWithPayload(heldBytes)) {
       return true;
@@ -721,9 +719,9 @@ final class Transmission {
     return entered;
   }
 
-  /// Has a worker do it.
+  /// Runs an operation on a worker.
   ///
-  /// @param afterwards gives back what is held for it, done or not
+  /// @param afterwards releases the request's resources, whether or not it ran
   private void execute(
       Command command, long cookie, long lengthBytes, Runnable afterwards, Operation operation) {
     try {
@@ -737,7 +735,7 @@ final class Transmission {
             }
           });
     } catch (OutOfMemoryError e) {
-      afterwards.run(); // no worker came
+      afterwards.run(); // no worker could be started
       fail(command, cookie, e);
     }
   }
@@ -769,7 +767,7 @@ final class Transmission {
     }
   }
 
-  /// Answers with an error. Whatever a device throws, one request fails and the connection lives.
+  /// Replies with an error. A device exception fails only this request, not the connection.
   private void fail(Command command, long cookie, Throwable failure) {
     counters.failed(command);
     if (failure instanceof IOException known) {
@@ -777,12 +775,12 @@ final class Transmission {
       var text = message == null ? known.toString() : message;
       var error = NbdError.of(command, known);
       var level = counters.failureLog().level(error, System.nanoTime());
-      LOG.log(level, "{0} of export \"{1}\" fails: {2}", command, session.exportName(), text);
+      LOG.log(level, "{0} of export \"{1}\" failed: {2}", command, session.exportName(), text);
       replies.failure(cookie, error, text);
     } else {
       LOG.log(Level.ERROR, command + " of export \"" + session.exportName() + "\"", failure);
       var error = failure instanceof OutOfMemoryError ? NbdError.ENOMEM : NbdError.EIO;
-      replies.failure(cookie, error, "The server failed unexpectedly; its log says how");
+      replies.failure(cookie, error, "Internal server error; see the server's log");
     }
   }
 
@@ -791,7 +789,7 @@ final class Transmission {
     try {
       inFlight.awaitNone();
     } catch (InterruptedException e) {
-      throw new AssertionError("nobody interrupts the threads of a connection", e);
+      throw new AssertionError("connection threads are never interrupted", e);
     }
     requests.close();
     replies.close();

@@ -7,13 +7,13 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongSupplier;
 
-/// The server's one clock: looks at every connection again and again, closes those that take too
-/// long, and relieves readers that wait for a device.
+/// A timer thread that periodically checks every connection, closes those that have timed out, and
+/// hands off readers that are blocked on a device.
 ///
-/// It looks every millisecond while readers do work that may wait ([#notice]), and rarely
+/// It checks every millisecond while readers run operations that may block ([#notice]), and rarely
 /// otherwise.
 public final class Watch implements AutoCloseable {
-  /// What the watch looks at.
+  /// A connection that the watchdog checks.
   interface Watched {
     void look(long nowNanos);
   }
@@ -30,8 +30,9 @@ public final class Watch implements AutoCloseable {
   private volatile boolean resting;
   private volatile boolean closed;
 
-  /// A watch that looks at least every `rest`.
+  /// Starts the watchdog.
   ///
+  /// @param rest the maximum time between checks
   /// @param clock on the scale of [System#nanoTime]
   Watch(Duration rest, LongSupplier clock) {
     this.clock = clock;
@@ -47,7 +48,7 @@ public final class Watch implements AutoCloseable {
     all.remove(watched);
   }
 
-  /// Makes the watch look often for a while.
+  /// Switches to frequent checks for a while.
   void notice() {
     if (!noticed) {
       noticed = true;
@@ -76,12 +77,12 @@ public final class Watch implements AutoCloseable {
     }
   }
 
-  /// The watch goes on whatever happens to one connection.
+  /// A failure on one connection must not stop the watchdog.
   private static void look(Watched watched, long nowNanos) {
     try {
       watched.look(nowNanos);
     } catch (RuntimeException | Error e) {
-      LOG.log(Level.ERROR, "Watching a connection failed", e);
+      LOG.log(Level.ERROR, "Connection check failed", e);
     }
   }
 

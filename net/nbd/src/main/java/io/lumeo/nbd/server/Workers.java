@@ -4,17 +4,17 @@ import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
-/// Threads that come when there is work, and leave when there is none for a while.
+/// A thread pool that starts threads on demand and stops idle ones.
 ///
-/// The first ones are platform threads: a read from a disk holds its thread, and a virtual thread
-/// would hold one of the few carriers with it. Beyond those come virtual threads without a bound,
-/// so that requests that wait long for something else (space, say) never keep others from starting.
+/// It uses platform threads first, because a disk read would pin one of the few carriers of virtual
+/// threads. Beyond that limit it uses unbounded virtual threads, so requests that wait a long time
+/// (for space, for example) never prevent others from starting.
 public class Workers implements AutoCloseable {
   private static final long IDLE_SECONDS = 10;
 
   private final ThreadPoolExecutor platform;
 
-  /// Workers whose threads are called `name`, the first `platformThreads` of them platform threads.
+  /// Creates a pool with up to `platformThreads` platform threads named after `name`.
   Workers(String name, int platformThreads) {
     this.platform =
         new ThreadPoolExecutor(
@@ -31,11 +31,11 @@ public class Workers implements AutoCloseable {
     try {
       platform.execute(work);
     } catch (OutOfMemoryError _) {
-      startVirtual(work); // no room for one more stack, and a virtual thread needs none
+      startVirtual(work); // no memory for a native stack; a virtual thread needs none
     }
   }
 
-  /// Lets what runs finish, and ends the idle threads. What comes later runs on virtual threads.
+  /// Lets running tasks finish and stops idle threads. Later tasks run on virtual threads.
   @Override
   public void close() {
     platform.shutdown();

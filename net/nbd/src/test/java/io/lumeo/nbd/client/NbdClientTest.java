@@ -209,7 +209,7 @@ class NbdClientTest {
     server.close();
     assertThatThrownBy(() -> read(client, 0, 1))
         .isInstanceOf(StorageException.Failed.class)
-        .hasMessageContaining("connect again");
+        .hasMessageContaining("reconnect");
     assertThatThrownBy(client::flush).isInstanceOf(StorageException.Failed.class);
   }
 
@@ -222,7 +222,7 @@ class NbdClientTest {
         .hasMessageContaining("is closed");
   }
 
-  /// One that sends more than the server takes holds the line.
+  /// A sender that the server does not read from holds the send lock.
   @Test
   void aClientClosesWhileItsServerTakesNothing() throws Exception {
     var gated = new GatedDevice(new MemoryDevice(64 << 20));
@@ -252,7 +252,7 @@ class NbdClientTest {
     }
   }
 
-  /// Whatever comes of it.
+  /// Ignores the outcome.
   private static void writeTo(NbdClient to, long offset, int length) {
     assertThatThrownBy(() -> to.write(offset, MemorySegment.ofArray(new byte[length])))
         .isInstanceOf(StorageException.Failed.class);

@@ -27,7 +27,7 @@ class HandshakeTest {
           | Protocol.FLAG_SEND_CACHE
           | Protocol.FLAG_SEND_FAST_ZERO;
 
-  /// No stall is that long: only a test makes these pass.
+  /// Timeouts that expire only when a test advances the clock.
   private static final Limits A_DAY =
       Limits.DEFAULT.withHandshake(Duration.ofDays(1)).withStall(Duration.ofDays(100));
 

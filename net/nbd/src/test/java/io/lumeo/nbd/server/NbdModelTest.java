@@ -14,8 +14,8 @@ import java.util.Arrays;
 import java.util.Random;
 import java.util.concurrent.locks.LockSupport;
 
-/// The client on the server beside a plain array, whatever way each request takes: done at once, by
-/// a worker, or by a reader that is relieved.
+/// Tests the client and server against an array model on every request path: inline, on a worker,
+/// or with a reader handoff.
 class NbdModelTest {
   private static final int SIZE = 3 << 20;
   private static final int OPERATIONS = 150;
@@ -90,8 +90,7 @@ class NbdModelTest {
     return bytes;
   }
 
-  /// Sometimes does at once what it could, sometimes not, sometimes only a part of it, and now and
-  /// then takes its time.
+  /// Randomly serves, declines or partly serves non-blocking requests, and occasionally delays.
   private static final class MoodyDevice extends ForwardingDevice {
     private final Random moods;
 

@@ -17,8 +17,8 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.Executors;
 import java.util.concurrent.locks.LockSupport;
 
-/// Many threads on several connections, on a device whose every call takes about as long as the
-/// watch's patience: readers are relieved at any moment, with many requests behind the slow one.
+/// Runs many threads on several connections, on a device whose latency is close to the handoff
+/// delay. Readers are thus handed off at arbitrary points, with many requests queued.
 class NbdStressTest {
   private static final int CONNECTIONS = 3;
   private static final int THREADS = 12;
@@ -96,7 +96,7 @@ class NbdStressTest {
       super.read(offset, into);
     }
 
-    /// As a slow disk would: up to three times the patience.
+    /// Sleeps like a slow disk, for up to three times the handoff delay.
     private static void hesitate(long offset) {
       LockSupport.parkNanos(offset % 7 * Transmission.PATIENCE_NANOS / 2);
     }

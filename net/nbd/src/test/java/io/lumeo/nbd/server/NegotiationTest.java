@@ -244,7 +244,7 @@ class NegotiationTest {
     byte[] data = RawClient.contexts("disk", "base:allocation");
     data[11] = (byte) 200;
     ask(Protocol.OPT_SET_META_CONTEXT, data);
-    data[8] = (byte) 0xff; // 4 thousand million queries
+    data[8] = (byte) 0xff; // 4 billion queries
     ask(Protocol.OPT_SET_META_CONTEXT, data);
     assertThat(types()).containsExactly(Protocol.REP_ERR_INVALID, Protocol.REP_ERR_INVALID);
   }

@@ -166,7 +166,7 @@ class NoMemoryTest {
     fixture.await(statistics -> statistics.connections() == 0);
   }
 
-  /// One that was turned away would otherwise have taken the place of a large buffer for good.
+  /// A rejected connection would otherwise leak the budget of a large buffer.
   @Test
   void connectionsThatFoundNoMemoryTakeNoneFromLaterOnes() throws IOException {
     memory.isOut = true;

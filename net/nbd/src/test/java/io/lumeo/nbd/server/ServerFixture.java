@@ -74,19 +74,19 @@ public final class ServerFixture implements AutoCloseable {
     return RawClient.structured(address(), "disk");
   }
 
-  /// Waits until the server counts what a test expects; a connection's last deeds are counted after
-  /// the client sees its end.
+  /// Waits for the expected statistics. The server updates them after the client sees the
+  /// connection end.
   public void await(Predicate<Statistics> expected) {
     long deadline = System.nanoTime() + Timeouts.HANG.toNanos();
     while (!expected.test(server.statistics())) {
       if (System.nanoTime() - deadline > 0) {
         throw new AssertionError("waited in vain: " + server.statistics());
       }
-      LockSupport.parkNanos(LOOK_AGAIN_NANOS); // spinning would take the server's processor
+      LockSupport.parkNanos(LOOK_AGAIN_NANOS); // spinning would starve the server
     }
   }
 
-  /// Puts the server's clock forward, and waits until it has judged every connection by that.
+  /// Advances the server's clock, and waits until it has checked every connection.
   void pass(Duration time) {
     aheadNanos.addAndGet(time.toNanos());
     long before = rounds.get();
