@@ -10,7 +10,7 @@
     <relativePath>../..</relativePath>
   </parent>
   <artifactId>copies</artifactId>
-  <description>Carries snapshots from one storage system to another: of what is there already, only what differs.</description>
+  <description>Incremental snapshot replication between systems, and backups to S3.</description>
   <properties>
     <tempdir.factory>io.lumeo.testing.InMemory</tempdir.factory>
     <coverage.minimum>0.85</coverage.minimum>

@@ -8,10 +8,10 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 
-/// Compares existing copies with their source snapshots in full, which also finds damage on the
-/// disks. A copy that differs is tagged as diverged; one that is equal loses that tag.
+/// Compares replicated snapshots with their sources in full, which also detects disk corruption. A
+/// copy that differs is tagged as diverged; one that matches loses that tag.
 ///
-/// Safe for use by several threads, for different volumes.
+/// Thread-safe for different volumes.
 public record CopyComparer(
     StorageSystem source, StorageSystem target, SnapshotCopier.Applier applier) {
 

@@ -7,10 +7,10 @@ import java.util.Optional;
 /// A preview of copying one snapshot.
 ///
 /// @param snapshot the source snapshot
-/// @param there its copy, if there is one already: it is only verified then
+/// @param there an existing copy, which is then only verified
 /// @param begun an interrupted copy to resume
 /// @param base an earlier copy to start from, with its source snapshot
-/// @param delta what to transfer; empty if the copy exists
+/// @param delta the ranges to transfer; empty if the copy exists
 public record CopyProposal(
     Volume snapshot,
     Optional<Volume> there,

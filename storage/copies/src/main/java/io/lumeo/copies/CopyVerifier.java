@@ -22,7 +22,7 @@ import java.util.stream.Stream;
 
 /// Compares copies with their source snapshots by checksums that each system computes itself.
 ///
-/// A range is skipped only if block mappings prove it equal: it is a hole on both sides, or both
+/// A range is skipped only if block mappings show it equal: it is a hole on both sides, or both
 /// sides still share it with a pair that is known to be equal. A copy may be larger than its
 /// source, as some systems round sizes up; the excess must read as zeroes.
 record CopyVerifier(StorageSystem source, StorageSystem target, Progress progress) {
@@ -76,7 +76,7 @@ record CopyVerifier(StorageSystem source, StorageSystem target, Progress progres
     try {
       return target.delta(copy.uuid(), base.map(it -> it.copy().uuid()).orElse(null));
     } catch (StorageFailure.Refused _) {
-      // LVM refuses while its metadata is nearly full. Reading everything gives the same proof.
+      // LVM refuses while its metadata is nearly full. Reading everything gives the same result.
       return new Delta(List.of(new Extent(0, copy.sizeBytes())), List.of());
     }
   }
@@ -111,7 +111,7 @@ record CopyVerifier(StorageSystem source, StorageSystem target, Progress progres
         : Optional.of(fingerprint(pair, unmodified));
   }
 
-  /// Unmodified ranges can only shrink, so their total stands for them.
+  /// Unmodified ranges can only shrink, so their total length identifies them.
   private String fingerprint(CopyPair pair, List<Extent> unmodified) throws StorageFailure {
     var copy = pair.copy();
     var digest = Sha256.newDigest();
@@ -163,7 +163,7 @@ record CopyVerifier(StorageSystem source, StorageSystem target, Progress progres
   private void checkNotCancelled(Volume copy) throws StorageFailure.Cancelled {
     if (progress.isCancelled()) {
       throw new StorageFailure.Cancelled(
-          "the comparison of %s with its source was stopped and has no result; run the command again"
+          "the comparison of %s with its source was cancelled; run the command again"
               .formatted(copy.name()));
     }
   }

@@ -17,6 +17,8 @@ import java.util.TreeSet;
 public record SectorSizes(int contentBytes, int targetBytes) {
 
   /// The sizes for copying a volume or snapshot into the pool with this uuid.
+  ///
+  /// @throws StorageFailure if either system cannot be queried
   public static SectorSizes of(
       StorageSystem source, Volume volume, StorageSystem target, String pool)
       throws StorageFailure {
@@ -24,12 +26,14 @@ public record SectorSizes(int contentBytes, int targetBytes) {
   }
 
   /// The sector size that a volume's content was written for, in bytes.
+  ///
+  /// @throws StorageFailure if the system cannot be queried
   public static int ofContent(StorageSystem system, Volume volume) throws StorageFailure {
     var recorded = OwnTags.sectorSizeIn(volume.tags());
     return recorded.isPresent() ? recorded.get() : system.sectorBytes(volume.pool());
   }
 
-  /// The tags of the copy: these, and the content's sector size if the target has another.
+  /// Returns `tags`, plus a sector size tag if the two sizes differ.
   public SortedSet<String> addTo(Collection<String> tags) {
     var all = new TreeSet<>(tags);
     if (contentBytes != targetBytes) {

@@ -36,7 +36,7 @@ import java.util.stream.Stream;
 /// The last copied snapshot is held on the source until the next copy is complete; without it the
 /// whole volume would be sent again.
 ///
-/// Safe for use by several threads, for different volumes.
+/// Thread-safe for different volumes.
 public final class SnapshotCopier {
   private final StorageSystem source;
   private final StorageSystem target;
@@ -45,37 +45,46 @@ public final class SnapshotCopier {
   /// Plans and applies a change on either system.
   @FunctionalInterface
   public interface Applier {
+    /// Plans and applies the change.
+    ///
+    /// @throws StorageFailure if the change is rejected or fails
     Outcome apply(StorageSystem system, Change change) throws StorageFailure;
 
-    /// The same, but fails if the system took the change back.
+    /// Like [#apply], but treats a rollback as a failure.
+    ///
+    /// @throws StorageFailure if the change is rejected, fails or is rolled back
     default Outcome complete(StorageSystem system, Change change) throws StorageFailure {
       var outcome = apply(system, change);
       if (outcome.result() == Outcome.Result.UNDONE) {
         throw new CommandFailed(
-            "%s could not %s and took back what it had begun; copy again"
+            "%s could not %s and rolled the change back; retry the copy"
                 .formatted(system.name(), change.kind().replace('-', ' ')));
       }
       return outcome;
     }
   }
 
-  /// @param source where the snapshots are taken
-  /// @param target where their copies are to be
+  /// @param source the system that has the snapshots
+  /// @param target the system that receives the copies
   public SnapshotCopier(StorageSystem source, StorageSystem target, Applier applier) {
     this.applier = applier;
     this.source = source;
     this.target = target;
   }
 
-  /// Previews a copy. Nothing is changed.
+  /// Previews a copy without changing anything.
   ///
-  /// @param snapshot its uuid
-  /// @param pool the uuid of the pool that is to hold its copy
+  /// @param snapshot the snapshot's UUID
+  /// @param pool the UUID of the target pool
+  /// @throws NotFound if the snapshot does not exist
+  /// @throws Refused if it is not a complete, read-only snapshot
   public CopyProposal propose(String snapshot, String pool) throws StorageFailure {
     return propose(snapshot, pool, source.outline(), target.outline());
   }
 
-  /// The same, with all the checks of [#copy]. Nothing is changed.
+  /// Like [#propose], with all the checks of [#copy].
+  ///
+  /// @throws StorageFailure if the copy would be rejected or would not fit
   public CopyProposal rehearse(CopyRequest request) throws StorageFailure {
     var there = target.outline();
     var proposal = propose(request.snapshot(), request.pool(), source.outline(), there);
@@ -120,17 +129,20 @@ public final class SnapshotCopier {
         delta(snapshot, base.map(CopyPair::snapshot), pool));
   }
 
-  /// Refuses what could change while it is copied.
+  /// Checks that the source cannot change while it is copied.
+  ///
+  /// @throws Refused if it is not a complete, read-only snapshot
   public static void checkUnchanging(Inventory here, Volume snapshot) throws Refused {
     IncompleteCopies.check(snapshot);
     if (!snapshot.isSnapshot()) {
       throw new Refused(
-          "%s is no snapshot, and would change while it is copied; take one of it"
+          "%s is not a snapshot and could change during the copy; take a snapshot first"
               .formatted(here.nameOf(snapshot)));
     }
     if (!snapshot.readOnly()) {
       throw new Refused(
-          "%s can be written to, and then its copy is one of something else; make it read-only first, or take one that is"
+          ("%s is writable, so its copy could diverge; make it read-only first, or take a"
+              + " read-only snapshot")
               .formatted(here.nameOf(snapshot)));
     }
   }
@@ -180,11 +192,11 @@ public final class SnapshotCopier {
 
   private static NotFound gone(StorageSystem system, String uuid) {
     return new NotFound(
-        "there is no %s on %s any more; look again"
+        "%s no longer exists on %s"
             .formatted(Words.printable(uuid), system.name()));
   }
 
-  /// The snapshot with this uuid, or one that is the same as that of another system.
+  /// The snapshot with this UUID, or one that is tagged as having the same content.
   private static Optional<Volume> withContentOf(String uuid, Inventory here) {
     return here.volume(uuid)
         .or(() ->
@@ -193,7 +205,7 @@ public final class SnapshotCopier {
                 .findFirst());
   }
 
-  /// The snapshots of the same volume that both systems have, as far as their tags say.
+  /// The snapshots of the same volume that both systems have, according to their tags.
   private static Stream<CopyPair> pairs(
       Volume snapshot, String pool, Inventory here, Inventory there) {
     return Stream.concat(
@@ -202,7 +214,7 @@ public final class SnapshotCopier {
         .filter(pair -> !pair.isDiverged() && pair.canBeBaseOf(snapshot));
   }
 
-  /// What both sides keep of the moment at which the volume moved away from that pool.
+  /// The snapshot pairs left by a migration of the volume out of that pool.
   private static Stream<CopyPair> moved(
       Volume snapshot, String pool, Inventory here, Inventory there) {
     return here.snapshotsOf(originOf(snapshot)).stream()
@@ -222,18 +234,18 @@ public final class SnapshotCopier {
         Comparator.comparing(base -> Duration.between(takenAt(base.snapshot()), takenAt).abs()));
   }
 
-  /// When a snapshot was taken; of a copy, when its original was.
+  /// The creation time of a snapshot; for a copy, that of its source.
   public static Instant takenAt(Volume snapshot) {
     var createdAt = snapshot.createdAt();
     return OwnTags.createdIn(snapshot.tags()).orElse(createdAt == null ? Instant.EPOCH : createdAt);
   }
 
-  /// Copies a snapshot, or as much of it as is not there yet. On return, the whole copy equals the
+  /// Copies a snapshot, resuming an earlier attempt if possible. On return, the copy equals the
   /// snapshot.
   ///
-  /// @throws StorageFailure.OutOfSpace before starting, if it would not fit. Space that others use
-  ///   meanwhile is noticed before the pool is full
-  /// @throws StorageFailure.Cancelled if it was stopped; the next attempt goes on from there
+  /// @throws StorageFailure.OutOfSpace if it would not fit; checked before starting and again
+  ///     before each batch
+  /// @throws StorageFailure.Cancelled if it is cancelled; the next attempt resumes it
   /// @throws StorageFailure.CommandFailed if the new copy differs from the snapshot; it is deleted
   public Copied copy(CopyRequest request, Progress progress) throws StorageFailure {
     var operation = new Operation(request, progress);
@@ -283,7 +295,7 @@ public final class SnapshotCopier {
               source,
               new CopyPair(
                   /* snapshot= */ pair.copy(),
-                  /* copy= */ pair.snapshot())); // a copy on its way back
+                  /* copy= */ pair.snapshot())); // a reverse copy
         }
         return Optional.empty();
       }
@@ -364,8 +376,8 @@ public final class SnapshotCopier {
       return Optional.empty();
     }
 
-    /// Checks a pair in the direction in which it was copied. On the way back, it is the source
-    /// whose size may have been rounded up.
+    /// Checks a pair in the direction in which it was copied. In a reverse copy, the source's size
+    /// may be the one that was rounded up.
     private boolean stillMatches(CopyPair pair) throws StorageFailure {
       return isCopyOf(pair.copy(), pair.snapshot().uuid())
           ? verifier.stillMatches(pair)
@@ -413,7 +425,7 @@ public final class SnapshotCopier {
         .dataPool(pool)
         .map(found -> new TargetSpace(target, found))
         .orElseThrow(() ->
-            new NotFound("%s has no pool %s any more; look again".formatted(there.system(), pool)));
+            new NotFound("%s no longer has pool %s".formatted(there.system(), pool)));
   }
 
   private String begin(Change.BeginCopy change) throws StorageFailure {
@@ -437,7 +449,7 @@ public final class SnapshotCopier {
         tags);
   }
 
-  /// What begins as an earlier copy is as large as that.
+  /// A clone of the base has the base's size, which may be too small.
   private void makeLargeEnough(String copy, CopyProposal proposal) throws StorageFailure {
     long now =
         proposal

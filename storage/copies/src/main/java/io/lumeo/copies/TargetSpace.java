@@ -13,21 +13,25 @@ import java.util.Map;
 import java.util.Objects;
 
 /// Checks free space in the target pool before writing, since a full pool stops every volume in it
-/// and others write there too.
+/// and other clients write there too.
 ///
-/// @param system that has the pool
-/// @param pool as it was when the copy was planned
+/// @param system the target system
+/// @param pool the pool's state when the copy was planned
 public record TargetSpace(StorageSystem system, Pool pool) {
 
-  /// Checks the extents against the free space at planning time. As an outline's figures may be
-  /// some seconds old, only an inventory refuses.
+  /// Checks the extents against the free space at planning time. Those figures may be seconds old,
+  /// so a shortage is confirmed with a fresh inventory.
+  ///
+  /// @throws OutOfSpace if the extents do not fit
   public void check(List<Extent> parts) throws StorageFailure {
     if (needed(parts) > pool.data().freeBytes()) {
       check(parts, system.inventory().pool(pool.uuid()).orElse(pool).data());
     }
   }
 
-  /// Checks them against the free space now.
+  /// Checks the extents against the current free space.
+  ///
+  /// @throws OutOfSpace if they do not fit
   public void checkNow(List<Extent> parts) throws StorageFailure {
     var now =
         system.usage().stream()
@@ -38,7 +42,7 @@ public record TargetSpace(StorageSystem system, Pool pool) {
     check(parts, now.orElse(pool.data()));
   }
 
-  /// In bytes. A copy is made without options.
+  /// Assumes default volume options, with which copies are created.
   private long needed(List<Extent> parts) {
     return Extent.coveredBytes(parts, pool.unitBytes()) * pool.traits().replicasOfNew(Map.of());
   }
@@ -48,7 +52,7 @@ public record TargetSpace(StorageSystem system, Pool pool) {
     long missing = needed - data.freeBytes();
     if (missing > 0) {
       throw new OutOfSpace(
-          "the copy takes up to %s more, and %s on %s has %s free; %s more is needed"
+          "the copy needs up to %s, but %s on %s has only %s free; %s more is needed"
               .formatted(
                   Words.bytes(needed),
                   pool.name(),

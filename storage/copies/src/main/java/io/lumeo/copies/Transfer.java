@@ -19,8 +19,8 @@ import java.util.concurrent.Future;
 /// Transfers a delta to a copy in batches. After an interruption, checksums show which batches have
 /// arrived. [CopyVerifier] checks the result.
 ///
-/// @param snapshot the uuid of what is read from `source`
-/// @param copy the uuid of what is written to on `target`
+/// @param snapshot the UUID of the snapshot on `source`
+/// @param copy the UUID of the copy on `target`
 /// @param room checks free space
 record Transfer(
     StorageSystem source,
@@ -32,12 +32,12 @@ record Transfer(
   /// The largest batch: the unit of verification and retransmission.
   static final long BATCH_BYTES = 1L << 30;
 
-  /// The most extents per batch, which a host maps as one temporary device.
+  /// The maximum number of extents per batch, which a host maps as one temporary device.
   static final int BATCH_EXTENTS = 2048;
 
-  /// Transfers what is missing and reports progress.
+  /// Transfers the missing batches and reports progress.
   ///
-  /// @param resumes whether some of it may have arrived before
+  /// @param resumes whether an earlier attempt may have transferred some batches
   /// @return bytes transferred
   long transfer(Delta delta, boolean resumes) throws StorageFailure {
     for (var batch : batches(delta.emptied())) {
@@ -65,7 +65,7 @@ record Transfer(
     return carried;
   }
 
-  /// While one piece is written, the next one is read.
+  /// Reads the next buffer while the current one is written.
   private void transfer(VolumeParts from, VolumeParts to, long before, long total)
       throws StorageFailure {
 
@@ -75,7 +75,8 @@ record Transfer(
         progress.report("copy", before + at, total);
         if (progress.isCancelled()) {
           throw new Cancelled(
-              "copying was stopped after %s of %s; the next attempt goes on from there, and carries again what is no whole %s yet"
+              ("the copy was cancelled after %s of %s; the next attempt resumes from the"
+                  + " last complete batch of up to %s")
                   .formatted(
                       Words.bytes(before + at), Words.bytes(total), Words.bytes(BATCH_BYTES)));
         }
@@ -105,7 +106,7 @@ record Transfer(
       throw new IllegalStateException(e.getCause());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new Cancelled("copying was interrupted; the next attempt goes on from there");
+      throw new Cancelled("the copy was interrupted; the next attempt resumes it");
     }
   }
 

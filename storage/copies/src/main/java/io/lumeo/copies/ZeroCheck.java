@@ -13,9 +13,10 @@ import java.util.List;
 public final class ZeroCheck {
   private ZeroCheck() {}
 
-  /// Whether these ranges of a volume hold only zeroes.
+  /// Whether these ranges of a volume contain only zeroes.
   ///
-  /// @param ranges in ascending order, of whole sectors
+  /// @param ranges sector-aligned and in ascending order
+  /// @throws StorageFailure if the volume cannot be read
   public static boolean readsAsZeroes(StorageSystem system, String volume, List<Extent> ranges)
       throws StorageFailure {
     for (var batch : Transfer.batches(ranges)) {

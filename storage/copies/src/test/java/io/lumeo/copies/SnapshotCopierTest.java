@@ -33,7 +33,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// Snapshots of one system in memory are carried to another.
+/// Tests copying snapshots between two in-memory systems.
 class SnapshotCopierTest {
   private static final long KIB = 1 << 10;
   private static final long MIB = 1 << 20;
@@ -111,7 +111,7 @@ class SnapshotCopierTest {
     assertThat(copy(tuesday).unchanged()).isTrue();
   }
 
-  /// Somebody copies an older one by hand: the next still goes on from the newest.
+  /// After a manual copy of an older snapshot, the next copy still uses the newest as its base.
   @Test
   void anOlderOneThatIsCopiedLaterTakesNothingFromTheNewest() throws StorageFailure {
     var monday = snapshot("monday");
@@ -142,7 +142,7 @@ class SnapshotCopierTest {
         };
     assertThatThrownBy(() -> copier.copy(request(tuesday), stopped))
         .isInstanceOf(Cancelled.class)
-        .hasMessageContaining("goes on from there");
+        .hasMessageContaining("the next attempt resumes");
     assertThat(held()).containsExactlyInAnyOrder("monday", "tuesday");
     var copied = copy(tuesday);
     assertThat(copied.base()).contains("monday");
@@ -150,7 +150,7 @@ class SnapshotCopierTest {
     assertThat(there.contents().volumes()).hasSize(2);
   }
 
-  /// The snapshot that was on its way, and the one that it was told from, are deleted meanwhile.
+  /// The snapshot being copied and its base are deleted during the interruption.
   @Test
   void whatCanNeverBecomeWholeIsRemoved() throws StorageFailure {
     var tuesday = snapshot("tuesday");
@@ -173,7 +173,7 @@ class SnapshotCopierTest {
     assertThat(held()).isEmpty();
   }
 
-  /// It fitted when it was begun; a pool that is full stops all that is in it.
+  /// The copy fit when it started, but a full pool would stop all of its volumes.
   @Test
   void whatOthersHaveFilledMeanwhileIsNotFilledToTheBrim() throws StorageFailure {
     here.overwrite(home, new Extent(0, 8 * MIB));
@@ -197,8 +197,7 @@ class SnapshotCopierTest {
     assertThat(here.holdsSame(large.uuid(), there, copy(large).volume())).isTrue();
   }
 
-  /// What is written to it after it was copied is in no copy, and what is told from it leaves that
-  /// out too.
+  /// Later writes would be missing from its copy and from every delta based on it.
   @Test
   void aSnapshotThatCanBeWrittenToIsNotCopied() throws StorageFailure {
     change(here, new Change.CreateSnapshot(home, "own", null, false, false, new TreeSet<>()));
@@ -410,7 +409,7 @@ class SnapshotCopierTest {
     return system.apply(system.plan(change), Progress.none());
   }
 
-  /// Somebody chose a name that is taken.
+  /// The requested name is taken.
   @Test
   void whatIsRefusedIsNotHeld() throws StorageFailure {
     var monday = snapshot("monday");
@@ -428,11 +427,11 @@ class SnapshotCopierTest {
     var pool = there.contents().pool("pool").orElseThrow().uuid();
     assertThatThrownBy(() -> copier.propose(home, pool))
         .isInstanceOf(Refused.class)
-        .hasMessageContaining("take one of it");
+        .hasMessageContaining("take a snapshot first");
     assertThatThrownBy(() -> copier.propose("gone", pool)).isInstanceOf(NotFound.class);
   }
 
-  /// Whatever either side does wrong: what counts as a copy is one.
+  /// A copy that is marked complete is correct, whichever side fails.
   @SeededTest(seeds = 3, nightly = 10)
   void aCopyIsWholeWhateverGoesWrong(Random random) throws StorageFailure {
     for (int day = 0; day < 6; day++) {
@@ -465,7 +464,7 @@ class SnapshotCopierTest {
         copy(snapshot);
         isThere = true;
       } catch (StorageFailure failure) {
-        isThere = random.nextInt(4) == 0; // or nobody tries again
+        isThere = random.nextInt(4) == 0; // or the copy is not retried
       }
     }
     here.reliable();

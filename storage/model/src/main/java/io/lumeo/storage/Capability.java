@@ -20,20 +20,20 @@ public enum Capability {
   CLONE,
   /// Blocks that a file system has freed return to the pool.
   TRIM,
-  /// What is removed is kept for a while.
+  /// Deleted volumes are retained for a time.
   TRASH,
-  /// The volume can be made smaller.
+  /// The volume can shrink.
   SHRINK,
-  /// What a volume takes of its pool can be limited.
+  /// A volume's use of pool space can be limited.
   QUOTA,
-  /// A new volume of the pool can read a file or device where it has not been written.
+  /// A new volume can read its unwritten ranges from a file or device.
   EXTERNAL_ORIGIN,
-  /// The system can extend the pool itself, by its own rules.
+  /// The system can extend the pool automatically.
   EXTENDS_ITSELF,
-  /// The system can say what the volume costs and what would change that.
+  /// The system can break down the volume's space usage and predict the effect of operations.
   EXPLAIN,
-  /// The pool lies on several nodes, which can be listed and administered.
+  /// The pool spans several nodes, which can be listed and administered.
   NODES,
-  /// Volumes of all pools of the system that have this can be snapshotted at one instant.
+  /// Volumes in all pools of the system with this capability can be snapshotted atomically.
   SNAPSHOTS_AT_ONCE
 }

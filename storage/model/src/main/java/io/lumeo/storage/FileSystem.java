@@ -5,13 +5,12 @@ import org.jspecify.annotations.Nullable;
 /// A file system or other signature found on a volume. An encrypted volume's content is known while
 /// it is unlocked.
 ///
-/// @param type as `blkid` names it: `ext4`, `xfs`, `swap`, `LVM2_member`; [#ENCRYPTED] of a volume
-///   that is locked, or on which nothing is yet
-/// @param uuid its own, not the volume's; null when it has none
-/// @param mountPoint where it is mounted in the host's own namespace, or null
-/// @param usage what the file system says of itself; null unless it is mounted
-/// @param unlockedDevice through which device it is read and written when its volume is encrypted
-///   and unlocked; null when it lies on the volume itself
+/// @param type the `blkid` type: `ext4`, `xfs`, `swap`, `LVM2_member`; [#ENCRYPTED] for an
+///     encrypted volume that is locked or still empty
+/// @param uuid the file system's UUID, not the volume's; null if it has none
+/// @param mountPoint its mount point in the host's namespace, or null
+/// @param usage as reported by the file system; null unless it is mounted
+/// @param unlockedDevice the dm-crypt device of an unlocked volume; otherwise null
 public record FileSystem(
     String type,
     @Nullable String uuid,
@@ -19,10 +18,10 @@ public record FileSystem(
     @Nullable Usage usage,
     @Nullable String unlockedDevice) {
 
-  /// What `blkid` calls a volume that LUKS encrypts.
+  /// The `blkid` type of a LUKS volume.
   public static final String ENCRYPTED = "crypto_LUKS";
 
-  /// One that lies on the volume itself.
+  /// A file system directly on the volume.
   public FileSystem(
       String type, @Nullable String uuid, @Nullable String mountPoint, @Nullable Usage usage) {
     this(type, uuid, mountPoint, usage, null);
@@ -33,7 +32,7 @@ public record FileSystem(
     return type.equals(ENCRYPTED) || unlockedDevice != null;
   }
 
-  /// Whether nobody can see what is on its volume before that is unlocked.
+  /// Whether the volume is encrypted and locked, so that its content is unknown.
   public boolean isLocked() {
     return type.equals(ENCRYPTED) && unlockedDevice == null;
   }

@@ -33,10 +33,15 @@ public abstract class ForwardingSystem implements StorageSystem {
   /// A call that is forwarded.
   @FunctionalInterface
   public interface Operation<T> {
+    /// Performs the call on `system`.
+    ///
+    /// @throws StorageFailure if the call fails
     T on(StorageSystem system) throws StorageFailure;
   }
 
   /// Passes a call on to the delegate. A subclass may choose another system for each call.
+  ///
+  /// @throws StorageFailure if the call fails
   protected <T> T forward(Operation<T> operation) throws StorageFailure {
     return operation.on(system);
   }

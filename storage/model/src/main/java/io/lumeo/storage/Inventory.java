@@ -39,14 +39,14 @@ public record Inventory(
   }
 
   /// The warning of an inventory that [is stale][#isStale].
-  public static final String STALE = "the system could not confirm its answer, which may be old";
+  public static final String STALE = "the system could not confirm its current state, so this data may be old";
 
   /// A physical device under a pool.
   ///
   /// @param pool the uuid of the pool it belongs to, or empty when it is free
   public record Device(String uuid, String path, String pool, Usage usage, boolean missing) {}
 
-  /// The same with the usage and health of a later poll, as far as that has them.
+  /// A copy updated with the usage and health values that a later poll provides.
   public Inventory withUsage(List<UsageSample> usage) {
     var samples = new HashMap<String, UsageSample>();
     usage.forEach(sample -> samples.put(sample.uuid(), sample));
@@ -73,7 +73,7 @@ public record Inventory(
     return sample == null ? volume : volume.withUsage(sample.data(), sample.health());
   }
 
-  /// The same with this volume in the place of the one that has its uuid.
+  /// A copy in which `changed` replaces the volume with the same UUID.
   public Inventory withVolume(Volume changed) {
     var all = volumes.stream().map(it -> it.uuid().equals(changed.uuid()) ? changed : it).toList();
     return Records.with(this, "volumes", all);
@@ -81,7 +81,7 @@ public record Inventory(
 
   /// The pool with this uuid, or this name.
   public Optional<Pool> pool(String nameOrUuid) {
-    for (var pool : pools) { // no stream: this is asked for each of thousands of volumes
+    for (var pool : pools) { // no stream: this is called for each of thousands of volumes
       if (pool.uuid().equals(nameOrUuid) || pool.name().equals(nameOrUuid)) {
         return Optional.of(pool);
       }
@@ -89,19 +89,18 @@ public record Inventory(
     return Optional.empty();
   }
 
-  /// The pool whose space the new volumes of that one take: mostly itself.
+  /// The pool that stores the data of that pool's new volumes; usually the pool itself.
   public Optional<Pool> dataPool(String nameOrUuid) {
     return pool(nameOrUuid)
         .flatMap(pool -> pool(Objects.requireNonNullElse(pool.traits().dataPool(), pool.uuid())));
   }
 
-  /// The volumes and snapshots that take the space of a pool, wherever they have their names.
+  /// The volumes and snapshots whose data is stored in a pool, even if they belong to another.
   public List<Volume> drawingFrom(Pool pool) {
     return volumes.stream().filter(volume -> volume.dataPool().equals(pool.uuid())).toList();
   }
 
-  /// The volume with this uuid, or this `pool/name`: the name of its pool, or of the pool that one
-  /// draws from.
+  /// The volume with this UUID or `pool/name`, where `pool` is its pool or that pool's parent.
   public Optional<Volume> volume(String nameOrUuid) {
     return volumes.stream()
         .filter(volume -> volume.uuid().equals(nameOrUuid) || hasName(volume, nameOrUuid))
@@ -143,18 +142,18 @@ public record Inventory(
     return isUnique ? nameOf(volume) : new NameResolver(this).pathWithPool(volume);
   }
 
-  /// As people name a pool: `vg0/thin`, or `images`.
+  /// The display name of a pool: `vg0/thin`, or `images`.
   public String nameOf(Pool pool) {
     var outer = outermost(pool);
     return outer.uuid().equals(pool.uuid()) ? pool.name() : outer.name() + "/" + pool.name();
   }
 
-  /// The name of the pool or volume of that uuid.
+  /// The name of the pool or volume with this UUID.
   public Optional<String> nameOf(String uuid) {
     return pool(uuid).map(this::nameOf).or(() -> volume(uuid).map(this::nameOf));
   }
 
-  /// How snapshots are named in the pool of that uuid.
+  /// The snapshot naming rules of the pool with this UUID.
   public SnapshotNames snapshotNames(String pool) {
     return pool(pool).map(one -> one.traits().snapshotNames()).orElse(SnapshotNames.PLAIN);
   }
@@ -180,12 +179,12 @@ public record Inventory(
     return pool.parent() == null ? pool : pool(pool.parent()).orElse(pool);
   }
 
-  /// The pools that are no part of another.
+  /// The pools that are not part of another pool.
   public List<Pool> outermostPools() {
     return pools.stream().filter(pool -> pool.parent() == null && !pool.repeatsAnother()).toList();
   }
 
-  /// The usable space of all pools, in which what they share counts once.
+  /// The usable space of all pools, counting shared space once.
   public Usage space() {
     long used = 0;
     long ownFree = 0;
@@ -201,7 +200,7 @@ public record Inventory(
     return new Usage(used + ownFree + sharedFree, used);
   }
 
-  /// The snapshots of a volume, as far as the system still knows.
+  /// The snapshots whose recorded origin is this volume.
   public List<Volume> snapshotsOf(String uuid) {
     return volumes.stream()
         .filter(volume -> volume.isSnapshot() && uuid.equals(volume.origin()))

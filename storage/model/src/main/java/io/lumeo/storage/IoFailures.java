@@ -17,9 +17,9 @@ import java.io.InterruptedIOException;
 public final class IoFailures {
   private IoFailures() {}
 
-  /// The failure of a system that an exception of the engine is.
+  /// Converts an engine exception.
   ///
-  /// @param what could not be done: `take snapshot 'day'`
+  /// @param what the action that failed: `take snapshot 'day'`
   public static StorageFailure of(String what, IOException failure) {
     var text = "could not %s: %s".formatted(what, ProblemSource.problemOf(failure).detail());
     return switch (failure) {

@@ -2,8 +2,9 @@ package io.lumeo.storage;
 
 /// The striping and mirroring with which a pool or volume grows.
 ///
-/// @param stripes devices written in parallel, so it grows by at least so many units
-/// @param copies how often each byte is stored
+/// @param stripes the number of devices written in parallel, and so the minimum number of units per
+///     extension
+/// @param copies the number of copies of each byte
 public record Layout(int stripes, int copies) {
   /// Linear, with a single copy.
   public static final Layout PLAIN = new Layout(1, 1);

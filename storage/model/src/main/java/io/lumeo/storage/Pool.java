@@ -9,18 +9,17 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param uuid its permanent identity; names may change
 /// @param traits its fixed properties, as its driver declares them
-/// @param parent the uuid of the pool that it draws from itself (a thin pool's volume group), or
-///   null
-/// @param data use of its data space; of a volume group, what is allocated
-/// @param metadata use of its metadata space, or null where there is none
-/// @param unitBytes the unit that space is given out in: an extent, a chunk, a data block
-/// @param sequence grows with every change of the pool's metadata; a plan holds only for the one it
-///   was made at
-/// @param selfExtension what the system does by itself when the pool fills, or null when nothing
-/// @param layout how its data lie in its group
+/// @param parent the UUID of the pool that provides its space (a thin pool's volume group), or null
+/// @param data data usage; for a volume group, the allocated space
+/// @param metadata metadata usage, or null if it has no metadata space
+/// @param unitBytes the allocation unit: an extent, a chunk or a data block
+/// @param sequence increases with every metadata change; a plan is valid only for the sequence at
+///     which it was created
+/// @param selfExtension the system's own auto-extend rule, or null
+/// @param layout the layout of its data in its volume group
 /// @param options how a thin pool treats discards and writes; null for a volume group
-/// @param usable the space in bytes of client data, where `data` counts replicas and reserves; else
-///   null
+/// @param usable the space in bytes of client data if `data` includes replicas and reserves;
+///     otherwise null
 public record Pool(
     String uuid,
     String name,
@@ -70,22 +69,21 @@ public record Pool(
         null);
   }
 
-  /// A pool's autoextend rule.
+  /// A pool's auto-extend rule.
   ///
-  /// @param thresholdPercent the fill at which the system extends, 50 to 99
-  /// @param stepPercent by how much of its size
-  /// @param watched whether the system is really watching: without it nothing happens
-  /// @param maximumBytes where it stops, or null when it does not
+  /// @param thresholdPercent the usage that triggers an extension, 50 to 99
+  /// @param stepPercent the increment, relative to the pool's size
+  /// @param watched whether the system monitors the pool; otherwise the rule has no effect
+  /// @param maximumBytes the size limit, or null
   public record SelfExtension(
       int thresholdPercent, int stepPercent, boolean watched, @Nullable Long maximumBytes) {}
 
-  /// The settings of a thin pool. One that its system does not have is null; see
+  /// The settings of a thin pool; null where its system lacks one. See
   /// [io.lumeo.storage.plan.Change.SetPoolOptions] for their meaning.
   ///
   /// @param discards `ignore`, `nopassdown` or `passdown`
-  /// @param zeroNewBlocks whether a block is zeroed before a volume gets it
-  /// @param errorIfNoSpace whether a write that finds the pool full fails at once, and does not
-  ///   wait
+  /// @param zeroNewBlocks whether a block is zeroed when it is provisioned
+  /// @param errorIfNoSpace whether a write to a full pool fails immediately instead of waiting
   public record Options(
       String discards,
       boolean zeroNewBlocks,
@@ -113,8 +111,7 @@ public record Pool(
     return traits.thin();
   }
 
-  /// Whether it only repeats the figures of another pool. Then it is that one which fills, is
-  /// warned of and extended.
+  /// Whether it only reports another pool's usage. Alerts and extensions then apply to that pool.
   public boolean repeatsAnother() {
     return traits.sharing() == PoolTraits.Sharing.ALL_SPACE;
   }

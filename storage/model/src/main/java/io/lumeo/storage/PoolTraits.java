@@ -8,19 +8,19 @@ import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/// The fixed properties of a pool, declared by its driver. Code above the drivers asks for these
-/// and for [capabilities][Capability], so a new kind of pool needs no change there.
+/// The fixed properties of a pool, declared by its driver. Code above the drivers depends only on
+/// these and on [capabilities][Capability], so a new kind of pool needs no change there.
 ///
-/// @param term what the system calls such a pool, for display only: `volume group`
-/// @param thin whether volumes take space when they are written, so that the pool can be
-///   over-provisioned and fill up by itself; otherwise they take all of it when they are created
-/// @param foreignVolumes whether other tools create volumes here too
-/// @param metadataLimitBytes the largest size of its metadata, or null if there is no known limit
+/// @param term the system's term for such a pool, for display only: `volume group`
+/// @param thin whether space is allocated on write, so that the pool can be over-provisioned and
+///     fill up; otherwise it is allocated when a volume is created
+/// @param foreignVolumes whether other tools also create volumes here
+/// @param metadataLimitBytes the maximum metadata size, or null if there is no known limit
 /// @param hiddenMetadataReserve whether its metadata can run out while some still shows as free
-/// @param snapshotLimits null if the system takes snapshots however full the pool is
-/// @param volumeOptions what its new volumes take besides a name and a size
-/// @param dataPool the uuid of the pool whose space its new volumes take; null if they take its own
-/// @param sharing what it has in common with other pools of its system, apart from a parent
+/// @param snapshotLimits null if snapshots are allowed regardless of usage
+/// @param volumeOptions the options of new volumes, apart from name and size
+/// @param dataPool the UUID of the pool that stores its new volumes' data; null for this pool
+/// @param sharing the space that it shares with other pools of its system, apart from a parent
 public record PoolTraits(
     String term,
     boolean thin,
@@ -33,17 +33,17 @@ public record PoolTraits(
     List<VolumeOption> volumeOptions,
     @Nullable String dataPool,
     Sharing sharing) {
-  /// What a sum over the pools of a system must count only once.
+  /// The space that pools share, which a system-wide total must count only once.
   public enum Sharing {
-    /// Its space is its own.
+    /// The pool shares no space.
     NOTHING,
-    /// What it holds is its own; what is free in it is also free in the others that say so.
+    /// The pool shares its free space with the other pools of this kind.
     FREE_SPACE,
-    /// It is a part of another pool, whose figures it repeats.
+    /// The pool is part of another pool and reports that pool's usage.
     ALL_SPACE
   }
 
-  /// Those of a pool with a space of its own, whose volumes take no options.
+  /// The traits of a pool without shared space or volume options.
   public PoolTraits(
       String term,
       boolean thin,
@@ -67,19 +67,20 @@ public record PoolTraits(
         Sharing.NOTHING);
   }
 
-  /// The system refuses snapshots while the pool's data or metadata are over its self-extension
-  /// threshold, or while too little metadata is free: the smaller of two amounts.
+  /// The usage limits for snapshots. The system rejects snapshots while data or metadata usage
+  /// exceeds the auto-extend threshold, or while free metadata is below the smaller of the two
+  /// amounts.
   ///
-  /// @param enforcer who refuses, for messages: `LVM`
+  /// @param enforcer the component that enforces the limits, for messages: `LVM`
   public record SnapshotLimits(String enforcer, long metadataFreeBytes, int metadataFreePercent) {}
 
-  /// How many bytes of the pool each byte of this volume takes.
+  /// The number of pool bytes used per byte of this volume.
   public int replicasOf(Volume volume) {
     return replicasOption().isPresent() ? volume.layout().copies() : 1;
   }
 
-  /// The same for a new volume with these options. A value that is no choice counts as the default:
-  /// the driver refuses it.
+  /// Like [#replicasOf], for a new volume with these options. An invalid value counts as the
+  /// default; the driver rejects it later.
   public int replicasOfNew(Map<String, String> options) {
     return replicasOption()
         .map(it -> it.choices().contains(it.in(options)) ? it.in(options) : it.defaultValue())

@@ -2,8 +2,8 @@ package io.lumeo.storage;
 
 /// The space that deleting a snapshot frees.
 ///
-/// @param snapshot its uuid
-/// @param uniqueBytes what deleting it alone gives back
-/// @param endingBytes what deleting it frees once all older snapshots of its lineage are deleted
-///   too; `uniqueBytes` if unknown
+/// @param snapshot its UUID
+/// @param uniqueBytes freed by deleting only this snapshot
+/// @param endingBytes freed by deleting it after all older snapshots of its lineage; `uniqueBytes`
+///     if unknown
 public record SnapshotSpace(String snapshot, long uniqueBytes, long endingBytes) {}

@@ -3,14 +3,14 @@ package io.lumeo.storage;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// What a volume costs and why, and what would change that. Costs are bytes of the pool, over all
-/// replicas.
+/// A breakdown of a volume's space usage, with the predicted effect of operations. Costs are pool
+/// bytes, including all replicas.
 ///
-/// @param mappedBytes about how much of its size holds data
-/// @param uniqueBytes what only it refers to
-/// @param sharedBytes what it shares with snapshots or clones
-/// @param debtBytes what it should have reserved and could not, as the pool was too full
-/// @param parts their costs add up to its unique and shared bytes
+/// @param mappedBytes the approximate amount of data in the volume
+/// @param uniqueBytes space referenced only by this volume
+/// @param sharedBytes space shared with snapshots or clones
+/// @param debtBytes space that could not be reserved because the pool was too full
+/// @param parts their costs add up to the unique and shared bytes
 public record SpaceExplanation(
     String uuid,
     String name,
@@ -24,13 +24,13 @@ public record SpaceExplanation(
     List<DiskLoss> diskLosses) {
   /// The extents of one kind.
   ///
-  /// @param thin whether they cost what they hold; otherwise they cost their whole size
-  /// @param replicas of all of them together
-  /// @param heldBytes the data in them, over all replicas
+  /// @param thin whether they cost only their data; otherwise they cost their full size
+  /// @param replicas the total number of their replicas
+  /// @param heldBytes their data, including all replicas
   public record Part(
       boolean thin, boolean shared, int extents, int replicas, long heldBytes, long costBytes) {}
 
-  /// What could be done to the volume.
+  /// An operation whose effect is predicted.
   public enum Action {
     SNAPSHOT,
     THIN_CLONE,
@@ -38,11 +38,11 @@ public record SpaceExplanation(
     DELETE
   }
 
-  /// By how much an action would change the used space of the pool; negative if it frees some.
+  /// The change in used pool space that an action would cause; negative if it frees space.
   ///
-  /// @param settledBytes in all, once the system has counted again
-  /// @param firstWriteBytes further, when every extent that it makes shared has been written
-  /// @param refusal why it would be refused, or null
+  /// @param settledBytes the total change after the system has recomputed its accounting
+  /// @param firstWriteBytes the additional cost once every newly shared extent has been written
+  /// @param refusal the reason why it would be rejected, or null
   public record Effect(
       Action action,
       long atOnceBytes,
@@ -50,12 +50,12 @@ public record SpaceExplanation(
       long firstWriteBytes,
       @Nullable String refusal) {}
 
-  /// What losing a disk would mean.
+  /// The impact of losing a disk.
   ///
-  /// @param extents of this volume on the disk's node
-  /// @param onlyReplicas of those, the ones that have no other replica
-  /// @param remainingBytes the size that the pool would have left
-  /// @param repairable whether the other disks could take what it holds
+  /// @param extents the number of this volume's extents on the disk's node
+  /// @param onlyReplicas the number of those that have no other replica
+  /// @param remainingBytes the pool's remaining capacity
+  /// @param repairable whether the other disks could hold the disk's data
   public record DiskLoss(
       String node,
       String disk,

@@ -6,9 +6,9 @@ import java.time.InstantSource;
 import java.util.Map;
 import java.util.Optional;
 
-/// A service provider for a further kind of [StorageSystem], found by [java.util.ServiceLoader].
-/// The configuration then accepts hosts of its [#kind], and commands, server and agent open them
-/// here.
+/// A service provider for an additional kind of [StorageSystem], found by
+/// [java.util.ServiceLoader]. The configuration then accepts hosts of its [#kind], and the CLI,
+/// server and agent open them through it.
 public interface StorageDriver {
 
   /// The value of `kind:` in the configuration.
@@ -19,34 +19,38 @@ public interface StorageDriver {
     return Map.of();
   }
 
-  /// Whether this host is set up for a system of this kind, which then needs no configuration: it
-  /// goes by the name of its [#kind], and has no options. Must cost no more than a look at a file.
+  /// Whether this host is set up for a system of this kind. Such a system needs no Lumeo
+  /// configuration: it is named after its [#kind] and has no options. Must be as cheap as reading a
+  /// file.
   default boolean isOnThisHost() {
     return false;
   }
 
-  /// Whether these options surely lead to the system [that this host is set up for][#isOnThisHost],
-  /// which is then not shown beside it. Must cost no more than a look at a file.
+  /// Whether these options certainly refer to the [locally configured system][#isOnThisHost], which
+  /// is then not listed separately. Must be as cheap as reading a file.
   default boolean isThatOfThisHost(Map<String, String> options) {
     return true;
   }
 
-  /// The directory on this machine through which its volumes are mounted, if it has one. Must cost
-  /// no more than a look at a file.
+  /// The local directory through which its volumes are mounted, if any. Must be as cheap as reading
+  /// a file.
   default Optional<Path> mountDirectory(Map<String, String> options) {
     return Optional.empty();
   }
 
   /// Creates the system without contacting it.
   ///
-  /// @param name what the configuration calls it
-  /// @param options the values of those [#options] that are given
+  /// @param name its name in the configuration
+  /// @param options the configured values of its [#options]
   /// @param state the directory of journals and locks
-  /// @throws StorageFailure if the options are wrong
+  /// @throws StorageFailure if the options are invalid
   StorageSystem open(String name, Map<String, String> options, Path state, InstantSource clock)
       throws StorageFailure;
 
-  /// The same where this host can look into volumes, for a system that sees only their bytes.
+  /// Creates the system with an inspector, which a driver needs if it cannot read file systems
+  /// itself.
+  ///
+  /// @throws StorageFailure if the options are invalid
   default StorageSystem open(
       String name,
       Map<String, String> options,

@@ -5,8 +5,8 @@ import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.ProblemSource;
 import io.lumeo.problem.Remedy;
 
-/// A failure of a storage operation, with a subtype per cause. The message is one line: what
-/// happened, to what, why, and what to do.
+/// A failure of a storage operation, with one subclass per cause. The message is one line that
+/// gives the failure, its subject, the reason and a fix.
 @SuppressWarnings("serial") // never serialized
 public abstract sealed class StorageFailure extends Exception implements ProblemSource {
   private final transient Problem problem;
@@ -32,14 +32,14 @@ public abstract sealed class StorageFailure extends Exception implements Problem
     return String.valueOf(super.getMessage());
   }
 
-  /// What was named is not there.
+  /// The named object does not exist.
   public static final class NotFound extends StorageFailure {
     public NotFound(String message, Remedy... remedies) {
       super(Problem.of(ProblemCode.NOT_FOUND, "", message, remedies));
     }
   }
 
-  /// A guard forbids it: it could lose data, or the system is known to fail at it.
+  /// A safety check rejected the operation: it could lose data, or is known to fail on this system.
   public static sealed class Refused extends StorageFailure {
     private Refused(Problem problem) {
       super(problem);
@@ -64,28 +64,28 @@ public abstract sealed class StorageFailure extends Exception implements Problem
     }
   }
 
-  /// Refused because the pool takes no writes.
+  /// Refused because the pool is read-only.
   public static final class ReadOnly extends Refused {
     public ReadOnly(String message, Remedy... remedies) {
       super(Problem.of(ProblemCode.READ_ONLY, "", message, remedies));
     }
   }
 
-  /// The pool has changed since the plan was made; plan again.
+  /// The pool has changed since the plan was created; plan again.
   public static final class Moved extends StorageFailure {
     public Moved(String message, Remedy... remedies) {
       super(Problem.of(ProblemCode.MOVED, "", message, remedies));
     }
   }
 
-  /// It is in use.
+  /// The object is in use.
   public static final class Busy extends StorageFailure {
     public Busy(String message, Remedy... remedies) {
       super(Problem.of(ProblemCode.BUSY, "", message, remedies));
     }
   }
 
-  /// There is not enough free space, and how much is missing.
+  /// There is not enough free space. Reports the shortfall.
   public static final class OutOfSpace extends StorageFailure {
     private final long missingBytes;
 
@@ -99,14 +99,14 @@ public abstract sealed class StorageFailure extends Exception implements Problem
     }
   }
 
-  /// The caller lacks the rights, usually root's.
+  /// The caller lacks the required privileges, usually root.
   public static final class Denied extends StorageFailure {
     public Denied(String message, Remedy... remedies) {
       super(Problem.of(ProblemCode.DENIED, "", message, remedies));
     }
   }
 
-  /// A command of the system's failed.
+  /// A command of the storage system failed.
   public static sealed class CommandFailed extends StorageFailure {
     private CommandFailed(Problem problem) {
       super(problem);
@@ -136,14 +136,14 @@ public abstract sealed class StorageFailure extends Exception implements Problem
     }
   }
 
-  /// It did not end in time. Whether it happened is not known until the next look.
+  /// The operation timed out. Its outcome is unknown until the next inventory.
   public static final class TimedOut extends StorageFailure {
     public TimedOut(String message, Remedy... remedies) {
       super(Problem.of(ProblemCode.DEADLINE_EXCEEDED, "", message, remedies));
     }
   }
 
-  /// The system does not answer.
+  /// The system is not responding.
   public static final class Unreachable extends StorageFailure {
     public Unreachable(String message, Remedy... remedies) {
       super(Problem.of(ProblemCode.FAILED, "", message, remedies));
@@ -154,21 +154,21 @@ public abstract sealed class StorageFailure extends Exception implements Problem
     }
   }
 
-  /// It is partly done and could be neither finished nor undone; the message says what.
+  /// The operation is partially applied and could be neither finished nor rolled back.
   public static final class Partial extends StorageFailure {
     public Partial(String message, Throwable cause, Remedy... remedies) {
       super(Problem.of(ProblemCode.PARTIAL, "", message, remedies), cause);
     }
   }
 
-  /// The system cannot do this at all.
+  /// The system does not support the operation.
   public static final class Unsupported extends StorageFailure {
     public Unsupported(String message, Remedy... remedies) {
       super(Problem.of(ProblemCode.UNSUPPORTED, "", message, remedies));
     }
   }
 
-  /// It was cancelled on request.
+  /// The operation was cancelled on request.
   public static final class Cancelled extends StorageFailure {
     public Cancelled(String message, Remedy... remedies) {
       super(Problem.of(ProblemCode.FAILED, "", message, remedies));

@@ -26,113 +26,128 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// Pools and volumes behind one driver: a Lumeo pool, a host's LVM, a LumeoFS or Ceph cluster, or
-/// whatever a [StorageDriver] opens. What looks after storage asks a system what it is
-/// [capable][Capability] of, never what kind it is.
+/// The pools and volumes behind one driver: a Lumeo pool, a host's LVM, a LumeoFS or Ceph cluster,
+/// or any system that a [StorageDriver] opens. Callers check [capabilities][Capability], never the
+/// kind of system.
 ///
-/// Implementations are safe for use by several threads; changes to one pool run one at a time.
+/// Implementations are thread-safe; changes to one pool are serialized.
 public interface StorageSystem {
 
-  /// The name it has in the configuration, unique among the systems an agent looks after.
+  /// The system's name in the configuration, unique among the systems that an agent manages.
   String name();
 
-  /// All that there is, as one consistent look. Costs what the system's own report costs.
+  /// Reads a consistent inventory of all pools, volumes and devices. As expensive as the system's
+  /// own report.
+  ///
+  /// @throws StorageFailure if the system cannot be queried
   Inventory inventory() throws StorageFailure;
 
-  /// Whether [#inventory] is cheap enough to ask for at every request, in place of a cached one.
+  /// Whether [#inventory] is cheap enough to call for every request instead of caching it.
   default boolean isInventoryCheap() {
     return false;
   }
 
-  /// [#inventory] without what lies on the volumes: enough to find what a person names, and cheaper
-  /// where a system has to be asked for the rest.
+  /// Like [#inventory], but without probing the volumes' content. Sufficient to resolve names, and
+  /// cheaper on some systems.
+  ///
+  /// @throws StorageFailure if the system cannot be queried
   default Inventory outline() throws StorageFailure {
     return inventory();
   }
 
-  /// A close look for troubles that only this system can see. Dearer than [#inventory]; changes
-  /// nothing.
+  /// Runs the driver's own health checks. Read-only, but more expensive than [#inventory].
   ///
-  /// @param advisors gives the advisor for the inventory of this look
+  /// @param advisors creates the advisor for the checked inventory
+  /// @throws StorageFailure if the system cannot be queried
   default CheckResult diagnose(Function<Inventory, Advisor> advisors) throws StorageFailure {
     return new CheckResult(inventory(), List.of());
   }
 
   /// Keeps the system's connection or files open until the result is closed, so that the calls in
-  /// between do not each open them. Others may have to wait meanwhile.
+  /// between reuse them. Other clients may be blocked meanwhile.
+  ///
+  /// @throws IOException if the system cannot be opened
   default Closeable keepOpen() throws IOException {
     return () -> {};
   }
 
-  /// The properties of a pool or volume that only this driver has, as JSON fields for display.
+  /// The driver-specific properties of a pool or volume, as JSON fields for display.
+  ///
+  /// @throws StorageFailure if the system cannot be queried
   default Map<String, @Nullable Object> details(String uuid) throws StorageFailure {
     return Map.of();
   }
 
-  /// Whether anybody has a volume open now, or may have. A system whose inventory does not see
-  /// every client asks here.
+  /// Whether any client has, or may have, a volume open. A driver whose inventory does not show
+  /// every client overrides this.
   ///
-  /// @param volume its uuid
+  /// @param volume the volume's UUID
+  /// @throws StorageFailure if the system cannot be queried
   default boolean isInUse(String volume) throws StorageFailure {
     var now = outline();
     return now.isStale() || now.volume(volume).filter(Volume::open).isPresent();
   }
 
-  /// How full everything is, without taking the system's locks: cheap enough for every few seconds.
+  /// Samples the usage of all pools and volumes without taking the system's locks. Cheap enough to
+  /// poll every few seconds.
+  ///
+  /// @throws StorageFailure if the system cannot be queried
   List<UsageSample> usage() throws StorageFailure;
 
-  /// What the snapshots of a pool hold that nothing else needs. Reads all of the pool's mappings,
-  /// which takes seconds to minutes and never more than a few; nothing is changed.
+  /// Measures the space that each snapshot of a pool holds exclusively. Read-only; scans all of the
+  /// pool's mappings, which takes seconds to a few minutes.
   ///
-  /// @param pool its uuid
-  /// @return nothing where the system cannot tell
+  /// @param pool the pool's UUID
+  /// @return an empty list if the system cannot measure it
+  /// @throws StorageFailure if the mappings cannot be read
   default List<SnapshotSpace> snapshotSpace(String pool) throws StorageFailure {
     return List.of();
   }
 
-  /// Counts what deleting each of these volumes or snapshots alone would free: the blocks that a
-  /// thin one shares with no other, or all the space of a thick one. Reads their mappings, which
-  /// can take minutes; nothing is changed.
+  /// Measures the space that deleting each volume or snapshot alone would free: the unshared blocks
+  /// of a thin one, or all the space of a thick one. Read-only; scans their mappings, which can
+  /// take minutes.
   ///
-  /// @param volumes their uuids
-  /// @return bytes by uuid, without the volumes that are gone or that the system cannot count
-  /// @throws StorageFailure.Cancelled if `progress` asks to stop
+  /// @param volumes their UUIDs
+  /// @return bytes by UUID, omitting volumes that no longer exist or cannot be measured
+  /// @throws StorageFailure.Cancelled if `progress` is cancelled
   default Map<String, Long> exclusiveBytes(Set<String> volumes, Progress progress)
       throws StorageFailure {
     return Map.of();
   }
 
-  /// What a volume or snapshot costs and why, and what would change that. Nothing is changed.
+  /// Breaks down the space usage of a volume or snapshot. Read-only.
   ///
-  /// @param volume its uuid
+  /// @param volume its UUID
   /// @throws StorageFailure.Unsupported unless it has [Capability#EXPLAIN]
   default SpaceExplanation explain(String volume) throws StorageFailure {
     throw new StorageFailure.Unsupported(
-        "%s cannot explain what a volume costs".formatted(name()),
+        "%s cannot explain a volume's space usage".formatted(name()),
         RemedyAction.SHOW_VOLUME
             .of()
-            .withInstruction("'{command}' says what deleting it would free"));
+            .withInstruction("'{command}' shows how much space deleting it would free"));
   }
 
-  /// An interface that only some drivers have, for the commands and resources that only they have.
-  /// The system is not asked.
+  /// Looks up a driver-specific interface without contacting the system.
   ///
-  /// @return empty if this system lacks it
+  /// @return empty if this driver does not provide it
   default <T> Optional<T> extension(Class<T> type) {
     return Optional.empty();
   }
 
-  /// Where a thin snapshot may differ from another one of the same volume.
+  /// Computes the ranges in which a thin snapshot may differ from another of the same volume.
   ///
-  /// @param snapshot its uuid
-  /// @param base the other one's uuid, or null for a volume that never held anything
-  /// @throws StorageFailure.Unsupported if the system cannot tell, as of a classic snapshot
+  /// @param snapshot its UUID
+  /// @param base the other snapshot's UUID, or null to compare with an empty volume
+  /// @throws StorageFailure.Unsupported if the system cannot compute it, as for a classic snapshot
   default Delta delta(String snapshot, @Nullable String base) throws StorageFailure {
     throw new StorageFailure.Unsupported(
-        "%s cannot tell what has changed between snapshots".formatted(name()));
+        "%s cannot list the changes between snapshots".formatted(name()));
   }
 
   /// One page of [#delta]: its first `limit` extents that end after byte `begin`.
+  ///
+  /// @throws StorageFailure.Unsupported if the system cannot compute the delta
   default Delta delta(String snapshot, @Nullable String base, long begin, int limit)
       throws StorageFailure {
     var all = delta(snapshot, base);
@@ -147,13 +162,14 @@ public interface StorageSystem {
         all.emptied().stream().filter(page::contains).toList());
   }
 
-  /// The ranges of a snapshot that provably have been neither written nor discarded since it was
-  /// created, by any program. A read-only flag that an administrator can clear and set again is no
-  /// proof. Incremental copies verify all other ranges of their base, so a driver may always omit
-  /// ranges.
+  /// The ranges of a snapshot that are guaranteed not to have been written or discarded by any
+  /// program since it was created. A read-only flag that an administrator can toggle is no such
+  /// guarantee. Incremental copies verify all other ranges of their base, so a driver may always
+  /// omit ranges.
   ///
-  /// @param snapshot its uuid
+  /// @param snapshot its UUID
   /// @return disjoint ranges in ascending order
+  /// @throws StorageFailure if the system cannot be queried
   default List<Extent> unmodifiedExtents(String snapshot) throws StorageFailure {
     return List.of();
   }
@@ -161,75 +177,88 @@ public interface StorageSystem {
   /// The logical sector size of a pool's volumes, in bytes.
   ///
   /// @param pool its uuid
+  /// @throws StorageFailure if the system cannot be queried
   default int sectorBytes(String pool) throws StorageFailure {
     return Units.SECTOR_BYTES;
   }
 
-  /// Opens parts of a volume to carry them from or to another system. Until it is closed the volume
-  /// is in use.
+  /// Opens ranges of a volume for a transfer from or to another system. The volume is in use until
+  /// the result is closed.
   ///
-  /// @param volume its uuid
-  /// @param parts in ascending order, none overlapping another, of whole sectors of 512 bytes
-  /// @param writable only for what [Change.BeginCopy] has made
+  /// @param volume its UUID
+  /// @param parts ascending, disjoint and aligned to 512 bytes
+  /// @param writable allowed only for a volume created by [Change.BeginCopy]
+  /// @throws StorageFailure.Unsupported if the system gives no access to volume data
+  /// @throws StorageFailure.Refused if write access is requested for any other volume
   default VolumeParts open(String volume, List<Extent> parts, boolean writable)
       throws StorageFailure {
     throw new StorageFailure.Unsupported(
-        "the volumes of %s can be neither read nor written from here".formatted(name()));
+        "%s does not support direct access to volume data".formatted(name()));
   }
 
-  /// What making `change` would take. Nothing is changed.
+  /// Plans a change without applying it.
   ///
-  /// @throws StorageFailure.Refused if a guard forbids it, with the reason in one sentence
-  /// @throws StorageFailure.NotFound if what it names is not there
+  /// @throws StorageFailure.Refused if a safety check rejects it
+  /// @throws StorageFailure.NotFound if an object that it names does not exist
   Plan plan(Change change) throws StorageFailure;
 
-  /// The same for whoever has just looked at the system or changed it, so that it need not be
-  /// looked at again before the plan is applied, which always looks.
+  /// Like [#plan], but may use the state cached by a query or change that has just completed.
+  /// [#apply] always rereads the state.
+  ///
+  /// @throws StorageFailure if the change is rejected or names a missing object
   default Plan planFromLastLook(Change change) throws StorageFailure {
     return plan(change);
   }
 
-  /// The plan by what the last [#inventory] found, however long ago. The system is not asked, so
-  /// this never waits: it is for advice, and whoever follows that plans again.
+  /// Plans a change against the last [#inventory], however old. It never contacts the system or
+  /// blocks. The result is only advice: plan again before applying it.
   ///
-  /// @throws StorageFailure.Unsupported if no inventory is remembered
+  /// @throws StorageFailure.Unsupported if no inventory is cached
   default Plan preview(Change change) throws StorageFailure {
     throw new StorageFailure.Unsupported(
-        "no inventory of %s is at hand to plan by".formatted(name()));
+        "cannot preview the change: no inventory of %s is available".formatted(name()));
   }
 
-  /// Whether the plan that was made last will be applied by a server that records it.
+  /// Whether the most recent plan will be applied by a server that audits it.
   default boolean recordsChanges() {
     return false;
   }
 
-  /// Does what a plan says, and notes each step where a restart finds it.
+  /// Applies a plan, journaling each step for crash recovery.
   ///
-  /// @throws StorageFailure.Moved if the pool has changed since the plan was made
-  /// @throws StorageFailure.Busy if the volume must be idle and is not
+  /// @throws StorageFailure.Moved if the pool has changed since the plan was created
+  /// @throws StorageFailure.Busy if the volume must be idle but is in use
   Outcome apply(Plan plan, Progress progress) throws StorageFailure;
 
-  /// Plans that were begun and not ended, by this process or one before it, oldest first.
+  /// Lists the plans that this or an earlier process started but did not finish, oldest first.
+  ///
+  /// @throws StorageFailure if the journal or the system cannot be read
   List<UnfinishedPlan> unfinished() throws StorageFailure;
 
-  /// The same for whoever has just looked at the system, so that it need not be looked at again
-  /// when there is nothing.
+  /// Lists the unfinished plans, using a fresh inventory to avoid another query if there are none.
+  ///
+  /// @throws StorageFailure if the journal or the system cannot be read
   default List<UnfinishedPlan> unfinished(Inventory seen) throws StorageFailure {
     return unfinished();
   }
 
-  /// Finishes a plan that was begun; where that is no longer possible, undoes it.
+  /// Resumes an interrupted plan, or rolls it back if it can no longer be finished.
+  ///
+  /// @throws StorageFailure if it can be neither finished nor rolled back
   Outcome finish(UnfinishedPlan plan, Progress progress) throws StorageFailure;
 
-  /// Takes back what has been done of a plan that was begun.
+  /// Rolls back the completed steps of an interrupted plan.
   ///
-  /// @throws StorageFailure.Refused if something of it cannot be taken back; then nothing is
-  /// @throws StorageFailure.Unsupported if the system can only finish
+  /// @throws StorageFailure.Refused if a step is irreversible; nothing is rolled back
+  /// @throws StorageFailure.Unsupported if the system can only finish plans
   default Outcome undo(UnfinishedPlan plan, Progress progress) throws StorageFailure {
     throw new StorageFailure.Unsupported(
-        "%s takes no plan back; finish plan %s".formatted(name(), plan.plan().id()));
+        "%s cannot roll back plans; finish plan %s instead".formatted(name(), plan.plan().id()));
   }
 
-  /// Looks into a snapshot through a throw-away clone or read-only view that no one else sees.
+  /// Inspects a snapshot through a private, temporary clone or read-only view.
+  ///
+  /// @throws StorageFailure if the inspection cannot be run; failed checks are reported in the
+  ///     result
   Inspection inspect(InspectionRequest request, Progress progress) throws StorageFailure;
 }

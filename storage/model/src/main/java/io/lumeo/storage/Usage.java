@@ -2,14 +2,14 @@ package io.lumeo.storage;
 
 /// Total and used space, in bytes.
 ///
-/// @param sizeBytes what there is, at least 0
-/// @param usedBytes what is in use, 0 to `sizeBytes`
+/// @param sizeBytes the capacity, at least 0
+/// @param usedBytes 0 to `sizeBytes`
 public record Usage(long sizeBytes, long usedBytes) {
 
   public Usage {
     if (sizeBytes < 0 || usedBytes < 0 || usedBytes > sizeBytes) {
       throw new IllegalArgumentException(
-          "used %d of %d bytes is not a usage".formatted(usedBytes, sizeBytes));
+          "invalid usage: %d of %d bytes".formatted(usedBytes, sizeBytes));
     }
   }
 
@@ -17,7 +17,7 @@ public record Usage(long sizeBytes, long usedBytes) {
     return sizeBytes - usedBytes;
   }
 
-  /// The used share, 0 to 1; 0 of nothing is 0.
+  /// The used fraction, 0 to 1; 0 if the size is 0.
   public double ratio() {
     return sizeBytes == 0 ? 0 : (double) usedBytes / sizeBytes;
   }

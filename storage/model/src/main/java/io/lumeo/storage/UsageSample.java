@@ -3,11 +3,11 @@ package io.lumeo.storage;
 import io.lumeo.storage.health.Health;
 import org.jspecify.annotations.Nullable;
 
-/// Current usage of a pool or volume.
+/// The current usage of a pool or volume.
 ///
-/// @param uuid of the pool or volume
-/// @param data use of its data: a pool's blocks, a thin volume's mapped bytes, a classic snapshot's
-///   store; null when the system does not say
-/// @param metadata use of a pool's metadata, or null for what has none
+/// @param uuid the UUID of the pool or volume
+/// @param data a pool's data blocks, a thin volume's mapped bytes or a classic snapshot's store;
+///     null if not reported
+/// @param metadata a pool's metadata usage; null if there is no metadata
 public record UsageSample(
     String uuid, @Nullable Usage data, @Nullable Usage metadata, Health health) {}

@@ -15,18 +15,17 @@ import org.jspecify.annotations.Nullable;
 /// A volume or a snapshot.
 ///
 /// @param uuid its permanent identity; names and origins may change
-/// @param name a volume's is unique in its pool, a snapshot's among the snapshots of its volume
-/// @param pool the uuid of the pool it is in: a thin volume's thin pool, else the volume group; see
-///   also [#dataPool]
-/// @param path where its device is, or null when it has none now
-/// @param data what it uses: a thin volume's mapped bytes of its size, a classic snapshot's use of
-///   its store; null when the system does not say
-/// @param origin the uuid of what it is a snapshot or clone of, as far as the system still knows;
-///   **not** an identity: a merge can empty it
-/// @param createdAt when it was made, or null when the system does not say
-/// @param fileSystem what was found on it; null if nothing was, or it was not probed
-/// @param layout how it lies in its group
-/// @param attributes what only some volumes have
+/// @param name unique in its pool for a volume, and among its volume's snapshots for a snapshot
+/// @param pool the UUID of its thin pool, or else of its volume group; see also [#dataPool]
+/// @param path its device path, or null if it currently has none
+/// @param data a thin volume's mapped bytes, or a classic snapshot's store usage; null if not
+///     reported
+/// @param origin the UUID of the source of a snapshot or clone, if still known; **not** stable: a
+///     merge can clear it
+/// @param createdAt its creation time; null if not reported
+/// @param fileSystem null if none was found or the volume was not probed
+/// @param layout its layout in its volume group
+/// @param attributes its optional attributes
 public record Volume(
     String uuid,
     String name,
@@ -47,16 +46,16 @@ public record Volume(
     Layout layout,
     Attributes attributes) {
 
-  /// The optional attributes of a volume; each is null when it has none.
+  /// The optional attributes of a volume; each is null if absent.
   ///
-  /// @param address where a client reaches it: an NBD URI while it is served, an
-  ///   [io.lumeo.storage.naming.RbdAddress], or a device path
-  /// @param quotaBytes the most it may take of its pool
-  /// @param externalOrigin the file or device that is read where it has not been written
-  /// @param exclusiveBytes what deleting it alone would free, where its system keeps count of that
-  /// @param dataPool the uuid of the pool whose space it takes, if that is not its own
+  /// @param address the address for clients: an NBD URI while it is served, an
+  ///     [io.lumeo.storage.naming.RbdAddress], or a device path
+  /// @param quotaBytes the maximum pool space that it may use
+  /// @param externalOrigin the file or device that backs its unwritten ranges
+  /// @param exclusiveBytes the space that deleting it alone would free, if its system tracks that
+  /// @param dataPool the UUID of the pool that stores its data, if that is not its own pool
   /// @param sequence orders a volume's snapshots of one kind by creation, independently of any
-  ///   clock; meaningless for copies
+  ///     clock; meaningless for copies
   /// @param alias the name that it is stored under, if that differs; see [FlatNamespace]
   public record Attributes(
       @Nullable String address,
@@ -67,7 +66,7 @@ public record Volume(
       @Nullable Long sequence,
       @Nullable String alias) {
 
-    /// Those of a volume without an alias.
+    /// Attributes without an alias.
     public Attributes(
         @Nullable String address,
         @Nullable Long quotaBytes,
@@ -78,7 +77,7 @@ public record Volume(
       this(address, quotaBytes, externalOrigin, exclusiveBytes, dataPool, sequence, null);
     }
 
-    /// Those of a volume whose data are in its own pool.
+    /// Attributes without a separate data pool.
     public Attributes(
         @Nullable String address,
         @Nullable Long quotaBytes,
@@ -87,14 +86,14 @@ public record Volume(
       this(address, quotaBytes, externalOrigin, exclusiveBytes, null, null);
     }
 
-    /// Those of a volume whose blocks have to be counted.
+    /// Attributes without a known exclusive size.
     public Attributes(
         @Nullable String address, @Nullable Long quotaBytes, @Nullable String externalOrigin) {
       this(address, quotaBytes, externalOrigin, null);
     }
   }
 
-  /// A volume that is reached by its device, and has no quota and no external origin.
+  /// A volume that is addressed by its device path, without a quota or an external origin.
   public Volume(
       String uuid,
       String name,
@@ -179,8 +178,7 @@ public record Volume(
     /// A copy-on-write snapshot with a store of its own size.
     CLASSIC_SNAPSHOT,
     THIN_SNAPSHOT,
-    /// Something the model only shows: an unused cache pool, VDO, and what is newer than this
-    /// program.
+    /// A type that is listed but not managed: an unused cache pool, VDO, or an unknown type.
     OTHER
   }
 
@@ -211,19 +209,19 @@ public record Volume(
     return OwnTags.isArriving(tags);
   }
 
-  /// The uuid of the pool whose space it takes: mostly [#pool], in which it has its name.
+  /// The UUID of the pool that stores its data; usually [#pool].
   public String dataPool() {
     return Objects.requireNonNullElse(attributes.dataPool(), pool);
   }
 
-  /// The same with other tags.
+  /// A copy with other tags.
   public Volume withTags(SortedSet<String> newTags) {
     return newTags.equals(tags) ? this : Records.with(this, "tags", newTags);
   }
 
-  /// The same with new usage and health.
+  /// A copy with new usage and health.
   ///
-  /// @param newData null keeps the usage that it has
+  /// @param newData null keeps the current usage
   public Volume withUsage(@Nullable Usage newData, Health newHealth) {
     return newData == null
         ? Records.with(this, "health", newHealth)

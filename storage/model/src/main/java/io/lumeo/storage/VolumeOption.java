@@ -5,17 +5,17 @@ import io.lumeo.storage.plan.Change;
 import java.util.List;
 import java.util.Map;
 
-/// An option that the new volumes of a pool take, as its driver declares it. Commands, REST and the
-/// console pass values on without knowing what they mean.
+/// A driver-specific option for the new volumes of a pool. The CLI, REST API and console pass its
+/// values through without interpreting them.
 ///
-/// @param name as it is typed: `prefer-local`
-/// @param description what it does, short enough to be the label of a field
-/// @param choices the values it may have; empty for any text
-/// @param defaultValue what holds when it is not given; empty for nothing
+/// @param name the option's name: `prefer-local`
+/// @param description short enough to label a form field
+/// @param choices the allowed values; empty for any text
+/// @param defaultValue empty if there is no default
 public record VolumeOption(
     String name, String description, List<String> choices, String defaultValue) {
-  /// The name of the option that says how often a volume is stored, among numbers. The sizes of a
-  /// pool that declares it count every replica.
+  /// The name of the option for the replica count, whose choices are numbers. The sizes of a pool
+  /// that declares it include every replica.
   public static final String REPLICAS = "replicas";
 
   /// An option that is `true` or, by default, `false`.
@@ -23,14 +23,14 @@ public record VolumeOption(
     return new VolumeOption(name, description, List.of("false", "true"), "false");
   }
 
-  /// Its value among those that were given, or its default.
+  /// The option's value in `given`, or its default.
   public String in(Map<String, String> given) {
     return given.getOrDefault(name, defaultValue);
   }
 
-  /// Checks values against the options that there are.
+  /// Validates values against the known options.
   ///
-  /// @throws StorageFailure.InvalidArgument for an unknown option or a value that is no choice
+  /// @throws StorageFailure.InvalidArgument if an option is unknown or a value is not allowed
   public static void check(List<VolumeOption> known, Map<String, String> given)
       throws StorageFailure.InvalidArgument {
     for (var entry : given.entrySet()) {
@@ -41,7 +41,7 @@ public record VolumeOption(
               .orElseThrow(() -> unknown(entry.getKey(), known));
       if (!option.choices.isEmpty() && !option.choices.contains(entry.getValue())) {
         throw new StorageFailure.InvalidArgument(
-            "the option %s cannot be '%s'; give one of: %s"
+            "the option %s cannot be '%s'; expected one of: %s"
                 .formatted(
                     option.name,
                     Words.printable(entry.getValue()),
@@ -50,7 +50,9 @@ public record VolumeOption(
     }
   }
 
-  /// Refuses a change that gives a new volume any option, for drivers that have none.
+  /// Validates a change for a driver without volume options.
+  ///
+  /// @throws StorageFailure.InvalidArgument if the change sets any option
   public static void checkNone(Change change) throws StorageFailure.InvalidArgument {
     if (change instanceof Change.CreateVolume volume) {
       check(List.of(), volume.options());
@@ -64,7 +66,7 @@ public record VolumeOption(
     var names = String.join(", ", known.stream().map(VolumeOption::name).toList());
     return new StorageFailure.InvalidArgument(
         known.isEmpty()
-            ? "there is no option '%s' here; leave it out".formatted(shown)
-            : "there is no option '%s' here; give one of: %s".formatted(shown, names));
+            ? "unknown option '%s'; this pool has no volume options".formatted(shown)
+            : "unknown option '%s'; expected one of: %s".formatted(shown, names));
   }
 }

@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 class ForwardingSystemTest {
-  /// What is new in [StorageSystem] and forgotten there would be answered by its default, in place
-  /// of the system behind.
+  /// A new [StorageSystem] method that is not forwarded would run its default instead of the
+  /// delegate's.
   @Test
   void everythingIsAskedOfTheSystemBehind() throws ReflectiveOperationException {
     var asked = new ArrayList<Method>();
@@ -35,7 +35,7 @@ class ForwardingSystemTest {
     }
   }
 
-  /// What an array is filled with: null, zero or false.
+  /// The type's default value: null, zero or false.
   private static @Nullable Object nothing(Class<?> type) {
     return Array.get(Array.newInstance(type, 1), 0);
   }

@@ -81,7 +81,7 @@ public class InventoryTest {
     var names = names(VOLUME, SNAPSHOT, ORPHAN);
     assertThatThrownBy(() -> names.volume("wep"))
         .isInstanceOf(StorageFailure.NotFound.class)
-        .hasMessage("there is no volume wep on db1; did you mean db1:web?");
+        .hasMessage("volume wep does not exist on db1; did you mean db1:web?");
     assertThatThrownBy(() -> names.volume("web-daily")).hasMessageEndingWith("not a volume");
     assertThatThrownBy(() -> names.snapshot("web@web-old"))
         .isInstanceOf(StorageFailure.NotFound.class);
@@ -98,7 +98,7 @@ public class InventoryTest {
     assertThatThrownBy(() -> names(first).volume("t-1")).hasMessageContaining("is in the trash");
     assertThatThrownBy(() -> names(first, second).trashed("web"))
         .isInstanceOf(StorageFailure.Refused.class)
-        .hasMessageEndingWith("name one of: db1:vg0/trash-1, db1:vg0/trash-2");
+        .hasMessageEndingWith("specify one of: db1:vg0/trash-1, db1:vg0/trash-2");
   }
 
   @Test
@@ -165,7 +165,7 @@ public class InventoryTest {
     var tags = new TreeSet<>(Set.of(OwnTags.trash("web")));
     var trashed = volume("t-1", "trash-1", Volume.Kind.THIN, null).withTags(tags);
     assertThat(DataLoss.of(new Change.Purge("t-1"), names(trashed).inventory()))
-        .contains("vg0/web is lost for good");
+        .contains("vg0/web will be permanently deleted");
   }
 
   @Test
@@ -173,7 +173,7 @@ public class InventoryTest {
     assertThat(new Usage(200, 50).ratio()).isEqualTo(0.25);
     assertThat(new Usage(200, 50).freeBytes()).isEqualTo(150);
     assertThat(new Usage(0, 0).ratio()).isZero();
-    assertThatThrownBy(() -> new Usage(1, 2)).hasMessage("used 2 of 1 bytes is not a usage");
+    assertThatThrownBy(() -> new Usage(1, 2)).hasMessage("invalid usage: 2 of 1 bytes");
   }
 
   @Test

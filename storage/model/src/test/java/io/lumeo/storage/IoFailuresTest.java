@@ -7,7 +7,7 @@ import java.io.IOException;
 import java.io.InterruptedIOException;
 import org.junit.jupiter.api.Test;
 
-/// Each failure of a pool's is one of the model's.
+/// Tests the mapping of pool exceptions to the storage model's exceptions.
 class IoFailuresTest {
   private static void check(IOException failure, Class<? extends StorageFailure> type) {
     var mapped = IoFailures.of("look", failure);

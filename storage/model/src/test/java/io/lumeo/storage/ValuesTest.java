@@ -22,8 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/// Plans are kept in files and compared after a restart, so all that they hold is compared by
-/// value.
+/// Plans are stored and compared after a restart, so all their components need value equality.
 class ValuesTest {
 
   static Stream<Function<String, Change>> changes() {
@@ -63,7 +62,7 @@ class ValuesTest {
     assertThat(change.apply("a")).isEqualTo(change.apply("a")).isNotEqualTo(change.apply("b"));
   }
 
-  /// Small parts take whole units, and neighbors share one.
+  /// Small ranges occupy whole units, and adjacent ones share a unit.
   @Test
   void partsOfAVolumeTakeWholeUnits() {
     assertThat(Extent.coveredBytes(List.of(), 100)).isZero();

@@ -29,14 +29,14 @@ class VolumeOptionTest {
   void aValueThatIsNoChoiceIsRefusedWithTheChoices() {
     assertThatThrownBy(() -> VolumeOption.check(KNOWN, Map.of("thick", "yes")))
         .isInstanceOf(StorageFailure.InvalidArgument.class)
-        .hasMessage("the option thick cannot be 'yes'; give one of: false, true");
+        .hasMessage("the option thick cannot be 'yes'; expected one of: false, true");
   }
 
   @Test
   void anUnknownOptionIsRefusedWithThoseThatThereAre() {
     assertThatThrownBy(() -> VolumeOption.check(KNOWN, Map.of("thikc", "true")))
-        .hasMessage("there is no option 'thikc' here; give one of: thick, host");
+        .hasMessage("unknown option 'thikc'; expected one of: thick, host");
     assertThatThrownBy(() -> VolumeOption.check(List.of(), Map.of("thick", "true")))
-        .hasMessage("there is no option 'thick' here; leave it out");
+        .hasMessage("unknown option 'thick'; this pool has no volume options");
   }
 }

@@ -91,7 +91,7 @@ final class AwsVariables {
         }
       } catch (URISyntaxException _) {
         throw new InvalidArgument(
-            "https_proxy is not a URL; write http://[USER:PASSWORD@]HOST:PORT");
+            "https_proxy is not a URL; expected http://[USER:PASSWORD@]HOST:PORT");
       }
     }
     first("no_proxy", "NO_PROXY").map(AwsVariables::hostPatterns).ifPresent(proxy::nonProxyHosts);
@@ -116,7 +116,7 @@ final class AwsVariables {
     return first("AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL");
   }
 
-  /// Trusts the certificates of `AWS_CA_BUNDLE` alone; empty for the system's.
+  /// Trusts only the certificates of `AWS_CA_BUNDLE`; empty to use the system's trust store.
   private Optional<TrustManagerFactory> trust() throws InvalidArgument {
     var file = environment.apply("AWS_CA_BUNDLE");
     if (file.isEmpty()) {
@@ -133,7 +133,7 @@ final class AwsVariables {
       return Optional.of(factory);
     } catch (IOException | GeneralSecurityException e) {
       throw new InvalidArgument(
-          "AWS_CA_BUNDLE names %s, which cannot be read (%s); name a PEM file of certificates"
+          "cannot read AWS_CA_BUNDLE %s (%s); expected a PEM file of certificates"
               .formatted(file.get(), e));
     }
   }
@@ -147,16 +147,16 @@ final class AwsVariables {
         return url;
       }
     } catch (URISyntaxException _) {
-      // It is refused with the same words.
+      // Rejected below with the same message.
     }
     throw new InvalidArgument(
-        "AWS_ENDPOINT_URL is no endpoint; write https://HOST[:PORT], without a key, a bucket or a path");
+        "AWS_ENDPOINT_URL is invalid; expected https://HOST[:PORT] without a key, bucket or path");
   }
 
   private Region region() throws InvalidArgument {
     var region = first("AWS_REGION", "AWS_DEFAULT_REGION").orElseGet(AwsVariables::regionOfProfile);
     if (!region.matches("[A-Za-z0-9]([A-Za-z0-9-]{0,61}[A-Za-z0-9])?")) {
-      throw new InvalidArgument("AWS_REGION is no region; write one such as eu-central-1");
+      throw new InvalidArgument("AWS_REGION is invalid; expected a region such as eu-central-1");
     }
     return Region.of(region);
   }
@@ -174,7 +174,7 @@ final class AwsVariables {
     var value = environment.apply(name);
     if (value.isPresent() && !value.get().matches("\\p{Graph}+")) {
       throw new InvalidArgument(
-          name + " holds a space, a line break or a character beyond ASCII; set it again");
+          name + " contains a space, a line break or a non-ASCII character; set it again");
     }
     return value;
   }

@@ -25,40 +25,42 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.random.RandomGenerator;
 import java.util.regex.Pattern;
 
-/// The copies of snapshots in an object store: manifests, indexes and chunks, each named by the
-/// SHA-256 of its content and believed only if it has that. `docs/design/copies-in-a-bucket.md`
-/// specifies them. Safe for use by several threads and processes.
+/// A repository of snapshot backups in an object store. Manifests, indexes and chunks are named by
+/// the SHA-256 of their content and verified on every read. `docs/design/bucket-backups.md`
+/// specifies the format. Safe for concurrent use by threads and processes.
 public final class Bucket {
   static final Pattern SUM = Pattern.compile("[0-9a-f]{64}");
 
   private static final String COPIES = "copies/";
   private static final String CHUNKS = "chunks/";
 
-  /// Ends the key of an empty object that marks a manifest as trashed. The manifest stays, so that
-  /// its chunks remain referenced.
+  /// The key suffix of an empty object that marks a manifest as trashed. The manifest stays, so
+  /// that its chunks remain referenced.
   private static final String TRASH = ".trash";
 
   private final ObjectStore store;
   private final InstantSource clock;
   private final RandomGenerator random;
 
-  /// What was freed, or would be.
+  /// The space that a deletion has freed or would free.
   public record Freed(int chunks, long bytes) {}
 
-  /// @param clock tells when a lock is to be renewed
-  /// @param random names locks
+  /// @param clock times lock renewals
+  /// @param random generates lock names
   public Bucket(ObjectStore store, InstantSource clock, RandomGenerator random) {
     this.store = store;
     this.clock = clock;
     this.random = random;
   }
 
-  /// What people call it: `s3://backups/host1`.
+  /// The display name: `s3://backups/host1`.
   public String name() {
     return store.name();
   }
 
   /// Reads all manifests.
+  ///
+  /// @throws StorageFailure if the store is unreachable or denies access
   public BucketContents contents() throws StorageFailure {
     return contents(store.list(COPIES));
   }
@@ -97,9 +99,10 @@ public final class Bucket {
     return new BucketContents(name(), kept, trash, unreadable, clock.instant());
   }
 
-  /// Finds a copy, as [BucketContents#find] does, and verifies it.
+  /// Finds a backup, as [BucketContents#find] does, and verifies it.
   ///
-  /// @throws Damaged also if it cannot be found while a manifest is damaged, which may be its own
+  /// @throws Damaged if it is damaged, or if it is not found and a damaged manifest may belong to
+  ///     it
   public StoredCopy verify(String name, Progress progress) throws StorageFailure {
     var contents = contents();
     StoredCopy copy;
@@ -115,9 +118,9 @@ public final class Bucket {
     return copy;
   }
 
-  /// Reads all of a copy and verifies its checksums. Every damaged chunk is marked for repair.
+  /// Reads an entire backup and verifies its checksums. Every damaged chunk is marked for repair.
   ///
-  /// @throws Damaged naming the first object that is missing or damaged
+  /// @throws Damaged if an object is missing or damaged; the message names the first
   void verify(StoredCopy copy, Progress progress) throws StorageFailure {
     var manifest = copy.manifest();
     var done = new AtomicLong();
@@ -136,7 +139,7 @@ public final class Bucket {
       requests.finish();
     } catch (StorageFailure.Cancelled _) {
       throw new StorageFailure.Cancelled(
-          "the verification of %s was interrupted and has no result; run it again"
+          "the verification of %s was interrupted; run it again"
               .formatted(manifest.name()));
     }
     if (!damage.isEmpty()) {
@@ -151,45 +154,49 @@ public final class Bucket {
     }
   }
 
-  /// Moves a copy to the trash for [Change.Trash#USUAL_TIME]. That frees nothing.
+  /// Moves a backup to the trash for [Change.Trash#USUAL_TIME]. No space is freed.
+  ///
+  /// @throws StorageFailure if the trash marker cannot be written
   public void trash(StoredCopy copy) throws StorageFailure {
     store.put(COPIES + copy.id() + TRASH, new byte[0]);
   }
 
-  /// Takes a copy out of the trash.
+  /// Restores a backup from the trash.
   ///
-  /// @throws StorageFailure.Busy while a deletion runs
-  /// @throws NotFound if it has been deleted for good meanwhile
+  /// @throws StorageFailure.Busy if a deletion is running
+  /// @throws NotFound if the backup has already been deleted permanently
   public void restore(StoredCopy copy) throws StorageFailure {
     try (var lock = lock(BucketLock.Kind.COPY)) {
       if (store.get(COPIES + copy.id(), Manifest.MAX_BYTES).isEmpty()) {
-        throw new NotFound("%s has just been deleted for good".formatted(copy.manifest().name()));
+        throw new NotFound("%s has just been deleted permanently".formatted(copy.manifest().name()));
       }
       store.delete(COPIES + copy.id() + TRASH);
-      lock.renew(); // no deletion has begun while it was still in the trash
+      lock.renew(); // confirms that no deletion started while it was in the trash
     }
   }
 
-  /// What [#delete] would free. Nothing is changed.
+  /// Computes the space that [#delete] would free, without changing anything.
+  ///
+  /// @throws Refused if another backup's manifest or index is unreadable
   public Freed wouldFree(Set<String> ids) throws StorageFailure {
     return freed(unreferenced(contents(), ids));
   }
 
-  /// Deletes copies for good, also from the trash, and frees every chunk that no other refers to,
-  /// those of stopped copies too. If it fails halfway, all other copies are whole and the next call
-  /// frees the rest.
+  /// Permanently deletes backups, including trashed ones, and frees all unreferenced chunks,
+  /// including those of interrupted uploads. After a partial failure all other backups are intact,
+  /// and the next call frees the rest.
   ///
-  /// @param ids of copies, readable or not; none to free chunks only
-  /// @throws StorageFailure.Busy while a copy or another deletion runs
-  /// @throws Refused if it cannot be told what another copy refers to
+  /// @param ids the backups, readable or not; empty to only free chunks
+  /// @throws StorageFailure.Busy if a backup or another deletion is running
+  /// @throws Refused if another backup's manifest or index is unreadable
   public Freed delete(Set<String> ids, Progress progress) throws StorageFailure {
     return free(ids, false, progress);
   }
 
-  /// The same for copies whose time in the trash is over.
+  /// Like [#delete], for expired backups in the trash.
   ///
-  /// @param ids as [BucketContents#expired] has found them
-  /// @throws Refused if one of them has been restored meanwhile
+  /// @param ids the result of [BucketContents#expired]
+  /// @throws Refused if one of them has since been restored
   public Freed prune(Set<String> ids, Progress progress) throws StorageFailure {
     return free(ids, true, progress);
   }
@@ -206,7 +213,7 @@ public final class Bucket {
               .toList()
               .containsAll(ids)) {
         throw new Refused(
-            "nothing is deleted, since the trash has changed meanwhile; run this again");
+            "nothing was deleted because the trash changed concurrently; run this again");
       }
       var garbage = unreferenced(contents, ids);
       var freed = freed(garbage);
@@ -242,7 +249,7 @@ public final class Bucket {
     return BucketLock.take(store, kind, clock, random);
   }
 
-  /// The size of each chunk and index that is stored, by its sum.
+  /// The size of each stored chunk and index, by checksum.
   Map<String, Long> storedChunks() throws StorageFailure {
     var sizes = new HashMap<String, Long>();
     bySum(store.list(CHUNKS), CHUNKS, "")
@@ -266,7 +273,7 @@ public final class Bucket {
     return copy;
   }
 
-  /// Reads the index of a copy.
+  /// Reads the index of a backup.
   List<Chunk> chunks(Manifest manifest) throws StorageFailure {
     var key = CHUNKS + manifest.index();
     long size = manifest.sizeBytes();
@@ -275,7 +282,7 @@ public final class Bucket {
         .filter(chunks ->
             chunks.stream().mapToLong(chunk -> chunk.lengthBytes(size)).sum()
                 == manifest.dataBytes())
-        .orElseThrow(() -> damaged(key, "is no index of " + manifest.name()));
+        .orElseThrow(() -> damaged(key, "is not a valid index for " + manifest.name()));
   }
 
   byte[] content(Chunk chunk, Manifest manifest) throws StorageFailure {
@@ -305,7 +312,8 @@ public final class Bucket {
 
   private Refused needsUnknown(String id, String why) {
     return new Refused(
-        "nothing is deleted, since it is not known which chunks the copy %s needs: %s; or delete that copy too, with --now"
+        ("nothing was deleted because the chunks of backup %s cannot be determined: %s; or"
+            + " delete that backup too, with --now")
             .formatted(id, why));
   }
 
@@ -313,7 +321,7 @@ public final class Bucket {
     return new Freed(chunks.size(), chunks.values().stream().mapToLong(Long::longValue).sum());
   }
 
-  /// Objects with other names are somebody else's, and are neither read nor deleted.
+  /// Objects with other names do not belong to Lumeo, and are neither read nor deleted.
   private static Map<String, Listed> bySum(List<Listed> listing, String directory, String ending) {
     var found = new HashMap<String, Listed>();
     for (var object : listing) {
@@ -334,7 +342,8 @@ public final class Bucket {
       return Records.fromStoredTree(Json.read("it", json), Manifest.class);
     } catch (InvalidJson e) {
       throw new CommandFailed(
-          "%s/%s is no manifest (%s); if a newer Lumeo wrote it, use that"
+          ("%s/%s is not a valid manifest (%s); if a newer version of Lumeo wrote it, use"
+              + " that version")
               .formatted(name(), COPIES + id, Words.printable(String.valueOf(e.getMessage()))),
           e);
     }
@@ -343,14 +352,14 @@ public final class Bucket {
   private byte[] checked(String key, int maxBytes) throws StorageFailure {
     var content = store.get(key, maxBytes).orElseThrow(() -> damaged(key, "is missing"));
     if (!key.endsWith("/" + Sha256.hex(content))) {
-      throw damaged(key, "does not match its sum");
+      throw damaged(key, "does not match its checksum");
     }
     return content;
   }
 
   private Damaged damaged(String key, String how) {
     return new Damaged(
-        "%s/%s %s; to mend it, remove that object if it is there and copy the snapshot again"
+        "%s/%s %s; to repair it, delete that object if it exists and back up the snapshot again"
             .formatted(name(), key, how));
   }
 }

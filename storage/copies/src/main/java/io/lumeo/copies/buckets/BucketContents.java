@@ -13,13 +13,13 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/// The copies in a bucket, as one look found them.
+/// A point-in-time listing of the backups in a bucket.
 ///
-/// @param place the bucket's name for people
-/// @param copies oldest first, without those in the trash
+/// @param place the bucket's display name
+/// @param copies oldest first, excluding the trash
 /// @param trash oldest first
-/// @param unreadable why a manifest cannot be read, by its id
-/// @param readAt when the bucket was listed
+/// @param unreadable the error of each unreadable manifest, by id
+/// @param readAt the time of the listing
 public record BucketContents(
     String place,
     List<StoredCopy> copies,
@@ -28,9 +28,10 @@ public record BucketContents(
     Instant readAt) {
   private static final String LATEST = "@latest";
 
-  /// Finds a copy by `VOLUME@SNAPSHOT`, `VOLUME@latest`, or at least eight digits of its id.
+  /// Finds a backup by `VOLUME@SNAPSHOT`, `VOLUME@latest`, or at least eight digits of its id.
   ///
-  /// @throws StorageFailure if that is none, or several
+  /// @throws NotFound if no backup outside the trash matches
+  /// @throws Refused if the name is ambiguous
   public StoredCopy find(String name) throws StorageFailure {
     var meant = meant(name, copies);
     if (meant.isEmpty() && !meant(name, trashed()).isEmpty()) {
@@ -38,35 +39,41 @@ public record BucketContents(
           "%s is in the trash of %s".formatted(name, place),
           RemedyAction.RESTORE_TRASHED_BACKUP
               .of(place, name)
-              .withInstruction("'{command}' brings it back"));
+              .withInstruction("restore it with '{command}'"));
     }
     return only(name, meant);
   }
 
-  /// The same in the trash.
+  /// Like [#find], but searches the trash.
+  ///
+  /// @throws NotFound if no trashed backup matches
+  /// @throws Refused if the name is ambiguous
   public StoredCopy findInTrash(String name) throws StorageFailure {
     var meant = meant(name, trashed());
     if (meant.isEmpty()) {
       throw new NotFound(
-          "the trash of %s has no copy %s".formatted(place, Words.printable(name)),
+          "the trash of %s has no backup %s".formatted(place, Words.printable(name)),
           RemedyAction.LIST_TRASHED_BACKUPS
               .of(place)
-              .withInstruction("'{command}' shows those it has"));
+              .withInstruction("list the backups with '{command}'"));
     }
     return only(name, meant);
   }
 
-  /// The same in both. A name that is in both is ambiguous, and the latest is never in the trash.
+  /// Like [#find], but also searches the trash. `@latest` never selects a trashed backup.
+  ///
+  /// @throws NotFound if no backup matches
+  /// @throws Refused if the name is ambiguous, as when it matches both inside and outside the trash
   public StoredCopy findAnywhere(String name) throws StorageFailure {
     return name.endsWith(LATEST) ? find(name) : only(name, meant(name, withTrash()));
   }
 
-  /// The copies whose time in the trash is over.
+  /// The trashed backups whose retention has expired.
   public List<StoredCopy> expired(Instant now) {
     return trash.stream().filter(it -> !it.until().isAfter(now)).map(TrashedCopy::copy).toList();
   }
 
-  /// All copies that need their chunks.
+  /// All backups that reference chunks.
   List<StoredCopy> withTrash() {
     return Stream.concat(copies.stream(), trashed().stream()).toList();
   }
@@ -88,12 +95,12 @@ public record BucketContents(
   private StoredCopy only(String name, List<StoredCopy> meant) throws StorageFailure {
     if (meant.isEmpty()) {
       throw new NotFound(
-          "%s has no copy %s".formatted(place, Words.printable(name)),
-          RemedyAction.LIST_BACKUPS.of(place).withInstruction("'{command}' shows those it has"));
+          "%s has no backup %s".formatted(place, Words.printable(name)),
+          RemedyAction.LIST_BACKUPS.of(place).withInstruction("list the backups with '{command}'"));
     }
     if (meant.size() > 1) {
       throw new Refused(
-          "%s has several copies that %s may mean; name one by its id: %s"
+          "%s has several backups that match %s; specify one by its id: %s"
               .formatted(
                   place,
                   name,
@@ -102,14 +109,14 @@ public record BucketContents(
     return meant.getFirst();
   }
 
-  /// The newest copy of each volume with that name: two hosts may share a prefix.
+  /// The newest backup of each volume with that name: two hosts may share a prefix.
   private List<StoredCopy> latest(String name, List<StoredCopy> among) throws Refused {
     if (name.endsWith(LATEST) && !unreadable.isEmpty()) {
       throw new Refused(
-          "a manifest in %s cannot be read, and may be the latest".formatted(place),
+          "cannot determine the latest backup because a manifest in %s is unreadable".formatted(place),
           RemedyAction.LIST_BACKUPS
               .of(place)
-              .withInstruction("name a copy that '{command}' shows"));
+              .withInstruction("specify a backup listed by '{command}'"));
     }
     var newest = new TreeMap<String, StoredCopy>();
     for (var copy : among) {

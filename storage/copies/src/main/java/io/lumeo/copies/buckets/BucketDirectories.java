@@ -17,10 +17,9 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.random.RandomGenerator;
 
-/// Directories of files in an object store, which share the pieces that they have in common. A
-/// directory is there once its [DirectoryIndex] is, and never changes.
-/// `docs/design/copies-in-a-bucket.md` specifies them. Safe for use by several threads and
-/// processes.
+/// A repository of directory backups in an object store, deduplicated by piece. A directory exists
+/// once its [DirectoryIndex] is written, and is immutable. `docs/design/bucket-backups.md`
+/// specifies the format. Safe for concurrent use by threads and processes.
 public final class BucketDirectories {
   private static final String DIRECTORIES = "directories/";
   private static final String PIECES = "pieces/";
@@ -30,10 +29,10 @@ public final class BucketDirectories {
   private final InstantSource clock;
   private final RandomGenerator random;
 
-  /// Creates one; nothing is sent yet.
+  /// Creates the repository without contacting the store.
   ///
-  /// @param clock tells when a lock is to be renewed
-  /// @param random names locks
+  /// @param clock times lock renewals
+  /// @param random generates lock names
   public BucketDirectories(ObjectStore store, InstantSource clock, RandomGenerator random) {
     this.store = store;
     this.damage = new DamageMarkers(store, PIECES);
@@ -41,7 +40,9 @@ public final class BucketDirectories {
     this.random = random;
   }
 
-  /// Those of all directories.
+  /// Lists the names of all directories.
+  ///
+  /// @throws StorageFailure if the store cannot be listed
   public List<String> names() throws StorageFailure {
     return store.list(DIRECTORIES).stream()
         .map(it -> it.key().substring(DIRECTORIES.length()))
@@ -60,14 +61,16 @@ public final class BucketDirectories {
     return DirectoryIndex.decode(bytes).orElseThrow(() -> damaged(DIRECTORIES + name));
   }
 
-  /// The proved content of a piece.
+  /// Reads and verifies a piece.
   ///
   /// @throws CommandFailed if it is missing or damaged; the next upload then sends it again
   public byte[] read(Piece piece) throws StorageFailure {
     return damage.read(piece.sum(), piece.sizeBytes());
   }
 
-  /// The size of each piece that is stored, by its sum. None is read.
+  /// Lists the size of each stored piece by checksum, without reading any.
+  ///
+  /// @throws StorageFailure if the store cannot be listed
   public Map<String, Long> storedPieces() throws StorageFailure {
     var sizes = new HashMap<String, Long>();
     for (var object : store.list(PIECES)) {
@@ -79,10 +82,10 @@ public final class BucketDirectories {
     return sizes;
   }
 
-  /// Begins a new directory.
+  /// Starts uploading a new directory.
   ///
-  /// @param progress says whether to stop
-  /// @throws StorageFailure.Busy while a deletion runs
+  /// @param progress signals cancellation
+  /// @throws StorageFailure.Busy if a deletion is running
   public Upload begin(Progress progress) throws StorageFailure {
     var lock = BucketLock.take(store, BucketLock.Kind.COPY, clock, random);
     try {
@@ -94,11 +97,11 @@ public final class BucketDirectories {
     }
   }
 
-  /// Deletes directories, and every piece that no other has, those of broken uploads too. If it
-  /// fails halfway, all other directories are whole and the next call frees the rest.
+  /// Deletes directories and all unreferenced pieces, including those of failed uploads. After a
+  /// partial failure all other directories are intact, and the next call frees the rest.
   ///
-  /// @throws StorageFailure.Busy while an upload or another deletion runs
-  /// @throws CommandFailed before anything is deleted, if the index of another directory is damaged
+  /// @throws StorageFailure.Busy if an upload or another deletion is running
+  /// @throws CommandFailed if the index of another directory is damaged; nothing is deleted
   public void delete(Collection<String> names, Progress progress) throws StorageFailure {
     try (var lock = BucketLock.take(store, BucketLock.Kind.DELETE, clock, random);
         var requests = new Requests(progress)) {
@@ -135,13 +138,13 @@ public final class BucketDirectories {
 
   private CommandFailed damaged(String key) {
     var text =
-        "%s/%s is missing or damaged; remove that object if it is there, and take a new backup"
+        "%s/%s is missing or damaged; delete that object if it exists, and take a new backup"
             .formatted(store.name(), key);
     return new StorageFailure.Damaged(text, new StreamCorruptedException(key));
   }
 
-  /// A directory that is being written. Its pieces stay if it is given up, and are not sent again.
-  /// For one thread.
+  /// An upload in progress. If it is abandoned, its pieces remain and are not sent again. Not
+  /// thread-safe.
   public final class Upload implements AutoCloseable {
     private final BucketLock lock;
     private final Map<String, Long> stored;
@@ -158,9 +161,11 @@ public final class BucketDirectories {
       this.requests = requests;
     }
 
-    /// Begins to send a piece, unless the store has it.
+    /// Starts uploading a piece, unless the store already has it.
     ///
-    /// @param content 1 to [DirectoryIndex#PIECE_BYTES]; it must not change any more
+    /// @param content 1 to [DirectoryIndex#PIECE_BYTES] bytes; must not be modified afterwards
+    /// @throws StorageFailure if an earlier request failed, the lock was lost or the upload is
+    ///     cancelled
     public Piece send(byte[] content) throws StorageFailure {
       lock.keep();
       var piece = new Piece(Sha256.hex(content), content.length);
@@ -177,7 +182,10 @@ public final class BucketDirectories {
       return piece;
     }
 
-    /// Adds a file, and tells whether it could: each piece must be in the store, or [sent][#send].
+    /// Adds a file if each of its pieces is in the store or has been [sent][#send].
+    ///
+    /// @return whether the file was added
+    /// @throws StorageFailure if the lock cannot be renewed
     public boolean add(String path, List<Piece> pieces) throws StorageFailure {
       lock.keep();
       boolean whole = pieces.stream().allMatch(this::has);
@@ -187,13 +195,15 @@ public final class BucketDirectories {
       return whole;
     }
 
-    /// Waits for all pieces, and then makes the directory appear.
+    /// Waits for all pieces, then writes the index, which makes the directory visible.
+    ///
+    /// @throws StorageFailure if a request failed, the lock was lost or the index is too large
     public void publish(String name) throws StorageFailure {
       requests.finish();
       var index = new DirectoryIndex(files).encode();
       if (index.length > DirectoryIndex.MAX_BYTES) {
         throw new StorageFailure.Unsupported(
-            "%s has too many pieces for a bucket; take it into a directory".formatted(name));
+            "%s has too many pieces for a bucket; back up to a directory instead".formatted(name));
       }
       lock.renew();
       store.put(DIRECTORIES + name, index);

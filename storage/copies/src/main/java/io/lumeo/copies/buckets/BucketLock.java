@@ -11,12 +11,12 @@ import java.util.List;
 import java.util.random.RandomGenerator;
 import java.util.regex.Pattern;
 
-/// Keeps a deletion from freeing chunks that a running copy counts on. Copies share it; a deletion
-/// has it alone. For one thread.
+/// A lock that prevents a deletion from freeing chunks that a running backup needs. It is shared
+/// for backups and exclusive for deletions. Not thread-safe.
 ///
-/// Each holder writes an object and then lists the others', so of two at least one sees the other.
-/// An object that was not renewed for long, by the store's clock, is removed by whomever it
-/// hinders.
+/// Each holder writes a lock object and then lists the others, so at least one of two contenders
+/// sees the other. A lock object that is stale by the store's clock is removed by the process that
+/// it blocks.
 final class BucketLock implements AutoCloseable {
   static final Duration STALE_AFTER = Duration.ofMinutes(30);
 
@@ -45,7 +45,7 @@ final class BucketLock implements AutoCloseable {
     renewedAt = clock.instant();
   }
 
-  /// @throws Busy if another holder is in the way
+  /// @throws Busy if a conflicting lock is held
   static BucketLock take(ObjectStore store, Kind kind, InstantSource clock, RandomGenerator random)
       throws StorageFailure {
     var lock = new BucketLock(store, kind, clock, random.nextLong());
@@ -60,17 +60,17 @@ final class BucketLock implements AutoCloseable {
     }
   }
 
-  /// Renews it if that is due.
+  /// Renews the lock if the renewal interval has passed.
   void keep() throws StorageFailure {
     if (Duration.between(renewedAt, clock.instant()).abs().compareTo(RENEWED_AFTER) >= 0) {
       renew();
     }
   }
 
-  /// Proves that it has been held all the time. The new object is written before the old one is
-  /// looked for: whoever removes the old one later sees the new one.
+  /// Renews the lock and verifies that it was held continuously. The new object is written before
+  /// the old one is checked, so a process that removes the old one later sees the new one.
   ///
-  /// @throws Busy if somebody took it for stale
+  /// @throws Busy if another process removed the lock as stale
   void renew() throws StorageFailure {
     var old = key();
     generation++;
@@ -95,7 +95,7 @@ final class BucketLock implements AutoCloseable {
     return stem + generation;
   }
 
-  /// Looks again after removing stale ones, whose holders may just have renewed them.
+  /// Lists again after removing stale locks, whose holders may just have renewed them.
   private void checkOthers() throws StorageFailure {
     var stale = staleOthers();
     for (var other : stale) {
@@ -107,7 +107,7 @@ final class BucketLock implements AutoCloseable {
     }
   }
 
-  /// Those in the way, which must all be stale.
+  /// The conflicting locks, which must all be stale.
   private List<Listed> staleOthers() throws StorageFailure {
     var all = store.list(LOCKS);
     var own = all.stream().filter(one -> one.key().equals(key())).findAny().orElseThrow(this::lost);
@@ -130,9 +130,10 @@ final class BucketLock implements AutoCloseable {
 
   private Busy busy(Listed other) {
     return new Busy(
-        "a %s runs in %s, last heard of at %s; try again when it has ended, or %d minutes after that if it was killed"
+        ("a %s is running in %s (last active at %s); retry when it has finished, or %d"
+            + " minutes after its last activity if it was killed")
             .formatted(
-                isOfDeletion(other) ? "deletion" : "copy",
+                isOfDeletion(other) ? "deletion" : "backup",
                 store.name(),
                 other.modifiedAt(),
                 STALE_AFTER.toMinutes()));
@@ -140,7 +141,8 @@ final class BucketLock implements AutoCloseable {
 
   private Busy lost() {
     return new Busy(
-        "this command's lock in %s is gone, as after standing still for %d minutes; run it again"
+        ("this command lost its lock in %s, which happens after a stall of %d minutes; run"
+            + " it again")
             .formatted(store.name(), STALE_AFTER.toMinutes()));
   }
 }

@@ -8,26 +8,26 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.stream.Gatherers;
 
-/// What a snapshot holds in one slot of 4 MiB: those of its 64 blocks that are not all zeroes, one
-/// after the other.
+/// A chunk of a backup: the concatenated non-zero blocks among the 64 blocks of one 4 MiB slot of a
+/// snapshot.
 ///
-/// @param slot begins at `slot * SLOT_BYTES`
+/// @param slot starts at `slot * SLOT_BYTES`
 /// @param blocks bit `i` is set if block `i` is in the chunk
 /// @param sum the SHA-256 of the content, in hexadecimal
 record Chunk(long slot, long blocks, String sum) {
   static final int BLOCK_BYTES = 64 << 10;
   static final int SLOT_BYTES = Long.SIZE * BLOCK_BYTES;
 
-  /// How many are read or written through one [io.lumeo.storage.content.VolumeParts]: at most 2,048
-  /// extents, which a host maps as one device.
+  /// The chunks per [io.lumeo.storage.content.VolumeParts]: at most 2,048 extents, which a host
+  /// maps as one device.
   private static final int PER_BATCH = 64;
 
-  /// Where its content lies in a volume of that size.
+  /// The ranges that the chunk covers in a volume of that size.
   List<Extent> extents(long volumeBytes) {
     return extents(slot, blocks, volumeBytes);
   }
 
-  /// Where some blocks of a slot lie. The last block of a volume may be short.
+  /// The ranges of the given blocks of a slot. The last block of a volume may be short.
   static List<Extent> extents(long slot, long blocks, long volumeBytes) {
     var extents = new ArrayList<Extent>();
     for (long rest = blocks; rest != 0; rest &= rest - 1) {

@@ -7,14 +7,14 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 
-/// The stored form of a copy's chunks: one entry for each, in ascending order of their slots.
+/// Encodes and decodes the index of a backup: one entry per chunk, in ascending slot order.
 final class ChunkIndex {
-  /// Bounds the memory that an index takes. They are 4 TiB if all are full.
+  /// Bounds the memory of an index. This many full chunks hold 4 TiB.
   static final int MAX_CHUNKS = 1 << 20;
 
   private static final int SUM_BYTES = 32;
 
-  /// The slot and the blocks, both big-endian, and the sum.
+  /// The slot and the block bitmap, both big-endian, and the checksum.
   static final int ENTRY_BYTES = 2 * Long.BYTES + SUM_BYTES;
 
   private ChunkIndex() {}
@@ -27,9 +27,10 @@ final class ChunkIndex {
     return index.array();
   }
 
-  /// Reads whole entries.
+  /// Decodes a whole number of entries.
   ///
-  /// @return empty if they are out of order, or one has no block or a block behind the volume's end
+  /// @return empty if they are out of order, or one has no block or a block past the end of the
+  ///     volume
   static Optional<List<Chunk>> decode(byte[] bytes, long volumeBytes) {
     var chunks = new ArrayList<Chunk>();
     long lastBlock = (volumeBytes - 1) / Chunk.BLOCK_BYTES;

@@ -24,7 +24,7 @@ record DamageMarkers(ObjectStore store, String prefix) {
       if (content == null) {
         problem = "is missing";
       } else if (!Sha256.hex(content).equals(checksum)) {
-        problem = "does not match its sum";
+        problem = "does not match its checksum";
       } else if (content.length != lengthBytes) {
         problem = "is too short";
       } else {

@@ -9,14 +9,14 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
 
-/// The stored form of one of the [BucketDirectories]: the pieces of each file, as lines of text.
+/// The index of one directory in a [BucketDirectories]: the pieces of each file, stored as text.
 ///
-/// @param files by their paths in the directory
+/// @param files by relative path
 public record DirectoryIndex(SortedMap<String, List<Piece>> files) {
-  /// Of a piece, unless it is the last of its file.
+  /// The size of every piece except the last of a file.
   public static final int PIECE_BYTES = 8 << 20;
 
-  /// Bounds the memory that an index takes. Its pieces are about 20 TiB if all are full.
+  /// Bounds the memory of an index. It covers about 20 TiB of full pieces.
   static final int MAX_BYTES = 256 << 20;
 
   private static final String HEAD = "lumeo directory 1\n";
@@ -38,7 +38,7 @@ public record DirectoryIndex(SortedMap<String, List<Piece>> files) {
     return (text + Sha256.hex(text.toString()) + "\n").getBytes(StandardCharsets.US_ASCII);
   }
 
-  /// Empty unless it is well-formed and has its sum.
+  /// Empty if the index is malformed or fails its checksum.
   static Optional<DirectoryIndex> decode(byte[] bytes) {
     var text = new String(bytes, StandardCharsets.US_ASCII);
     var body = text.substring(0, Math.max(0, text.length() - SUM_LINE_LENGTH));

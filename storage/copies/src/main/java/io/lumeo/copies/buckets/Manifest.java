@@ -4,16 +4,16 @@ import io.lumeo.common.text.Units;
 import java.time.Instant;
 import java.util.regex.Pattern;
 
-/// Describes one copy in a bucket. It is written last: a copy exists when its manifest does.
+/// The manifest of a snapshot backup. It is written last: a backup exists once its manifest does.
 ///
-/// @param format the version of the format; [#FORMAT]
-/// @param volume the name of the volume that the snapshot was taken of
+/// @param format the format version; [#FORMAT]
+/// @param volume the name of the snapshot's volume
 /// @param snapshot the name of the snapshot
-/// @param takenAt when the snapshot was taken
-/// @param sizeBytes of the snapshot, in whole sectors
+/// @param takenAt the snapshot's creation time
+/// @param sizeBytes the snapshot's size, a multiple of 512
 /// @param sectorBytes the sector size that its content was written for
-/// @param dataBytes what its chunks hold together
-/// @param chunks how many entries the index has
+/// @param dataBytes the total size of its chunks
+/// @param chunks the number of index entries
 /// @param index the SHA-256 of the index, in hexadecimal
 public record Manifest(
     int format,
@@ -34,10 +34,12 @@ public record Manifest(
   private static final Pattern NAME = Pattern.compile("[\\w+.][\\w+.-]{0,126}");
   private static final Pattern UUID = Pattern.compile("\\w[\\w+.:/-]{0,127}");
 
-  /// Refuses what must not reach a terminal, a tag or a calculation.
+  /// Rejects values that are unsafe for a terminal, a tag or a calculation.
+  ///
+  /// @throws IllegalArgumentException if a value is invalid
   public Manifest {
     require(
-        format == FORMAT, "its format is %d, and this Lumeo reads %d".formatted(format, FORMAT));
+        format == FORMAT, "its format is %d, but this version of Lumeo reads %d".formatted(format, FORMAT));
     require(
         NAME.matcher(volume).matches() && NAME.matcher(snapshot).matches(), "a name is not valid");
     require(
@@ -49,17 +51,17 @@ public record Manifest(
     require(
         sectorBytes >= Units.SECTOR_BYTES && Integer.bitCount(sectorBytes) == 1,
         "its size is not valid");
-    require(dataBytes >= 0 && dataBytes <= sizeBytes, "it holds more than its size");
+    require(dataBytes >= 0 && dataBytes <= sizeBytes, "its data exceeds its size");
     require(chunks >= 0 && chunks <= ChunkIndex.MAX_CHUNKS, "it has too many chunks");
-    require(Bucket.SUM.matcher(index).matches(), "its index has no sum");
+    require(Bucket.SUM.matcher(index).matches(), "its index checksum is not valid");
   }
 
-  /// What people call the copy: `photos@monday`.
+  /// The display name of the backup: `photos@monday`.
   public String name() {
     return volume + "@" + snapshot;
   }
 
-  /// The name, or a similar one that a manifest can hold.
+  /// Replaces invalid characters and truncates the name to fit a manifest.
   static String safe(String name) {
     var safe = name.replaceAll("^-|^$|[^\\w+.-]", "_");
     return safe.substring(0, Math.min(safe.length(), LONGEST_NAME));

@@ -5,9 +5,8 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 
-/// Objects by key below one prefix of a bucket. An object is there whole or not at all, and every
-/// call sees all writes and deletions that were answered before it. Safe for use by several
-/// threads.
+/// A key-value view of the objects under one prefix of a bucket. Writes are atomic, and every call
+/// sees all writes and deletions that completed before it. Thread-safe.
 public interface ObjectStore {
 
   /// An object in a listing.
@@ -15,10 +14,12 @@ public interface ObjectStore {
   /// @param modifiedAt by the store's clock
   record Listed(String key, long sizeBytes, Instant modifiedAt) {}
 
-  /// What people call it: `s3://backups/host1`.
+  /// The display name: `s3://backups/host1`.
   String name();
 
-  /// Stores an object, in place of any with that key.
+  /// Stores an object, replacing any with that key.
+  ///
+  /// @throws StorageFailure if the store is unreachable or rejects the request
   void put(String key, byte[] content) throws StorageFailure;
 
   /// The content of an object; empty if there is none.
@@ -27,8 +28,12 @@ public interface ObjectStore {
   Optional<byte[]> get(String key, int maxBytes) throws StorageFailure;
 
   /// All objects whose keys begin with `prefix`.
+  ///
+  /// @throws StorageFailure if the request fails or the listing is incomplete
   List<Listed> list(String prefix) throws StorageFailure;
 
-  /// Deletes an object, if it is there.
+  /// Deletes an object if it exists.
+  ///
+  /// @throws StorageFailure if the store is unreachable or rejects the request
   void delete(String key) throws StorageFailure;
 }

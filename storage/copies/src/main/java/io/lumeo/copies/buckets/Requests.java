@@ -12,8 +12,8 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/// Runs a few requests to a store at once, and takes their results in order on the caller's thread.
-/// For one thread.
+/// Runs a bounded number of object store requests concurrently, and handles their results in order
+/// on the caller's thread. Not thread-safe.
 final class Requests implements AutoCloseable {
   private static final int AT_ONCE = 4;
   private static final long LOOK_FOR_STOP_MILLIS = 200;
@@ -22,24 +22,24 @@ final class Requests implements AutoCloseable {
   private final Deque<Future<Result>> running = new ArrayDeque<>();
   private final Progress progress;
 
-  /// Runs on a thread of its own.
+  /// A request, which runs on its own thread.
   @FunctionalInterface
   interface Request {
     Result run() throws StorageFailure;
   }
 
-  /// What the caller's thread does when a request has ended.
+  /// A callback that runs on the caller's thread after its request.
   @FunctionalInterface
   interface Result {
     void take() throws StorageFailure;
   }
 
-  /// @param progress says whether to stop
+  /// @param progress signals cancellation
   Requests(Progress progress) {
     this.progress = progress;
   }
 
-  /// Starts a request, after waiting for the oldest if enough are running.
+  /// Starts a request, first waiting for the oldest one if the limit is reached.
   void submit(Request request) throws StorageFailure {
     checkNotStopped();
     if (running.size() == AT_ONCE) {
@@ -48,7 +48,7 @@ final class Requests implements AutoCloseable {
     running.add(threads.submit(request::run));
   }
 
-  /// Waits for all.
+  /// Waits for all requests.
   void finish() throws StorageFailure {
     while (!running.isEmpty()) {
       awaitOldest().take();
@@ -61,7 +61,7 @@ final class Requests implements AutoCloseable {
     }
   }
 
-  /// Interrupts those that still run, and waits for their threads.
+  /// Interrupts the running requests and waits for their threads.
   @Override
   public void close() {
     threads.shutdownNow();
@@ -88,6 +88,6 @@ final class Requests implements AutoCloseable {
   }
 
   private static Cancelled stopped() {
-    return new Cancelled("it was stopped; what has arrived does not travel again");
+    return new Cancelled("the operation was cancelled; data that was already transferred is not sent again");
   }
 }

@@ -50,13 +50,13 @@ public final class S3Store implements ObjectStore, AutoCloseable {
   private static final int MAX_ERROR_BYTES = 64 << 10;
   private static final int MAX_PAGE_BYTES = 4 << 20;
 
-  /// Of a thousand objects each.
+  /// A page has up to 1,000 objects.
   private static final int MAX_PAGES = 5_000;
 
-  /// Bounds the memory of a listing, whatever its keys are like.
+  /// Bounds the memory of a listing, regardless of key lengths.
   private static final long MAX_LISTING_BYTES = 2L << 30;
 
-  /// The heap that a listed object takes besides its key.
+  /// The heap size of a listed object, excluding its key.
   private static final int LISTED_BYTES = 100;
 
   private static final Set<Integer> RETRIED_STATUSES = Set.of(408, 429, 500, 502, 503, 504);
@@ -72,7 +72,7 @@ public final class S3Store implements ObjectStore, AutoCloseable {
   private final S3Client client;
   private final Duration timeout;
 
-  /// @param timeout of one attempt, not counting the time that its bytes take on a slow link
+  /// @param timeout per attempt, excluding the transfer time on a slow link
   S3Store(BucketUrl place, AwsVariables variables, BackoffStrategy backoff, Duration timeout)
       throws InvalidArgument {
     this.place = place;
@@ -172,7 +172,7 @@ public final class S3Store implements ObjectStore, AutoCloseable {
           throw noListing("an object has no key, size or time");
         }
         if (!object.key().startsWith(whole)) {
-          throw noListing("it has a key that was not asked for");
+          throw noListing("it has a key outside the requested prefix");
         }
         var key = object.key().substring(place.prefix().length());
         bytes += LISTED_BYTES + 2L * key.length();
@@ -189,7 +189,7 @@ public final class S3Store implements ObjectStore, AutoCloseable {
       request.continuationToken(page.nextContinuationToken());
     }
     throw new CommandFailed(
-        "the listing of %s/%s has not ended after %d objects; use another prefix"
+        "the listing of %s/%s is still incomplete after %d objects; use another prefix"
             .formatted(name(), prefix, objects.size()));
   }
 
@@ -252,12 +252,14 @@ public final class S3Store implements ObjectStore, AutoCloseable {
     var reason = describe(causes.getLast());
     if (causes.stream().anyMatch(ResponseLimit.ExceededException.class::isInstance)) {
       return new StorageFailure.Damaged(
-          failed + "the response is larger than Lumeo has written; find out who else writes there");
+          failed + "the response is larger than the object that Lumeo wrote; check who else"
+              + " writes to the bucket");
     }
     if (isUntrusted(error)) {
       return new Denied(
           failed
-              + "the server's certificate is not trusted (%s); if its CA is your own, name its PEM file in AWS_CA_BUNDLE"
+              + ("the server's certificate is not trusted (%s); for a private CA, set"
+                  + " AWS_CA_BUNDLE to its PEM file")
                   .formatted(reason));
     }
     if (isTransient(error)) {
@@ -299,7 +301,7 @@ public final class S3Store implements ObjectStore, AutoCloseable {
         Objects.requireNonNullElse(error.getMessage(), "the connection was closed"));
   }
 
-  /// Empty if the response has none, as that of a proxy.
+  /// The S3 error code; empty if there is none, as in a proxy's response.
   private static String code(S3Exception response) {
     var code = response.awsErrorDetails().errorCode();
     return code != null && code.matches("[A-Za-z0-9.]{1,64}") ? code : "";
@@ -309,21 +311,21 @@ public final class S3Store implements ObjectStore, AutoCloseable {
   private static StorageFailure refusal(String failed, S3Exception response) {
     var said =
         failed
-            + "the server answers %d %s".formatted(response.statusCode(), code(response)).strip()
+            + "the server returned %d %s".formatted(response.statusCode(), code(response)).strip()
             + "; ";
     if (isTransient(response) && !response.isClockSkewException()) {
       return new Unreachable(
-          said + "it has failed %d times, so try again later".formatted(ATTEMPTS));
+          said + "the request failed %d times; try again later".formatted(ATTEMPTS));
     }
     return switch (code(response)) {
-      case "NoSuchBucket" -> new NotFound(said + "make the bucket first, with any S3 client");
+      case "NoSuchBucket" -> new NotFound(said + "create the bucket first, with any S3 client");
       case "InvalidAccessKeyId" ->
           new Denied(said + "check AWS_ACCESS_KEY_ID and AWS_ENDPOINT_URL");
       case "SignatureDoesNotMatch" -> new Denied(said + "check AWS_SECRET_ACCESS_KEY");
       case "ExpiredToken", "InvalidToken" ->
           new Denied(said + "renew AWS_SESSION_TOKEN and its key");
       case "RequestTimeTooSkewed" -> new Denied(said + "set this machine's clock");
-      case "AccessDenied" -> new Denied(said + "use a key that may do so below this prefix");
+      case "AccessDenied" -> new Denied(said + "use a key that has this permission for the prefix");
       case "PermanentRedirect", "TemporaryRedirect", "AuthorizationHeaderMalformed" ->
           new InvalidArgument(
               said
@@ -333,16 +335,16 @@ public final class S3Store implements ObjectStore, AutoCloseable {
                           .awsErrorDetails()
                           .sdkHttpResponse()
                           .firstMatchingHeader("x-amz-bucket-region")
-                          .orElse("the bucket's")));
-      case "InvalidObjectState" -> new CommandFailed(said + "bring it back from the archive first");
-      case "" -> new CommandFailed(said + "check that AWS_ENDPOINT_URL names an S3");
-      default -> new CommandFailed(said + "look that up in the provider's manual");
+                          .orElse("the bucket's region")));
+      case "InvalidObjectState" -> new CommandFailed(said + "restore the object from archive storage first");
+      case "" -> new CommandFailed(said + "check that AWS_ENDPOINT_URL points to an S3 server");
+      default -> new CommandFailed(said + "see the provider's documentation for this error");
     };
   }
 
   private CommandFailed noListing(String why) {
     return new CommandFailed(
-        "the answer of %s is no listing (%s); check that AWS_ENDPOINT_URL names an S3"
+        "%s returned an invalid listing (%s); check that AWS_ENDPOINT_URL points to an S3 server"
             .formatted(name(), why));
   }
 }

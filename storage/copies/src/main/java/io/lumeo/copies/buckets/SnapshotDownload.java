@@ -22,12 +22,12 @@ import java.util.List;
 import java.util.Optional;
 import java.util.TreeSet;
 
-/// Brings a copy from a bucket into a pool of any storage system, as a read-only snapshot. For one
-/// thread.
+/// Restores a backup from a bucket into a pool of any storage system, as a read-only snapshot. Not
+/// thread-safe.
 ///
-/// Each chunk is checked against its name, and the whole snapshot once more when it is read-only.
-/// Until then it is an incomplete copy, and the next attempt fetches only the chunks that are not
-/// in it. The bucket is only read.
+/// Each chunk is verified against its checksum, and the whole snapshot again once it is read-only.
+/// Until then it is an incomplete copy, and the next attempt fetches only the missing chunks. The
+/// bucket is only read.
 public final class SnapshotDownload {
   private final Bucket bucket;
   private final Manifest manifest;
@@ -35,11 +35,11 @@ public final class SnapshotDownload {
   private final Pool pool;
   private final TargetSpace room;
 
-  /// What the pool has of this snapshot: itself, a copy, or the beginning of one.
+  /// The pool's instances of this snapshot: the original, complete copies and incomplete ones.
   private final List<Volume> present;
 
-  /// @param inventory of the target
-  /// @param pool that is to hold the snapshot
+  /// @param inventory the target's inventory
+  /// @param pool the target pool
   public SnapshotDownload(
       Bucket bucket, StoredCopy copy, StorageSystem target, Inventory inventory, Pool pool) {
     this.bucket = bucket;
@@ -55,12 +55,12 @@ public final class SnapshotDownload {
             .filter(one -> one.sizeBytes() >= copy.manifest().sizeBytes())
             .filter(one ->
                 one.uuid().equals(uuid) || OwnTags.copiedIn(one.tags()).equals(Optional.of(uuid)))
-            // Anybody who can write to the bucket can give a copy the uuid of another.
+            // Any writer to the bucket can forge a backup with another one's UUID.
             .filter(one -> OwnTags.contentIn(one.tags()).orElse(index).equals(index))
             .toList();
   }
 
-  /// The snapshot or a whole copy of it, if the pool has one: nothing is to be done then.
+  /// The snapshot or a complete copy of it, if the pool already has one.
   public Optional<Volume> there() {
     return present.stream()
         .filter(one -> one.readOnly() && !OwnTags.isArriving(one.tags()))
@@ -68,7 +68,10 @@ public final class SnapshotDownload {
         .findFirst();
   }
 
-  /// Refuses what [#copy] would refuse at its beginning. Nothing is changed.
+  /// Runs the initial checks of [#copy] without changing anything.
+  ///
+  /// @throws StorageFailure if the index is damaged, or the download would be rejected or would not
+  ///     fit
   public void rehearse(String name) throws StorageFailure {
     var chunks = bucket.chunks(manifest);
     if (begun().isEmpty()) {
@@ -77,10 +80,10 @@ public final class SnapshotDownload {
     }
   }
 
-  /// Makes the snapshot, or as much of it as is not there yet.
+  /// Downloads the snapshot, resuming an earlier attempt if possible.
   ///
-  /// @param name what it is to be called, unless it was begun under another
-  /// @throws StorageFailure.OutOfSpace before the pool is full
+  /// @param name its name, unless a resumed download already has another
+  /// @throws StorageFailure.OutOfSpace if it does not fit; thrown before the pool is full
   public Copied copy(String name, SnapshotCopier.Applier applier, Progress progress)
       throws StorageFailure {
     var chunks = bucket.chunks(manifest);
@@ -112,7 +115,8 @@ public final class SnapshotDownload {
     long fetched = fetchAll(volume, chunks, false, progress);
     if (!completeOrDelete(volume, chunks, applier, progress)) {
       throw new CommandFailed(
-          "what has arrived on %s is not what was read from %s; look at its disks, then copy again"
+          ("the data written to %s differs from the backup in %s; check the target's disks,"
+              + " then retry")
               .formatted(target.name(), bucket.name()));
     }
     return new Copied(volume, called, fetched, Optional.empty(), false, warnings);
@@ -136,7 +140,7 @@ public final class SnapshotDownload {
     for (var batch : Chunk.batches(chunks)) {
       if (progress.isCancelled()) {
         throw new StorageFailure.Cancelled(
-            "copying was interrupted; the next attempt goes on from there");
+            "the copy was interrupted; the next attempt resumes it");
       }
       if (!missing(snapshot, batch, false).isEmpty()) {
         return false;
@@ -166,7 +170,7 @@ public final class SnapshotDownload {
     return fetched;
   }
 
-  /// One that began as another snapshot's copy has data where this one has holes.
+  /// An incomplete copy without a base. One with a base may have data where this backup has holes.
   private Optional<Volume> begun() {
     return present.stream()
         .filter(one -> OwnTags.isArriving(one.tags()) && OwnTags.arrivingOnIn(one.tags()).isEmpty())
@@ -174,6 +178,8 @@ public final class SnapshotDownload {
   }
 
   /// The sector sizes of the backup and of the target pool.
+  ///
+  /// @throws StorageFailure if the target cannot be queried
   public SectorSizes sectorSizes() throws StorageFailure {
     return new SectorSizes(manifest.sectorBytes(), target.sectorBytes(pool.uuid()));
   }

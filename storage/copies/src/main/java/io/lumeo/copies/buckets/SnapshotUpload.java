@@ -28,11 +28,11 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/// Copies one snapshot of any storage system into a bucket. For one thread.
+/// Backs up one snapshot of any storage system to a bucket. Not thread-safe.
 ///
 /// Only chunks that the bucket lacks or has [marked as damaged][DamageMarkers] are sent, which also
-/// resumes a stopped copy. If the system still has a snapshot that was copied there, only the slots
-/// that differ from it are read. Nothing on the system is changed.
+/// resumes an interrupted backup. If the system still has a snapshot that was backed up there, only
+/// the slots that differ from it are read. The source is not modified.
 public final class SnapshotUpload {
   private static final byte[] ZEROES = new byte[Chunk.BLOCK_BYTES];
 
@@ -41,20 +41,20 @@ public final class SnapshotUpload {
   private final Volume snapshot;
   private final Bucket bucket;
 
-  /// The result.
+  /// The result of an upload.
   ///
-  /// @param readBytes from the snapshot
-  /// @param sentBytes of chunks, to the bucket
+  /// @param readBytes read from the snapshot
+  /// @param sentBytes chunk data sent to the bucket
   public record Uploaded(StoredCopy copy, long readBytes, long sentBytes) {}
 
-  /// What is to be done.
+  /// The work of one upload.
   ///
-  /// @param kept chunks of an earlier copy that are this one's too
+  /// @param kept chunks reused from an earlier backup
   /// @param unread the blocks to read, by slot
   private record Work(List<Chunk> kept, NavigableMap<Long, Long> unread) {}
 
-  /// @param inventory of the source, with the snapshot in it
-  /// @throws Refused if it could change while it is copied
+  /// @param inventory the source's inventory, which contains the snapshot
+  /// @throws Refused if it is not a complete, read-only snapshot
   public SnapshotUpload(StorageSystem source, Inventory inventory, Volume snapshot, Bucket bucket)
       throws Refused {
     SnapshotCopier.checkUnchanging(inventory, snapshot);
@@ -64,15 +64,18 @@ public final class SnapshotUpload {
     this.bucket = bucket;
   }
 
-  /// How many bytes would be read; at most these are sent. Nothing is changed.
+  /// Computes the bytes that would be read, an upper bound for the bytes sent, without changing
+  /// anything.
+  ///
+  /// @throws StorageFailure if the snapshot is too large, or the source or bucket cannot be queried
   public long rehearse() throws StorageFailure {
     return bytes(work(intactChunks(bucket.damage().list())));
   }
 
-  /// Makes the copy.
+  /// Creates the backup.
   ///
-  /// @param name what the copy's snapshot is to be called
-  /// @throws StorageFailure.Busy while a deletion runs in the bucket
+  /// @param name the snapshot name to record in the backup
+  /// @throws StorageFailure.Busy if a deletion is running in the bucket
   public Uploaded copy(String name, Progress progress) throws StorageFailure {
     try (var lock = bucket.lock(BucketLock.Kind.COPY);
         var requests = new Requests(progress)) {
@@ -84,7 +87,7 @@ public final class SnapshotUpload {
       var manifest = manifest(name, chunks, index);
       lock.renew();
       var copy = bucket.putManifest(manifest);
-      lock.renew(); // no deletion has begun before the manifest was there
+      lock.renew(); // confirms that no deletion started before the manifest was written
       if (!stored.keySet().containsAll(damaged)) {
         repairOtherCopies(sender);
       }
@@ -138,7 +141,8 @@ public final class SnapshotUpload {
     var unread = Chunk.blocksOf(Extent.tidy(mapped, snapshot.sizeBytes()));
     if (unread.size() > ChunkIndex.MAX_CHUNKS) {
       throw new Refused(
-          "%s has data in more than %d slots of 4 MiB, which is too much for a copy in a bucket; copy it to a pool"
+          ("%s is too large for a bucket: it has data in more than %d slots of 4 MiB; copy"
+              + " it to a pool")
               .formatted(inventory.nameOf(snapshot), ChunkIndex.MAX_CHUNKS));
     }
     var base = base();
@@ -149,7 +153,7 @@ public final class SnapshotUpload {
     try {
       earlier = bucket.chunks(base.get());
     } catch (CommandFailed _) {
-      // Without the base's index all is read, and the copy is as good.
+      // Without the base's index, fall back to reading everything.
       return new Work(List.of(), unread);
     }
     var changed = changedSince(base.get(), unread.navigableKeySet());
@@ -173,8 +177,8 @@ public final class SnapshotUpload {
     return new Work(kept, unread);
   }
 
-  /// Of the copies whose snapshots are still here, the closest in time. Never this snapshot's own:
-  /// no delta would show that it was made writable and modified since.
+  /// The backup closest in time whose snapshot still exists. Never this snapshot's own backup: no
+  /// delta would show that it was made writable and modified since.
   private Optional<Manifest> base() throws StorageFailure {
     var takenAt = SnapshotCopier.takenAt(snapshot);
     return bucket.contents().copies().stream()
@@ -194,7 +198,7 @@ public final class SnapshotUpload {
         && was.sizeBytes() <= snapshot.sizeBytes();
   }
 
-  /// The slots that may differ, with all from the one in which a smaller base ends.
+  /// The slots that may differ, including all from the last slot of a smaller base onward.
   private Set<Long> changedSince(Manifest base, NavigableSet<Long> mapped) throws StorageFailure {
     var changed = new HashSet<Long>();
 

@@ -2,7 +2,7 @@ package io.lumeo.copies.buckets;
 
 import java.time.Instant;
 
-/// A copy in the trash of a bucket. It keeps its chunks until it is deleted for good.
+/// A backup in the trash of a bucket. It keeps its chunks until it is deleted permanently.
 ///
-/// @param until from when [Bucket#prune] may do that
+/// @param until the time from which [Bucket#prune] may delete it
 public record TrashedCopy(StoredCopy copy, Instant until) {}

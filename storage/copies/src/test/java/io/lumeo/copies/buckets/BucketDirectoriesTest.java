@@ -10,7 +10,7 @@ import java.util.Random;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Test;
 
-/// Directories in a store that fails, rots, and is used by two at once.
+/// Tests directory backups under failures, corruption and concurrent use.
 class BucketDirectoriesTest {
   private final MemoryObjects objects = new MemoryObjects();
   private final BucketDirectories directories =

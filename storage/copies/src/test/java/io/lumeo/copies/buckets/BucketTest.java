@@ -30,7 +30,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
-/// Snapshots of a system in memory go into an object store in memory, and back into another system.
+/// Tests backup and restore between in-memory systems and an in-memory object store.
 class BucketTest {
   private static final long BLOCK = Chunk.BLOCK_BYTES;
   private static final long SLOT = Chunk.SLOT_BYTES;
@@ -356,13 +356,13 @@ class BucketTest {
         "put copies/",
         _ -> {
           assertThatThrownBy(() -> bucket.delete(Set.of(), NONE))
-              .hasMessageContaining("a copy runs");
+              .hasMessageContaining("a backup is running");
           bucket.lock(BucketLock.Kind.COPY).close();
         });
     var copy = upload(monday).copy();
     store.once(
         "delete copies/",
-        _ -> assertThatThrownBy(() -> upload(monday)).hasMessageContaining("a deletion runs"));
+        _ -> assertThatThrownBy(() -> upload(monday)).hasMessageContaining("a deletion is running"));
     bucket.delete(Set.of(copy.id()), NONE);
     assertThat(store.keys("")).isEmpty();
   }
@@ -378,7 +378,7 @@ class BucketTest {
             store.advance(BucketLock.STALE_AFTER);
             assertThat(bucket.delete(Set.of(), NONE).chunks()).isPositive();
           });
-      assertThatThrownBy(() -> upload(monday)).hasMessageContaining("lock in s3://memory is gone");
+      assertThatThrownBy(() -> upload(monday)).hasMessageContaining("lost its lock in s3://memory");
     }
     assertComesBack(monday, upload(monday).copy());
   }
@@ -413,7 +413,7 @@ class BucketTest {
       assertThat(bucket.contents().unreadable()).as(hostile).containsOnlyKeys(id);
       assertThatThrownBy(() -> bucket.contents().find("home@latest")).isInstanceOf(Refused.class);
       assertThatThrownBy(() -> bucket.delete(Set.of(copy.id()), NONE))
-          .hasMessageContaining("nothing is deleted");
+          .hasMessageContaining("nothing was deleted");
       assertThat(bucket.delete(Set.of(id), NONE).chunks()).isZero();
     }
     var twin = bucket.putManifest(Records.with(copy.manifest(), "volumeUuid", "another"));
@@ -442,7 +442,7 @@ class BucketTest {
       var copy = bucket.putManifest(Records.with(manifest, "index", Sha256.hex(index)));
       assertThatThrownBy(() -> download(copy, there))
           .as("%s", second)
-          .hasMessageContaining("is no index");
+          .hasMessageContaining("is not a valid index");
     }
     assertThat(there.contents().volumes()).isEmpty();
     assertThat(ChunkIndex.decode(ChunkIndex.encode(List.of(new Chunk(0, 2, good.sum()))), BLOCK))
@@ -520,7 +520,7 @@ class BucketTest {
     return "chunks/" + bucket.chunks(copy.manifest()).get(number).sum();
   }
 
-  /// The comparison tells a hole from a block of zeroes.
+  /// The comparison distinguishes a hole from a block of zeroes.
   private void assertComesBack(Volume snapshot, StoredCopy copy) throws StorageFailure {
     var there = system("there");
     assertThat(here.holdsSame(snapshot.uuid(), there, download(copy, there).volume())).isTrue();

@@ -19,7 +19,7 @@ final class MemoryObjects implements ObjectStore, InstantSource {
 
   private record Stored(byte[] content, Instant at) {}
 
-  /// Is told `put KEY` before such a call has its effect, and `did put KEY` after.
+  /// Receives `put KEY` before the call takes effect, and `did put KEY` afterwards.
   interface Hook {
     void at(String call) throws StorageFailure;
   }
@@ -28,7 +28,7 @@ final class MemoryObjects implements ObjectStore, InstantSource {
     hook = wanted;
   }
 
-  /// Does something at the first call that begins so.
+  /// Runs an action at the first call with this prefix.
   void once(String beginning, Hook wanted) {
     var done = new AtomicBoolean();
     hook =

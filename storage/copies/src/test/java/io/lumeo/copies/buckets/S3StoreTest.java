@@ -34,7 +34,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import software.amazon.awssdk.retries.api.BackoffStrategy;
 
-/// The client against a server that answers by a script.
+/// Tests the client against a scripted server.
 class S3StoreTest {
   private static final String SECRET = "wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY";
   private static final String TOKEN = "a-session-token";
@@ -208,7 +208,7 @@ endpoint_url = %s
   void aRefusalSaysWhatToDoAndRepeatsNoSecret() {
     Map.of(
             error(404, "NoSuchBucket"),
-            "make the bucket",
+            "create the bucket",
             error(403, "InvalidAccessKeyId"),
             "AWS_ACCESS_KEY_ID",
             error(403, "SignatureDoesNotMatch"),
@@ -226,7 +226,7 @@ endpoint_url = %s
             error(400, "Novel"),
             "400 Novel",
             new Answer(404, "<html>"),
-            "names an S3")
+            "points to an S3 server")
         .forEach((answer, advice) -> {
           answers.clear();
           answers.addAll(Collections.nCopies(7, answer));
@@ -270,7 +270,7 @@ endpoint_url = %s
       answers.add(hostile);
       assertThatThrownBy(() -> store.list("c/"))
           .as(hostile.body())
-          .hasMessageContaining("is no listing");
+          .hasMessageContaining("returned an invalid listing");
     }
   }
 
@@ -313,7 +313,7 @@ endpoint_url = %s
       variables.remove(name);
     }
     variables.put("AWS_CA_BUNDLE", "nowhere.pem");
-    assertThatThrownBy(aws::clientBuilder).hasMessageContaining("name a PEM file");
+    assertThatThrownBy(aws::clientBuilder).hasMessageContaining("expected a PEM file");
     for (var url :
         List.of("s3://id:hidden@backups", "s3://backups/../x", "s3://backups/a?b", "s3://")) {
       assertThatThrownBy(() -> BucketUrl.parse(url)).hasMessageNotContaining("hidden");

@@ -24,7 +24,7 @@ public final class BlockDeviceParts implements VolumeParts {
   private boolean written;
 
   /// @param volume its name, for messages
-  /// @param pool what the volume is open in; closed after it
+  /// @param pool the open pool that contains the volume; closed after the device
   public BlockDeviceParts(String volume, BlockDevice device, Closeable pool, List<Extent> parts) {
     this.volume = volume;
     this.device = device;
@@ -33,12 +33,14 @@ public final class BlockDeviceParts implements VolumeParts {
     this.sizeBytes = Extent.sum(parts);
   }
 
-  /// Guards that only a copy that is arriving is written to.
+  /// Checks that only incomplete copies are opened for writing.
+  ///
+  /// @throws StorageFailure.Refused if write access is requested for any other volume
   public static void checkAccess(String volume, Collection<String> tags, boolean writable)
       throws StorageFailure.Refused {
     if (writable && !OwnTags.isArriving(tags)) {
       throw new StorageFailure.Refused(
-          "'%s' is no copy that is about to arrive, and is not written to from here"
+          "cannot write to '%s': it is not an incomplete copy"
               .formatted(volume));
     }
   }
@@ -75,7 +77,7 @@ public final class BlockDeviceParts implements VolumeParts {
   public void empty() throws StorageFailure {
     written = true;
     forEach(
-        "empty",
+        "zero",
         0,
         sizeBytes,
         (offset, _, length) -> device.writeZeroes(offset, length, ZeroMode.MAY_PUNCH));
@@ -96,7 +98,7 @@ public final class BlockDeviceParts implements VolumeParts {
       try {
         device.flush();
       } catch (IOException e) {
-        throw failed("make durable what was written to", e);
+        throw failed("flush", e);
       }
       written = false;
     }
@@ -108,17 +110,17 @@ public final class BlockDeviceParts implements VolumeParts {
         device) {
       flush();
     } catch (IOException e) {
-      throw failed("let go of", e);
+      throw failed("close", e);
     }
   }
 
   private interface Action {
-    /// @param offset where in the volume
-    /// @param done how much of the range is before it
+    /// @param offset the offset in the volume
+    /// @param done the bytes of the range that precede it
     void apply(long offset, long done, long lengthBytes) throws IOException;
   }
 
-  /// Does something to a range of the run, part by part.
+  /// Applies an action to each extent that overlaps a range of the concatenated data.
   private void forEach(String what, long position, long lengthBytes, Action action)
       throws StorageFailure {
     try {

@@ -5,19 +5,17 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /// A byte range in which two snapshots may differ.
-///
-/// @param kind what has become of it
 public record ChangedExtent(long offset, long lengthBytes, Kind kind) {
 
   /// The kind of change to an extent.
   public enum Kind {
-    /// It has to be read from the snapshot.
+    /// The range must be read from the snapshot.
     WRITTEN,
-    /// It held something before, and reads as zeroes in the snapshot.
+    /// The range had data before, and reads as zeroes in the snapshot.
     EMPTIED
   }
 
-  /// The first byte behind it.
+  /// The exclusive end offset.
   public long end() {
     return offset + lengthBytes;
   }

@@ -18,11 +18,11 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Supplier;
 
-/// Inspects snapshots of a pool through throw-away clones that are served over NBD, and finds the
-/// clones that were left behind. It needs only plans, so it works on a remote pool too.
+/// Inspects snapshots through temporary clones that are served over NBD, and finds leftover clones.
+/// It uses only plans, so it also works on a remote pool.
 ///
-/// An inspection has the id of the plan that made its clone, and holds a lock of that name. So a
-/// clone without a lock is one that nobody looks into any more.
+/// An inspection has the id of the plan that created its clone, and holds a lock of that name. A
+/// clone without a lock is therefore abandoned.
 public final class CloneInspector {
   private static final String WHAT = "a snapshot";
   private static final String PREFIX = "lumeo-verify-";
@@ -33,21 +33,27 @@ public final class CloneInspector {
   private final ChangeLocks locks;
   private final Supplier<PlanId> ids;
 
-  /// Shows the clone of an inspection to the host.
+  /// Attaches the clone of an inspection to the host.
   @FunctionalInterface
   public interface Viewer {
+    /// Runs the requested checks on the clone.
+    ///
+    /// @throws StorageFailure if the clone cannot be attached or inspected
     Inspection lookInto(
         String inspection, Volume clone, InspectionRequest request, Progress progress)
         throws StorageFailure;
   }
 
-  /// Removes what an interrupted inspection has left on the host.
+  /// Cleans up the host after an interrupted inspection.
   @FunctionalInterface
   public interface Cleanup {
+    /// Removes the host resources of the inspection.
+    ///
+    /// @throws StorageFailure if they cannot be removed
     void removeLeftover(String inspection) throws StorageFailure;
   }
 
-  /// Inspections of any system that can clone and purge.
+  /// Creates an inspector for any system that can clone and purge.
   public CloneInspector(
       StorageSystem system,
       Viewer viewer,
@@ -61,11 +67,14 @@ public final class CloneInspector {
     this.ids = ids;
   }
 
-  /// Whether a clone is that of an inspection: no other may have its tag.
+  /// Whether the clone belongs to an inspection; no other clone may have its tag.
   public static boolean isOfInspection(Change.CreateClone clone) {
     return clone.name().startsWith(PREFIX) && clone.tags().equals(Set.of(OwnTags.VERIFY));
   }
 
+  /// Clones the snapshot, inspects the clone and removes it.
+  ///
+  /// @throws StorageFailure if the clone cannot be created, inspected or removed
   public Inspection inspect(InspectionRequest request, Progress progress) throws StorageFailure {
     var name = PREFIX + ids.get().brief();
     var plan =
@@ -95,7 +104,7 @@ public final class CloneInspector {
             .findFirst()
             .orElseThrow(() ->
                 new StorageFailure.NotFound(
-                    "the clone of inspection %s is gone already".formatted(inspection)));
+                    "the clone of inspection %s no longer exists".formatted(inspection)));
     try {
       return viewer.lookInto(inspection, clone, sized, progress);
     } finally {
@@ -119,9 +128,11 @@ public final class CloneInspector {
         .filter(run -> PlanId.isOne(run) && volume.tags().contains(OwnTags.VERIFY));
   }
 
-  // --- what was left behind
+  // --- leftovers
 
-  /// The clones of inspections that did not end, each as a plan with the id of its inspection.
+  /// Lists the clones of interrupted inspections, each as a plan with the id of its inspection.
+  ///
+  /// @throws StorageFailure if the system or the locks cannot be read
   public List<UnfinishedPlan> leftovers() throws StorageFailure {
     var seen = system.outline();
     var left = new ArrayList<UnfinishedPlan>();
@@ -129,7 +140,7 @@ public final class CloneInspector {
       var id = inspectionOf(volume);
       if (id.isPresent() && isAbandoned(id.get())) {
         var step =
-            new Plan.Step("remove '%s' for good".formatted(volume.name()), List.of(), List.of());
+            new Plan.Step("permanently delete '%s'".formatted(volume.name()), List.of(), List.of());
         var plan =
             new Plan(
                 id.get(),
@@ -139,7 +150,7 @@ public final class CloneInspector {
                 seen.pool(volume.pool()).orElseThrow().sequence(),
                 List.of(),
                 List.of(step),
-                List.of("'%s' is gone".formatted(volume.name())),
+                List.of("'%s' is deleted".formatted(volume.name())),
                 List.of());
         left.add(new UnfinishedPlan(plan, new PlanId(id.get()).moment(), 0));
       }
@@ -152,7 +163,9 @@ public final class CloneInspector {
     return half.plan().change() instanceof Change.Purge;
   }
 
-  /// A killed process leaves its mounts behind.
+  /// Removes the clone and the mounts that a killed process left behind.
+  ///
+  /// @throws StorageFailure if they cannot be removed
   public Outcome removeLeftover(UnfinishedPlan half) throws StorageFailure {
     for (var left : leftovers()) {
       if (left.plan().id().equals(half.plan().id())) {

@@ -5,17 +5,17 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 
-/// The changed extents between two snapshots of a volume: what an incremental copy must transfer.
+/// The changed extents between two snapshots of a volume, which an incremental copy must transfer.
 /// It compares mappings, not content, so a block rewritten with the same data is included.
 ///
-/// The extents of each list are in ascending order and do not touch one another.
+/// The extents of each list are in ascending order and are not adjacent.
 ///
-/// @param written what has to be read from the snapshot
-/// @param emptied what only the older one maps: it now reads as zeroes
+/// @param written the ranges to read from the snapshot
+/// @param emptied the ranges that only the older snapshot maps; they now read as zeroes
 public record Delta(List<Extent> written, List<Extent> emptied) {
 
-  /// The same in whole sectors, as block devices take it; Ceph tells single bytes. A sector that
-  /// has changed in part counts as written.
+  /// Aligns the delta to 512-byte sectors, as block devices require; Ceph reports byte ranges. A
+  /// partially changed sector counts as written.
   ///
   /// @param volumeBytes the size of the newer snapshot
   public Delta inWholeSectors(long volumeBytes) {

@@ -9,23 +9,23 @@ public record Extent(long offset, long lengthBytes) {
   public Extent {
     if (offset < 0 || lengthBytes <= 0) {
       throw new IllegalArgumentException(
-          "no part of a volume: %d+%d".formatted(offset, lengthBytes));
+          "invalid range: %d+%d".formatted(offset, lengthBytes));
     }
   }
 
-  /// Where it ends: the first byte behind it.
+  /// The exclusive end offset.
   public long end() {
     return offset + lengthBytes;
   }
 
-  /// How much several are together.
+  /// The total length of the ranges.
   public static long sum(List<Extent> extents) {
     return extents.stream().mapToLong(Extent::lengthBytes).sum();
   }
 
-  /// The space they take when allocated in whole units.
+  /// The space that the ranges use when allocated in whole units.
   ///
-  /// @param extents in ascending order, none overlapping another
+  /// @param extents ascending and disjoint
   public static long coveredBytes(List<Extent> extents, long unitBytes) {
     long units = 0;
     long behind = 0;

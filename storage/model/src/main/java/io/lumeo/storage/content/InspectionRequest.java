@@ -9,17 +9,17 @@ import org.jspecify.annotations.Nullable;
 
 /// A request to inspect a snapshot.
 ///
-/// Paths begin at the root of its file system. On a partitioned disk they are looked for in every
-/// partition, unless they name one: `2:/etc/fstab`.
+/// Paths are relative to the root of its file system. On a partitioned disk every partition is
+/// searched, unless the path names one: `2:/etc/fstab`.
 ///
-/// @param snapshot its uuid
-/// @param checkFileSystem run the file system's own checker, changing nothing
-/// @param sentinels paths inside that must exist
-/// @param checksums path inside → the SHA-256 it must have, in hex
-/// @param copyOut files and directories inside to copy to `copyTo`, for restoring single files
-/// @param copyTo an existing directory of the host's, or null when nothing is to be copied
-/// @param downloadTo an existing file of this process's machine, or null. It receives the one
-///   regular file that `copyOut` names, and nothing is written on the host
+/// @param snapshot its UUID
+/// @param checkFileSystem whether to run the file system's checker in read-only mode
+/// @param sentinels paths that must exist
+/// @param checksums the expected SHA-256 in hexadecimal, by path
+/// @param copyOut files and directories to copy to `copyTo`, for single-file restores
+/// @param copyTo an existing directory on the host, or null to copy nothing
+/// @param downloadTo an existing local file, or null. It receives the one regular file that
+///     `copyOut` names, and nothing is written on the host
 /// @param sectorBytes the sector size to present the content with; null for that of the device
 public record InspectionRequest(
     String snapshot,
@@ -30,7 +30,7 @@ public record InspectionRequest(
     @Nullable Path copyTo,
     @Nullable Path downloadTo,
     @Nullable Integer sectorBytes) {
-  /// A guest chooses the sizes of its files, and must not fill this machine's disk with one.
+  /// A guest controls its file sizes, and must not be able to fill the local disk.
   public static final long LARGEST_DOWNLOAD_BYTES = 256L << 20;
 
   /// A request without a download.
@@ -56,7 +56,7 @@ public record InspectionRequest(
     this(snapshot, checkFileSystem, sentinels, checksums, copyOut, copyTo, downloadTo, null);
   }
 
-  /// The same request with the [sector size][OwnTags#sectorSize] that the snapshot's tags record.
+  /// A copy with the [sector size][OwnTags#sectorSize] that the snapshot's tags record.
   public InspectionRequest withSectorSizeIn(Collection<String> tags) {
     return new InspectionRequest(
         snapshot,

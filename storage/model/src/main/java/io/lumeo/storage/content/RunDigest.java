@@ -4,27 +4,27 @@ import io.lumeo.common.Sha256;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
 
-/// The SHA-256 of a byte run between two margins of zeroes. A host maps a run as a temporary
-/// device, padded so that its programs do not take it for the file system it comes from; the host's
-/// checksum thus includes the margins.
+/// The SHA-256 of data with zero padding on both sides. A host maps volume ranges as a temporary
+/// device, padded so that its tools do not detect the original file system; the host's checksum
+/// therefore includes the padding. Not thread-safe.
 public final class RunDigest {
   /// Leading zeroes: more than any `blkid` probe needs.
   public static final int BEFORE_BYTES = 4 << 20;
 
-  /// How many zeroes are behind it, where RAID, ZFS and GPT leave their marks too.
+  /// Trailing zeroes: RAID, ZFS and GPT also put signatures at the end of a device.
   public static final int BEHIND_BYTES = 1 << 20;
 
-  /// The sum of the zeroes before a run, to go on from.
+  /// The precomputed digest state after the leading zeroes.
   private static final MessageDigest BEFORE = before();
 
   private final MessageDigest sum;
 
-  /// Begins a sum.
+  /// Starts a digest.
   public RunDigest() {
     try {
       sum = (MessageDigest) BEFORE.clone();
     } catch (CloneNotSupportedException e) {
-      throw new AssertionError("the JDK's SHA-256 can be copied", e);
+      throw new AssertionError("the JDK's SHA-256 is cloneable", e);
     }
   }
 
@@ -34,12 +34,12 @@ public final class RunDigest {
     return sum;
   }
 
-  /// Adds what comes next; the buffer's position stays.
+  /// Adds data without changing the buffer's position.
   public void add(ByteBuffer bytes) {
     sum.update(bytes.duplicate());
   }
 
-  /// The sum of all that was added. Nothing can be added any more.
+  /// Completes the digest. No more data can be added.
   public byte[] end() {
     sum.update(new byte[BEHIND_BYTES]);
     return sum.digest();

@@ -5,36 +5,39 @@ import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.StorageFailure;
 import org.jspecify.annotations.Nullable;
 
-/// Inspects the file systems of a volume that is served over NBD. A system that sees only bytes
-/// needs this host for it, which attaches the volume as a block device.
+/// Inspects the file systems of a volume that is served over NBD, by attaching it to a host as a
+/// block device. Drivers that cannot read file systems themselves use it.
 @FunctionalInterface
 public interface VolumeInspector {
   /// Refuses every inspection.
   VolumeInspector NONE =
       (_, _, _, _) -> {
         throw new StorageFailure.Unsupported(
-            "no host looks into the volumes of this pool",
+            "no host is available to inspect the volumes of this pool",
             RemedyAction.MOUNT_VOLUME
                 .of()
-                .withInstruction("mount the snapshot with '{command}' and look yourself"));
+                .withInstruction("mount the snapshot with '{command}' and inspect it manually"));
       };
 
-  /// Looks into one volume.
+  /// Inspects one volume.
   ///
-  /// @param inspection its name: what one that was killed leaves on the host goes by it
-  /// @param address where the volume is served, as NBD clients write it; it may be written to
+  /// @param inspection its id, which identifies leftovers on the host after a crash
+  /// @param address the NBD URI of the volume, which may be written to
+  /// @throws StorageFailure if the volume cannot be attached or inspected
   Inspection inspect(
       String inspection, String address, InspectionRequest request, Progress progress)
       throws StorageFailure;
 
-  /// The same on the host where a driver serves its volumes. Nothing is asked of it yet.
+  /// An inspector for the host on which a driver serves its volumes. Does not contact the host.
   ///
-  /// @param destination as `ssh` knows the host; null for this one
-  /// @throws StorageFailure if that is no name of a host
+  /// @param destination an `ssh` destination; null for the local host
+  /// @throws StorageFailure if the destination is invalid
   default VolumeInspector on(@Nullable String destination, boolean sudo) throws StorageFailure {
     return this;
   }
 
-  /// Removes what an interrupted inspection has left on the host.
+  /// Cleans up the host after an interrupted inspection.
+  ///
+  /// @throws StorageFailure if the cleanup fails
   default void removeLeftover(String inspection) throws StorageFailure {}
 }

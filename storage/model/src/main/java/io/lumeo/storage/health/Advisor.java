@@ -31,19 +31,19 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// Recommends changes, for the doctor and for alerts. Each is planned first: what the planner
-/// accepts becomes a command, and what it refuses becomes a sentence with its reason. What is so
-/// already gives no advice.
+/// Recommends remedies for health checks and alerts. Each change is planned first: an accepted
+/// change becomes a command, a rejected one becomes an explanation, and one with nothing to do is
+/// omitted.
 ///
-/// Changes nothing. As safe for use by several threads as its planning is.
+/// Read-only. Thread-safe if its planner is.
 public final class Advisor {
-  /// An extension adds at least this part of what is there: a fifth.
+  /// An extension adds at least a fifth of the current size.
   private static final int STEP_DIVISOR = 5;
 
-  /// An extension leaves the used share this far below its limit, so that the alert ends.
+  /// An extension brings usage this far below its limit, so that the alert resolves.
   private static final double HEADROOM = 0.05;
 
-  /// Sizes are multiples of this where no group has extents.
+  /// The size granularity of pools that are not in a volume group.
   private static final long OWN_UNIT_BYTES = 1 << 20;
 
   private final Inventory inventory;
@@ -56,12 +56,15 @@ public final class Advisor {
   /// Plans a change, as [io.lumeo.storage.StorageSystem#preview] does.
   @FunctionalInterface
   public interface Planning {
+    /// Plans the change without applying it.
+    ///
+    /// @throws StorageFailure if the change is rejected
     Plan plan(Change change) throws StorageFailure;
   }
 
-  /// An advisor for one look at one system.
+  /// Creates an advisor for one inventory of one system.
   ///
-  /// @param options the words by which a command finds the system, `--host` or `--dir` first
+  /// @param options the command-line options that select the system, `--host` or `--dir` first
   public Advisor(Inventory inventory, Planning planning, List<String> options) {
     this(inventory, planning, options, Map.of(), HostShell.LOCAL, Map.of());
   }
@@ -81,39 +84,38 @@ public final class Advisor {
     this.options = List.copyOf(options);
   }
 
-  /// The same, which also recommends deleting the snapshot that frees most.
+  /// A copy that also recommends deleting the snapshot that frees the most space.
   ///
-  /// @param counted what snapshots hold alone, by their uuids
+  /// @param counted the exclusive space of snapshots, by UUID
   public Advisor withSpaces(Map<String, SnapshotSpace> counted) {
     return new Advisor(inventory, planning, options, counted, shell, limits);
   }
 
-  /// The same for a host whose own tools are run through this shell.
+  /// A copy that runs the host's tools through this shell.
   public Advisor withShell(HostShell other) {
     return new Advisor(inventory, planning, options, spaces, other, limits);
   }
 
-  /// The same, whose extensions are large enough to bring usage below these limits.
+  /// A copy whose extensions are large enough to bring usage below these limits.
   ///
-  /// @param usedShares 0 to 1, by the problem that begins there, such as
-  ///   [ProblemCode#POOL_DATA_FULL]
+  /// @param usedShares thresholds from 0 to 1 by problem code, such as [ProblemCode#POOL_DATA_FULL]
   public Advisor withUsageLimits(Map<ProblemCode, Double> usedShares) {
     return new Advisor(inventory, planning, options, spaces, shell, Map.copyOf(usedShares));
   }
 
-  /// How the tools of its host are run.
+  /// The shell for the host's tools.
   public HostShell shell() {
     return shell;
   }
 
-  /// What it advises on.
+  /// The inventory that the advice is based on.
   public Inventory inventory() {
     return inventory;
   }
 
-  /// The command for a change, or why it cannot be made now.
+  /// Recommends the command for a change, or explains why it cannot be applied now.
   ///
-  /// @throws IllegalArgumentException if it is accepted, and of a kind that nothing recommends
+  /// @throws IllegalArgumentException if the change is accepted but has no remedy action
   public List<Remedy> propose(Change change) {
     try {
       return planning.plan(change).isEmpty() ? List.of() : List.of(command(change));
@@ -122,9 +124,9 @@ public final class Advisor {
     }
   }
 
-  /// Enough data space for a pool, or as much as fits. Deleting frees nothing by itself, so whoever
-  /// has a full pool or something in its trash is told how to free space at once, with the command
-  /// that purges what is known to free most, or else the one that counts.
+  /// Recommends extending a pool's data as far as needed or possible. If the pool is full or has
+  /// trash, it also explains how to free space immediately, with a command that purges the largest
+  /// known item or measures the trash.
   public List<Remedy> extendData(Pool pool) {
     long size = pool.data().sizeBytes();
     var advice =
@@ -143,16 +145,18 @@ public final class Advisor {
     if (!trash.isEmpty()) {
       advice.add(
           Remedy.manual(
-              "What is in the trash still holds space: purge it, or delete with --now to free space at once."));
+              "The trash still uses space: purge it, or delete with --now to free space"
+                  + " immediately."));
     } else if (pool.health().state() == Health.State.OUT_OF_SPACE) {
       advice.add(
-          Remedy.manual("Delete with --now to free space at once, or it goes to the trash."));
+          Remedy.manual("Delete with --now to bypass the trash and free space immediately."));
     }
     purge(trash).ifPresent(advice::add);
     return List.copyOf(advice);
   }
 
-  /// What a volume has mapped says nothing of what its purge frees if it may share those blocks.
+  /// A volume's mapped size does not predict the space freed by a purge if its blocks may be
+  /// shared.
   private Optional<Remedy> purge(List<Volume> trash) {
     var origins =
         inventory.volumes().stream()
@@ -179,8 +183,8 @@ public final class Advisor {
         || origins.contains(volume.uuid());
   }
 
-  /// All ways to more free data space in a pool: extend it, trim the file system that returns most,
-  /// delete at once what frees most.
+  /// Recommends all ways to gain data space in a pool: an extension, the most effective trim and
+  /// the most effective deletion.
   public List<Remedy> makeRoom(Pool pool) {
     var advice = new ArrayList<>(extendData(pool));
     bestOfPool(pool, Advisor::trimmableBytes, it -> new Change.Trim(it.uuid()))
@@ -190,8 +194,8 @@ public final class Advisor {
     return List.copyOf(advice);
   }
 
-  /// The deletion of the snapshot that frees most of a pool; nothing if none frees much. That of a
-  /// policy is left to its retention.
+  /// Recommends deleting the snapshot that frees the most space, if that is significant. Policy
+  /// snapshots are left to retention.
   public List<Remedy> deleteLargestSnapshot(Pool pool) {
     return bestOfPool(
             pool,
@@ -201,8 +205,7 @@ public final class Advisor {
         .toList();
   }
 
-  /// The deletion of a volume's oldest snapshot that may go: never its newest, nor that of a
-  /// policy.
+  /// Recommends deleting a volume's oldest snapshot, but never its newest one or a policy's.
   public List<Remedy> deleteOldestSnapshot(Volume origin) {
     return best(
             inventory.snapshotsOf(origin.uuid()).stream()
@@ -214,7 +217,7 @@ public final class Advisor {
         .toList();
   }
 
-  /// Leaves out what gains less than a hundredth of the pool.
+  /// Ignores changes that gain less than 1 % of the pool.
   private Optional<Remedy> bestOfPool(
       Pool pool, ToLongFunction<Volume> gainBytes, Function<Volume, Change> change) {
     long least = pool.data().sizeBytes() / 100;
@@ -232,7 +235,7 @@ public final class Advisor {
         .map(this::command);
   }
 
-  /// What a volume has mapped and its file system does not use.
+  /// The mapped bytes that the volume's file system does not use.
   private static long trimmableBytes(Volume volume) {
     var mapped = volume.data();
     var used = volume.fileSystem() == null ? null : volume.fileSystem().usage();
@@ -241,7 +244,7 @@ public final class Advisor {
         : mapped.usedBytes() - used.usedBytes();
   }
 
-  /// What deleting a snapshot frees. The newest snapshot of a volume is never offered.
+  /// The bytes freed by deleting a snapshot. The newest snapshot of a volume is never offered.
   private long expendableBytes(Volume volume) {
     var space = spaces.get(volume.uuid());
     long bytes =
@@ -251,7 +254,7 @@ public final class Advisor {
     return bytes > 0 && hasNewer(volume) ? bytes : 0;
   }
 
-  /// What a volume holds alone, if its system or the agent has counted that.
+  /// A volume's exclusive bytes, if its system or the agent has measured them.
   private Optional<Long> countedBytes(Volume volume) {
     return Optional.ofNullable(volume.attributes().exclusiveBytes())
         .or(() -> Optional.ofNullable(spaces.get(volume.uuid())).map(SnapshotSpace::uniqueBytes));
@@ -265,7 +268,8 @@ public final class Advisor {
             .anyMatch(other -> other.createdAt() != null && other.createdAt().isAfter(made));
   }
 
-  /// Twice the metadata space for a pool, or as much as fits: it is small, and worst when full.
+  /// Recommends doubling a pool's metadata, or as much as fits: it is small, and running out is
+  /// severe.
   public List<Remedy> extendMetadata(Pool pool) {
     long size = sizeBytes(pool.metadata());
     return extend(
@@ -276,8 +280,8 @@ public final class Advisor {
         bytes -> new Change.ExtendPoolMetadata(pool.uuid(), bytes));
   }
 
-  /// More of what a pool that takes no writes has run out of. One that is read-only for another
-  /// reason than its metadata being full is to be checked.
+  /// Recommends extending the exhausted resource of a pool that rejects writes. If the pool is
+  /// read-only for another reason, recommends a check.
   public List<Remedy> extendWhatIsFull(Pool pool) {
     var metadata = pool.metadata();
     if (pool.health().state() == Health.State.OUT_OF_SPACE
@@ -292,11 +296,11 @@ public final class Advisor {
     return isFull ? extendMetadata(pool) : check(pool);
   }
 
-  /// Enough space for a volume and its file system, or as much as fits.
+  /// Recommends extending a volume and its file system as far as needed or possible.
   public List<Remedy> extendVolume(Volume volume) {
     long size = volume.sizeBytes();
     var files = volume.fileSystem() == null ? null : volume.fileSystem().usage();
-    // A file system keeps a part of the added space for itself too.
+    // File system overhead consumes part of the added space.
     double overhead = Math.max(1, (double) size / Math.max(1, sizeBytes(files)));
     return extend(
         poolOf(volume),
@@ -306,13 +310,13 @@ public final class Advisor {
         bytes -> new Change.ExtendVolume(volume.uuid(), bytes, Change.WithFileSystem.GROW));
   }
 
-  /// Enough space for the store of a classic snapshot, or as much as fits.
+  /// Recommends extending a classic snapshot's store as far as needed or possible.
   public List<Remedy> extendStore(Volume snapshot) {
     return extendStore(snapshot, sizeBytes(snapshot.data()) / STEP_DIVISOR);
   }
 
-  /// At least so many bytes more for the store, or as many as fit. A snapshot that is lost is to be
-  /// removed.
+  /// Recommends extending the store by at least `moreBytes`, or as much as fits. For an invalid
+  /// snapshot, recommends removal.
   public List<Remedy> extendStore(Volume snapshot, long moreBytes) {
     return snapshot.health().state() == Health.State.INVALID
         ? remove(snapshot)
@@ -324,7 +328,7 @@ public final class Advisor {
             bytes -> new Change.ExtendSnapshotStore(snapshot.uuid(), bytes));
   }
 
-  /// Another device for a pool: one that is free, if there is one.
+  /// Recommends adding a device to a pool, naming a free one if there is any.
   public List<Remedy> addDevice(Pool group) {
     var advice =
         inventory.devices().stream()
@@ -336,13 +340,14 @@ public final class Advisor {
     return List.of(advice.orElseGet(() -> named(group.traits().remedies().addSpace(), group)));
   }
 
-  /// The next step towards the removal of a volume: into the trash, or out of it for good. A
-  /// classic snapshot is not kept there, as it would go on slowing its origin.
+  /// Recommends the next step in removing a volume: trashing or purging it. A classic snapshot
+  /// expires immediately, because it would keep slowing down its origin.
   public List<Remedy> remove(Volume volume) {
     if (poolOf(volume).traits().foreignVolumes() && !volume.tags().contains(OwnTags.MANAGED)) {
       return List.of(
           Remedy.manual(
-              "Lumeo did not make %s; if it is no longer needed, remove it with the tool that did."
+              ("Lumeo did not create %s; if it is no longer needed, remove it with the tool"
+                  + " that did.")
                   .formatted(inventory.nameOf(volume))));
     }
     var purge = new Change.Purge(volume.uuid());
@@ -354,7 +359,7 @@ public final class Advisor {
         new Change.Trash(volume.uuid(), classic ? Duration.ZERO : Change.Trash.USUAL_TIME));
   }
 
-  /// The repair of a pool that has failed, or its check if its driver has no command to repair it.
+  /// Recommends repairing a failed pool, or checking it if its driver has no repair command.
   public List<Remedy> repair(Pool pool) {
     var repair = new Change.RepairPoolMetadata(pool.uuid());
     return pool.traits().remedies().actions().containsKey(repair.kind())
@@ -362,7 +367,8 @@ public final class Advisor {
         : check(pool);
   }
 
-  /// The check of a pool's metadata. No plan does that: all that uses the pool has to stop first.
+  /// Recommends a metadata check. This is a manual step, because all users of the pool must stop
+  /// first.
   public List<Remedy> check(Pool pool) {
     var remedies = pool.traits().remedies();
     var how = named(Remedy.manual(remedies.check()), pool);
@@ -370,7 +376,8 @@ public final class Advisor {
     return command == null ? List.of(how) : List.of(how, targeted(command));
   }
 
-  /// Where to read why a pool or one of its volumes has failed; nothing if its driver has no log.
+  /// Recommends reading the log that explains a pool or volume failure; empty if the driver has
+  /// none.
   public List<Remedy> log(Pool pool) {
     var command = pool.traits().remedies().logCommand();
     return command == null ? List.of() : List.of(look(command));
@@ -396,7 +403,7 @@ public final class Advisor {
     return Math.min(limit(code), self == null ? 1 : self.thresholdPercent() / 100.0);
   }
 
-  /// The bytes to add for the used share to be clearly below `limit`; negative if it is already.
+  /// The bytes to add to bring usage clearly below `limit`; negative if it already is.
   private static long shortfallBytes(@Nullable Usage usage, double limit) {
     return usage == null
         ? 0
@@ -451,7 +458,7 @@ public final class Advisor {
       planning.plan(change);
       return true;
     } catch (StorageFailure refusal) {
-      // The caller tries something else, and tells why if that is refused too.
+      // The caller tries an alternative, and reports the reason if that is rejected too.
       return false;
     }
   }
@@ -473,7 +480,7 @@ public final class Advisor {
     var problem = refusal.problem();
     var why =
         Remedy.appendTo(
-            "It cannot be mended now: " + problem.detail(),
+            "This cannot be fixed now: " + problem.detail(),
             problem.remedies().stream().filter(it -> it.action() == RemedyAction.NONE).toList());
     return problem.remedies().stream()
         .filter(Remedy::endsWithCommand)

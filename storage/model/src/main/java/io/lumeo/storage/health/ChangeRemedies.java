@@ -20,7 +20,9 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param system the SYSTEM of the addresses in the remedy; empty for the default system
 public record ChangeRemedies(Inventory inventory, String system) {
-  /// The change that a remedy makes; null unless it is of kind [Remedy.Kind#CHANGE].
+  /// The change that a remedy applies; null unless it is of kind [Remedy.Kind#CHANGE].
+  ///
+  /// @throws IllegalArgumentException if its action is not a change
   public static @Nullable Change change(Remedy remedy) {
     if (remedy.kind() != Remedy.Kind.CHANGE) {
       return null;
@@ -58,7 +60,7 @@ public record ChangeRemedies(Inventory inventory, String system) {
     };
   }
 
-  /// @throws IllegalArgumentException if it is a kind of change that nothing recommends
+  /// @throws IllegalArgumentException if this kind of change has no remedy action
   Remedy of(Change change) {
     return switch (change) {
       case Change.ExtendPoolData(var pool, var bytes) ->
@@ -134,7 +136,7 @@ public record ChangeRemedies(Inventory inventory, String system) {
     return inventory.volume(uuid).filter(Volume::isSnapshot).isPresent();
   }
 
-  /// What is in the trash goes by its former name, unless something else there answers to it too.
+  /// Uses the former name of a trashed volume, unless that is ambiguous in the trash.
   private String nameOf(Volume volume) {
     var name = inventory.distinctNameOf(volume);
     var former = OwnTags.trashedNameIn(volume.tags());
@@ -152,6 +154,6 @@ public record ChangeRemedies(Inventory inventory, String system) {
   }
 
   private static IllegalArgumentException notAdvised(Change change) {
-    return new IllegalArgumentException("no advice is to " + change.kind());
+    return new IllegalArgumentException("no remedy action for " + change.kind());
   }
 }

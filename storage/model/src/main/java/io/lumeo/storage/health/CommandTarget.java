@@ -4,11 +4,11 @@ import io.lumeo.problem.Remedy;
 import io.lumeo.problem.RemedyAction;
 import java.util.List;
 
-/// What a command line needs to reach one system from any directory. A driver writes its commands
-/// without knowing that.
+/// The options and shell that direct a remedy's command at one system, from any working directory.
+/// Drivers create remedies without this information.
 ///
-/// @param options by which a command of Lumeo's finds the system
-/// @param shell how any other program is run on the system's host
+/// @param options the options that select the system in a Lumeo command
+/// @param shell runs other programs on the system's host
 public record CommandTarget(List<String> options, HostShell shell) {
 
   public CommandTarget {
@@ -22,7 +22,7 @@ public record CommandTarget(List<String> options, HostShell shell) {
         : remedy.withOptions(options);
   }
 
-  /// The [message][Health#message] of a health, with commands that reach this system.
+  /// The [health message][Health#message], with commands that target this system.
   public String reasonOf(Health health) {
     return Remedy.appendTo(health.reason(), health.remedies().stream().map(this::applyTo).toList());
   }

@@ -3,26 +3,26 @@ package io.lumeo.storage.health;
 import io.lumeo.problem.Remedy;
 import java.util.List;
 
-/// Health of a pool or volume: a state and, unless OK, a one-sentence reason.
+/// The health of a pool or volume: a state and, unless OK, a one-sentence reason.
 ///
-/// @param reason what is wrong and what it means; empty when [State#OK]
-/// @param remedies what to do, best first
+/// @param reason the problem and its consequence; empty when [State#OK]
+/// @param remedies the suggested fixes, best first
 public record Health(State state, String reason, List<Remedy> remedies) {
 
-  /// From best to worst.
+  /// The health states, from best to worst.
   public enum State {
     OK,
-    /// The system did not say.
+    /// The system did not report a state.
     UNKNOWN,
     /// Works with full redundancy, but an operator has to act: a disk is nearly full, for example.
     WARNING,
-    /// Works, and wants a person soon: a device is missing from a mirror, a check is needed.
+    /// Works, but needs action soon: a mirror is missing a device, or a check is needed.
     DEGRADED,
-    /// Takes no writes for want of space.
+    /// Rejects writes for lack of space.
     OUT_OF_SPACE,
-    /// Takes no writes.
+    /// Rejects writes.
     READ_ONLY,
-    /// A classic snapshot that overflowed, or another thing whose content is lost.
+    /// The content is lost, as in a classic snapshot that overflowed.
     INVALID,
     FAILED
   }

@@ -2,16 +2,16 @@ package io.lumeo.storage.health;
 
 import io.lumeo.common.text.Words;
 
-/// How a person runs a program on the host that has the storage, from the machine that Lumeo runs
-/// on.
+/// Formats command lines that a user can run on Lumeo's machine to execute a program on a storage
+/// host.
 ///
-/// @param destination as one gives it to ssh; empty for this machine
+/// @param destination an `ssh` destination; empty for the local machine
 /// @param sudo whether programs need `sudo` at that destination
 public record HostShell(String destination, boolean sudo) {
   /// This machine.
   public static final HostShell LOCAL = new HostShell("", false);
 
-  /// The line to paste for a command line, which may be a pipeline.
+  /// Wraps a command line, which may be a pipeline, in `ssh` and `sudo` as needed.
   public String line(String command) {
     if (destination.isEmpty()) {
       return command;

@@ -19,7 +19,7 @@ public record PoolRemedies(
     @Nullable Remedy checkCommand,
     Remedy addSpace,
     @Nullable String logCommand) {
-  /// Those of a driver that has no log to point to.
+  /// The remedies of a driver without a log.
   public PoolRemedies(
       Map<String, RemedyAction> actions,
       String check,

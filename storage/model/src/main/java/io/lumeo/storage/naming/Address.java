@@ -4,7 +4,7 @@ import io.lumeo.common.text.Words;
 import java.nio.file.Path;
 import java.util.Optional;
 
-/// The address of a volume, snapshot or pool as people type it:
+/// The address of a volume, snapshot or pool as users type it:
 /// `[SYSTEM:][POOL/]VOLUME[@SNAPSHOT]`. `SYSTEM:` alone means the whole system.
 ///
 /// The system ends at the last colon: a directory or an ssh destination may contain colons, and a
@@ -16,9 +16,9 @@ import java.util.Optional;
 public record Address(String system, String path) {
   private static final String FORM = "[SYSTEM:][POOL/]VOLUME[@SNAPSHOT]";
 
-  /// Reads an address.
+  /// Parses an address.
   ///
-  /// @throws IllegalArgumentException with one line for the user if it is malformed
+  /// @throws IllegalArgumentException if it is malformed; the message is meant for users
   public static Address parse(String text) {
     if (text.matches("s3://[^:]*")) {
       return new Address(text, ""); // a bucket as a whole
@@ -28,7 +28,7 @@ public record Address(String system, String path) {
     var problem = colon == 0 ? Optional.of("the system before ':' is missing") : address.problem();
     if (problem.isPresent()) {
       throw new IllegalArgumentException(
-          "'%s' is not an address: %s; the form is %s"
+          "'%s' is not an address: %s; expected %s"
               .formatted(Words.printable(text), problem.get(), FORM));
     }
     return address;
@@ -36,7 +36,7 @@ public record Address(String system, String path) {
 
   private Optional<String> problem() {
     if (isForeignUrl(toString())) {
-      return Optional.of("a URL names no system, unless it begins with ssh:// or s3://");
+      return Optional.of("only ssh:// and s3:// URLs can name a system");
     }
     if (system.startsWith("-")) {
       return Optional.of("a system cannot begin with '-'");
@@ -51,14 +51,15 @@ public record Address(String system, String path) {
       return Optional.of("the volume before '@' is missing");
     }
     if (path.matches(".*@(.*[@/].*)?")) {
-      return Optional.of("the name of one snapshot must follow '@'");
+      return Optional.of("exactly one snapshot name must follow '@'");
     }
     return path.endsWith("/") || path.contains("//") || path.contains("/@")
         ? Optional.of("a name must follow '/'")
         : Optional.empty();
   }
 
-  /// Whether it is a URL of a scheme that no system has. Its slashes would make it a directory.
+  /// Whether the text is a URL with an unsupported scheme, which would otherwise parse as a
+  /// directory.
   public static boolean isForeignUrl(String text) {
     return text.contains("://") && text.matches("(?s)(?!ssh:|s3:)[A-Za-z][A-Za-z0-9+.-]*://.*");
   }
@@ -78,12 +79,12 @@ public record Address(String system, String path) {
         : "./" + text;
   }
 
-  /// As one word to paste into a shell.
+  /// The address, quoted for a shell.
   public String quoted() {
     return Words.quoted(toString());
   }
 
-  /// As [#parse] reads it.
+  /// The form that [#parse] accepts.
   @Override
   public String toString() {
     return system.isEmpty() ? path : system + ":" + path;

@@ -12,7 +12,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
 
-/// The NBD export names of one pool: `VOLUME`, `VOLUME@SNAPSHOT`, a uuid, or a snapshot's name
+/// Resolves the NBD exports of one pool: `VOLUME`, `VOLUME@SNAPSHOT`, a uuid, or a snapshot's name
 /// alone if that is unambiguous. The trash is not exported. Immutable.
 public final class ExportNames {
   private final Map<String, VolumeRef> byUuid = new HashMap<>();
@@ -39,7 +39,7 @@ public final class ExportNames {
     var volume = found.stream().filter(one -> one.owner() == null).findFirst();
     if (volume.isEmpty() && found.size() > 1) {
       throw new StorageException.NotFound(
-          "%s is ambiguous; name one of: %s"
+          "%s is ambiguous; specify one of: %s"
               .formatted(
                   name,
                   found.stream().map(this::nameOf).sorted().collect(Collectors.joining(", "))));
@@ -48,6 +48,8 @@ public final class ExportNames {
   }
 
   /// As [#find], but prefers a snapshot of the same volume as the snapshot with this uuid.
+  ///
+  /// @throws StorageException.NotFound if the name is ambiguous
   public Optional<VolumeRef> findSibling(String uuid, String name)
       throws StorageException.NotFound {
     var sibling =

@@ -21,7 +21,8 @@ public final class FlatNamespace {
 
   private FlatNamespace() {}
 
-  /// `monday+5f3a9c0e`. It depends on the volume's uuid, so the volume can be renamed.
+  /// Builds an alias such as `monday+5f3a9c0e`. It depends on the volume's UUID, so the volume can
+  /// be renamed.
   public static String alias(String volumeUuid, String name) {
     var hash = Sha256.hex((volumeUuid + "@" + name).getBytes(UTF_8)).substring(0, 8);
     return name.substring(0, Math.min(name.length(), MAX_PREFIX_LENGTH)) + "+" + hash;

@@ -21,14 +21,14 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// Looks up names in the inventory of one system, and gives each object its [Address].
+/// Resolves names in the inventory of one system, and gives each object its [Address].
 ///
 /// A name is the [path][Address#path] of an address (`home`, `vg0/home`, `vg0/thin/home`,
-/// `home@monday`), a device (`/dev/vg0/home`) or a uuid. A volume wins over a snapshot of the same
-/// name. Only [#trashed] finds what is in the trash.
+/// `home@monday`), a device (`/dev/vg0/home`) or a UUID. A volume takes precedence over a snapshot
+/// of the same name. Only [#trashed] searches the trash.
 ///
 /// Every lookup throws [StorageFailure.NotFound] if nothing matches, and [StorageFailure.Refused]
-/// with the addresses to choose from if several things do.
+/// with the candidates if the name is ambiguous.
 ///
 /// Thread-safe.
 public final class NameResolver {
@@ -40,17 +40,17 @@ public final class NameResolver {
   private final String systemName;
   private final Supplier<List<String>> otherSystems;
 
-  /// Null where a snapshot is found only by its name.
+  /// Null if snapshots can be selected only by name.
   private final @Nullable Supplier<SnapshotSelector> selector;
 
-  /// Made when the first origin is looked up: a list asks for that of every snapshot.
+  /// Built lazily; a listing looks up the origin of every snapshot.
   private volatile @Nullable Map<String, Volume> byUuid;
 
-  /// Looks up names in this inventory.
+  /// Creates a resolver for this inventory.
   ///
   /// @param system the SYSTEM of the addresses it prints; empty for the default system
-  /// @param systemName what messages call the system
-  /// @param otherSystems the SYSTEMs to suggest; asked only when a name is not found
+  /// @param systemName the system's name in messages
+  /// @param otherSystems the SYSTEMs to suggest; called only when a name is not found
   public NameResolver(
       Inventory inventory, String system, String systemName, Supplier<List<String>> otherSystems) {
     this(inventory, system, systemName, otherSystems, null);
@@ -69,24 +69,24 @@ public final class NameResolver {
     this.otherSystems = otherSystems;
   }
 
-  /// One that suggests no other system.
+  /// A resolver that suggests no other system.
   public NameResolver(Inventory inventory, String system, String systemName) {
     this(inventory, system, systemName, List::of);
   }
 
-  /// For a system that messages call by its SYSTEM, or else by its own name.
+  /// A resolver whose messages use `system`, or the inventory's name if that is empty.
   public NameResolver(Inventory inventory, String system) {
     this(inventory, system, system.isEmpty() ? inventory.system() : system);
   }
 
-  /// For the default system.
+  /// A resolver for the default system.
   public NameResolver(Inventory inventory) {
     this(inventory, "");
   }
 
-  /// The same, but it also finds what a [SnapshotSelector] does: `home@latest`, `home@yesterday`.
+  /// A copy that also resolves [SnapshotSelector] expressions: `home@latest`, `home@yesterday`.
   ///
-  /// @param now asked only for a name with `@`, since loading a time zone takes time
+  /// @param now called only for a name with `@`, since loading a time zone is slow
   public NameResolver selectingByTime(Supplier<ZonedDateTime> now) {
     var byName = new NameResolver(inventory, system, systemName, otherSystems);
     return new NameResolver(
@@ -102,35 +102,46 @@ public final class NameResolver {
     return system;
   }
 
-  /// What messages call the system.
+  /// The system's name in messages.
   public String systemName() {
     return systemName;
   }
 
-  /// A volume that is not a snapshot. An incomplete copy is found both as a volume and as a
+  /// Resolves a volume that is not a snapshot. An incomplete copy counts as both a volume and a
   /// snapshot.
+  ///
+  /// @throws StorageFailure if the name is unknown or ambiguous
   public Volume volume(String name) throws StorageFailure {
     return find("volume", name, volume -> !volume.isSnapshot() || volume.isIncompleteCopy());
   }
 
+  /// Resolves a snapshot.
+  ///
+  /// @throws StorageFailure if the name is unknown or ambiguous
   public Volume snapshot(String name) throws StorageFailure {
     return selector != null && name.contains("@")
         ? selector.get().select(name)
         : find("snapshot", name, volume -> volume.isSnapshot() || volume.isIncompleteCopy());
   }
 
+  /// Resolves a volume or a snapshot.
+  ///
+  /// @throws StorageFailure if the name is unknown or ambiguous
   public Volume volumeOrSnapshot(String name) throws StorageFailure {
     return volumeOrSnapshot(name, "volume");
   }
 
-  /// The same where something else could have been named too.
+  /// Resolves a volume or a snapshot where the name could also mean another kind of object.
   ///
-  /// @param noun what an error calls it
+  /// @param noun the kind of object, for error messages
+  /// @throws StorageFailure if the name is unknown or ambiguous
   public Volume volumeOrSnapshot(String name, String noun) throws StorageFailure {
     return selector != null && name.contains("@") ? snapshot(name) : find(noun, name, _ -> true);
   }
 
-  /// An item in the trash, by its former name or the one it has there.
+  /// Resolves an item in the trash by its former or current name.
+  ///
+  /// @throws StorageFailure if the name is not in the trash or is ambiguous
   public Volume trashed(String name) throws StorageFailure {
     var found = matches(name, NameResolver::isTrashed);
     if (found.isEmpty()) {
@@ -150,13 +161,17 @@ public final class NameResolver {
         .orElseGet(() -> address(trashed));
   }
 
+  /// Resolves a pool.
+  ///
+  /// @throws StorageFailure if the name is unknown or ambiguous
   public Pool pool(String name) throws StorageFailure {
     return pool(name, "pool", _ -> true);
   }
 
-  /// A pool among those that `wanted` accepts.
+  /// Resolves a pool among those that the filter accepts.
   ///
-  /// @param noun what an error calls such a pool
+  /// @param noun the kind of pool, for error messages
+  /// @throws StorageFailure if the name is unknown or ambiguous
   public Pool pool(String name, String noun, Predicate<Pool> wanted) throws StorageFailure {
     var candidates = inventory.pools().stream().filter(wanted).toList();
     var found = poolsCalled(name, candidates);
@@ -184,7 +199,7 @@ public final class NameResolver {
     return !matches(name, NameResolver::isTrashed).isEmpty();
   }
 
-  /// The copies here, outside the trash, of snapshots of volumes that have this name elsewhere.
+  /// The replicated snapshots, excluding the trash, whose source volume has this name.
   public List<Volume> copiesOf(String name) {
     return inventory.volumes().stream()
         .filter(copy -> (copy.isSnapshot() || copy.isIncompleteCopy()) && !isTrashed(copy))
@@ -196,12 +211,14 @@ public final class NameResolver {
         .toList();
   }
 
-  /// The volume that a snapshot was taken of.
+  /// The origin volume of a snapshot.
+  ///
+  /// @throws StorageFailure.NotFound if it is deleted or in the trash
   public Volume origin(Volume snapshot) throws StorageFailure {
     return liveOrigin(snapshot)
         .orElseThrow(() ->
             new StorageFailure.NotFound(
-                "the volume that %s was taken of is deleted"
+                "the origin volume of %s has been deleted"
                     .formatted(address(snapshot).quoted())));
   }
 
@@ -231,6 +248,8 @@ public final class NameResolver {
   }
 
   /// As [#snapshot], but prefers the snapshot of `volume` that has this name.
+  ///
+  /// @throws StorageFailure if the name is unknown or ambiguous
   public Volume snapshotOf(Volume volume, String name) throws StorageFailure {
     var own =
         matches(
@@ -259,7 +278,7 @@ public final class NameResolver {
     return anyOrigin(snapshot).filter(origin -> !isTrashed(origin));
   }
 
-  /// What a snapshot or clone was made from, also if that is in the trash.
+  /// The origin of a snapshot or clone, even if it is in the trash.
   public Optional<Volume> anyOrigin(Volume volume) {
     var uuid = volume.origin();
     return uuid == null ? Optional.empty() : Optional.ofNullable(byUuid().get(uuid));
@@ -415,7 +434,7 @@ public final class NameResolver {
                     : address.apply(each))
             .toList();
     throw new StorageFailure.Refused(
-        "%s is ambiguous on %s; name one of: %s"
+        "%s is ambiguous on %s; specify one of: %s"
             .formatted(
                 Words.printable(name),
                 systemName(),
@@ -435,7 +454,7 @@ public final class NameResolver {
             .map(address -> "did you mean %s?".formatted(address.quoted()))
             .orElseGet(() -> whereToLook(noun, others));
     return new StorageFailure.NotFound(
-        "there is no %s %s on %s; %s".formatted(noun, Words.printable(name), systemName(), hint));
+        "%s %s does not exist on %s; %s".formatted(noun, Words.printable(name), systemName(), hint));
   }
 
   private String whereToLook(String noun, List<String> others) {
@@ -448,6 +467,6 @@ public final class NameResolver {
             .collect(Collectors.joining(", "));
     return prefixes.isEmpty()
         ? here
-        : "%s; for another system, begin with its prefix (%s)".formatted(here, prefixes);
+        : "%s; for another system, add its prefix (%s)".formatted(here, prefixes);
   }
 }

@@ -17,22 +17,24 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/// Lumeo's own volume tags. They are stored with the volume, by LVM or in the pool's catalog, so
-/// they survive a rename, a move to another host and the loss of Lumeo's state.
+/// Builds and parses Lumeo's internal volume tags. They are stored with the volume, by LVM or in
+/// the pool's catalog, so they survive a rename, a move to another host and the loss of Lumeo's
+/// state.
 public final class OwnTags {
-  /// Lumeo made it. Policies remove nothing without this tag, and on LVM nobody does.
+  /// Marks a volume that Lumeo created. Policies delete only such volumes; on LVM, so do all
+  /// commands.
   public static final String MANAGED = "lumeo.managed";
 
-  /// A clone: LVM itself calls it a snapshot like any other.
+  /// Marks a clone, which LVM does not distinguish from a snapshot.
   public static final String CLONE = "lumeo.clone";
 
-  /// It was read-only when it was moved to the trash.
+  /// Marks a volume that was read-only when it was moved to the trash.
   public static final String TRASH_READ_ONLY = "lumeo.trash-read-only";
 
-  /// A throw-away clone that an inspection looks into.
+  /// Marks the temporary clone of an inspection.
   public static final String VERIFY = "lumeo.verify";
 
-  /// The metadata that a repaired pool had before.
+  /// Marks the old metadata of a repaired pool.
   public static final String REPAIRED = "lumeo.repaired";
 
   /// A copy that was found to differ from its source snapshot. It no longer counts as a copy, and
@@ -63,12 +65,12 @@ public final class OwnTags {
 
   private OwnTags() {}
 
-  /// Made by this plan.
+  /// The tag of a volume created by this plan.
   public static String run(PlanId plan) {
     return RUN + plan;
   }
 
-  /// What it is a snapshot or clone of: LVM forgets it after a merge.
+  /// The tag that records the origin of a snapshot or clone, which LVM forgets after a merge.
   public static String origin(String uuid) {
     return ORIGIN + uuid;
   }
@@ -96,20 +98,21 @@ public final class OwnTags {
     return valueOf(IDENTITY, tags);
   }
 
-  /// A copy of that snapshot, which is on another system or was.
+  /// The tag of a copy of this snapshot from another system.
   public static String copy(String snapshotUuid) {
     return COPY + snapshotUuid;
   }
 
-  /// An incomplete copy, with the snapshot that it is based on.
+  /// The tag of an incomplete copy, which records its base.
   ///
-  /// @param base the base's uuid on the source, its own if it is no copy, or null if the copy began
-  ///   empty
+  /// @param base the base's UUID on the source, its own UUID if it is not a copy, or null if the
+  ///     copy started empty
   public static String arriving(@Nullable String base) {
     return ARRIVING + (base == null ? NOTHING : base);
   }
 
-  /// No copy, but with the content of that snapshot of another system: its volume came from there.
+  /// The tag of a migrated volume's snapshot that has the same content as this snapshot on the old
+  /// system.
   public static String sameAs(String snapshotUuid) {
     return SAME_AS + snapshotUuid;
   }
@@ -124,27 +127,27 @@ public final class OwnTags {
     return CREATED + at.getEpochSecond();
   }
 
-  /// In the trash, and called so before.
+  /// The tag of a trashed volume, which records its former name.
   public static String trash(String name) {
     return TRASH + name;
   }
 
-  /// In the trash until then, to the second.
+  /// The tag with a trashed volume's expiry time, to the second.
   public static String trashUntil(Instant expiry) {
     return TRASH_UNTIL + expiry.getEpochSecond();
   }
 
-  /// Made by this installation of Lumeo, one of those that may look after the host.
+  /// The tag of a volume created by this Lumeo installation; several may manage one host.
   public static String installation(String id) {
     return INSTALLATION + id;
   }
 
-  /// Encrypted, and its key is in this file of the host.
+  /// The tag with the host path of an encrypted volume's key file.
   public static String keyFile(String path) {
     return KEY_FILE + path;
   }
 
-  /// Where on the host the key of an encrypted volume is, as far as anybody has said.
+  /// The host path of an encrypted volume's key file, if recorded.
   public static Optional<String> keyFileIn(Collection<String> tags) {
     return valueOf(KEY_FILE, tags);
   }
@@ -163,50 +166,50 @@ public final class OwnTags {
             .collect(Collectors.toCollection(TreeSet::new));
   }
 
-  /// The installation that made something, if that is another one.
+  /// The installation that created the volume, unless it is the given one.
   public static Optional<String> otherThan(String installation, Collection<String> tags) {
     return valueOf(INSTALLATION, tags).filter(maker -> !maker.equals(installation));
   }
 
-  /// Held by somebody: no policy deletes it.
+  /// The tag of a hold, which prevents policies from deleting the volume.
   public static String hold(String holder) {
     return HOLD + holder;
   }
 
-  /// Whether somebody holds it.
+  /// Whether the volume has a hold.
   public static boolean isHeld(Collection<String> tags) {
     return valueOf(HOLD, tags).isPresent();
   }
 
-  /// Who holds it; the first, if several do.
+  /// The name of the first holder.
   public static Optional<String> holderIn(Collection<String> tags) {
     return valueOf(HOLD, tags);
   }
 
-  /// The tag that says which volume a copy is of.
+  /// The tag that records the source volume of a copy.
   ///
-  /// @param volume as its system names it: `vg0/home`
+  /// @param volume its name on the source system: `vg0/home`
   public static String copiedFrom(String system, String volume) {
     return FROM + system + ":" + volume;
   }
 
-  /// The volume of another system that a copy is of: `alpha:vg0/home`.
+  /// The source volume of a copy: `alpha:vg0/home`.
   public static Optional<String> copiedFromIn(Collection<String> tags) {
     return valueOf(FROM, tags);
   }
 
-  /// The name of that volume alone: `home`.
+  /// The unqualified name of a copy's source volume: `home`.
   public static Optional<String> copiedVolumeIn(Collection<String> tags) {
     return copiedFromIn(tags)
         .map(from -> from.substring(Math.max(from.lastIndexOf(':'), from.lastIndexOf('/')) + 1));
   }
 
-  /// The tag of a copy whose source names its content by a sum.
+  /// The tag of a copy whose source identifies its content by a checksum.
   public static String content(String sum) {
     return CONTENT + sum;
   }
 
-  /// The sum in the tag of [#content].
+  /// The checksum in the tag of [#content].
   public static Optional<String> contentIn(Collection<String> tags) {
     return valueOf(CONTENT, tags);
   }
@@ -245,22 +248,22 @@ public final class OwnTags {
     return valueOf(FINGERPRINT, tags);
   }
 
-  /// Whether a policy makes or made it.
+  /// Whether the volume belongs to a policy.
   public static boolean isOfPolicy(Collection<String> tags) {
     return valueOf(POLICY, tags).isPresent();
   }
 
-  /// The uuid of what it was made from.
+  /// The UUID of the origin.
   public static Optional<String> originIn(Collection<String> tags) {
     return valueOf(ORIGIN, tags);
   }
 
-  /// The uuid of the snapshot, on another system, that it is a copy of.
+  /// The UUID of a copy's source snapshot.
   public static Optional<String> copiedIn(Collection<String> tags) {
     return valueOf(COPY, tags);
   }
 
-  /// Whether it is a copy that is not whole yet.
+  /// Whether the volume is an incomplete copy.
   public static boolean isArriving(Collection<String> tags) {
     return valueOf(ARRIVING, tags).isPresent();
   }
@@ -270,12 +273,12 @@ public final class OwnTags {
     return valueOf(ARRIVING, tags).filter(base -> !base.equals(NOTHING));
   }
 
-  /// The plan that made it.
+  /// The id of the plan that created the volume.
   public static Optional<String> runIn(Collection<String> tags) {
     return valueOf(RUN, tags);
   }
 
-  /// What it was called before it went to the trash; empty when it is not there.
+  /// The former name of a trashed volume; empty if it is not in the trash.
   public static Optional<String> trashedNameIn(Collection<String> tags) {
     return valueOf(TRASH, tags);
   }
@@ -285,7 +288,7 @@ public final class OwnTags {
     return trashedNameIn(tags).isPresent();
   }
 
-  /// When what is in the trash may go; empty when it is not in the trash, or nobody can tell.
+  /// The expiry time of a trashed volume; empty if it is not in the trash or the time is unknown.
   public static Optional<Instant> trashedUntilIn(Collection<String> tags) {
     return instantOf(TRASH_UNTIL, tags);
   }
@@ -310,11 +313,11 @@ public final class OwnTags {
     return Optional.empty();
   }
 
-  /// Refuses to remove a held volume. A hold may be newer than the decision to remove: in a long
-  /// batch, the last snapshot goes minutes later.
+  /// Checks that a volume has no hold. A hold may be newer than the decision to delete: in a long
+  /// batch, the last snapshot is deleted minutes later.
   ///
-  /// @param name of what is to be removed, for people
-  /// @throws Refused naming who holds it
+  /// @param name the volume's display name
+  /// @throws Refused if it is held; the message names the holder
   public static void checkNotHeld(String name, Collection<String> tags) throws Refused {
     var holder = valueOf(HOLD, tags);
     if (holder.isPresent()) {
@@ -326,8 +329,10 @@ public final class OwnTags {
     }
   }
 
-  /// Refuses to overwrite a volume in the trash: it must come back as it went, and what is put into
-  /// it there is purged with it.
+  /// Checks that a volume may be overwritten. A trashed volume must be restorable unchanged, and
+  /// new data would be purged with it.
+  ///
+  /// @throws Refused if it is in the trash
   public static void checkNotInTrash(Collection<String> tags) throws Refused {
     var name = trashedNameIn(tags);
     if (name.isPresent()) {
@@ -337,25 +342,27 @@ public final class OwnTags {
     }
   }
 
-  /// Whether a volume in the trash has been renamed, which shows that somebody wants it.
+  /// Whether a trashed volume has been renamed, which indicates that it is still needed.
   public static boolean isRenamedInTrash(String name, Collection<String> tags) {
     return isInTrash(tags) && !name.startsWith(TrashPlanner.NAME_PREFIX);
   }
 
-  /// Refuses to add or remove any of Lumeo's reserved tags.
+  /// Checks tags that a user wants to add or remove.
   ///
-  /// @throws Refused naming the first that is
+  /// @throws Refused if a tag is reserved
   public static void checkNotReserved(Collection<String> tags) throws Refused {
     for (var tag : tags) {
       if (isReserved(tag)) {
         throw new Refused(
-            "the tag %s is Lumeo's own record of what it made; no one sets or takes it by hand"
+            "the tag %s is reserved by Lumeo and cannot be added or removed manually"
                 .formatted(tag));
       }
     }
   }
 
   /// As [#checkNotReserved] for a new volume, which may have [#MANAGED].
+  ///
+  /// @throws Refused if another reserved tag is present
   public static void checkOfNew(Collection<String> tags) throws Refused {
     checkNotReserved(tags.stream().filter(tag -> !tag.equals(MANAGED)).toList());
   }
@@ -365,23 +372,23 @@ public final class OwnTags {
     return tags.stream().filter(tag -> !isReserved(tag)).collect(Collectors.toSet());
   }
 
-  /// Whether a tag says that something is in the trash.
+  /// Whether this is one of the tags of a trashed volume.
   public static boolean isOfTrash(String tag) {
     return tag.startsWith(TRASH) || isOfTrashTime(tag) || tag.equals(TRASH_READ_ONLY);
   }
 
-  /// Whether a tag says until when something is in the trash.
+  /// Whether this is a trash expiry tag.
   public static boolean isOfTrashTime(String tag) {
     return tag.startsWith(TRASH_UNTIL);
   }
 
-  /// Whether a tag is a record of Lumeo's: of its own, of a policy, or of who holds what.
+  /// Whether a tag is internal to Lumeo, including policy and hold tags.
   public static boolean isRecord(String tag) {
     return tag.startsWith("lumeo.");
   }
 
-  /// The tags as lists show them: those of people, then a hold and a policy in words. Lumeo's other
-  /// records are left out.
+  /// Formats tags for listings: user tags, then the policy and holds. Other internal tags are
+  /// omitted.
   public static List<String> forPeople(Collection<String> tags) {
     if (tags.isEmpty()) {
       return List.of();
@@ -401,7 +408,7 @@ public final class OwnTags {
     return List.copyOf(shown);
   }
 
-  /// The tags of people in a sentence: `the tags a, b` or `no tags`.
+  /// Formats the user tags for a sentence: `the tags a, b` or `no tags`.
   public static String inWords(Collection<String> tags) {
     var shown = tags.stream().filter(tag -> !isRecord(tag)).toList();
     return shown.isEmpty() ? "no tags" : "the tags " + String.join(", ", shown);

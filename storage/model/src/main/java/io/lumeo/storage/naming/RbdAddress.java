@@ -7,12 +7,12 @@ import java.util.TreeMap;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/// The address of an RBD image as QEMU reads it: `rbd:POOL/IMAGE[@SNAPSHOT][:OPTION=VALUE]...`. It
-/// is no URI; a backslash protects the character after it.
+/// The address of an RBD image in QEMU's syntax: `rbd:POOL/IMAGE[@SNAPSHOT][:OPTION=VALUE]...`. It
+/// is not a URI; a backslash escapes the next character.
 ///
 /// @param image `POOL/IMAGE` or `POOL/NAMESPACE/IMAGE`
 /// @param snapshot null for the image itself
-/// @param options Ceph's, such as `conf`, `id` and `keyring`
+/// @param options Ceph options, such as `conf`, `id` and `keyring`
 public record RbdAddress(
     String image, @Nullable String snapshot, SortedMap<String, String> options) {
   private static final String PART = "((?:[^\\\\:@]|\\\\.)++)";
@@ -23,7 +23,7 @@ public record RbdAddress(
     options = Collections.unmodifiableSortedMap(new TreeMap<>(options));
   }
 
-  /// Empty for an address of another form.
+  /// Parses an address; empty if it is not an RBD address.
   public static Optional<RbdAddress> parse(String address) {
     var name = NAME.matcher(address);
     if (!name.lookingAt()) {

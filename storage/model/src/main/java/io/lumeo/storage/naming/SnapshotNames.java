@@ -8,19 +8,20 @@ import java.util.UUID;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/// The naming rules of one pool, applied to the names that Lumeo chooses for snapshots. A valid
-/// name stays as it is.
+/// The naming rules of one pool, applied to the snapshot names that Lumeo generates. A valid name
+/// is unchanged.
 ///
-/// - One that is too long loses its middle to a hash. A time at its end stays and is not hashed, so
-///   the snapshots of one volume and policy still sort by time. At worst only these two are left.
-/// - One with a reserved part gets dots for its underscores, and the hash.
-/// - One with a reserved prefix gets `lumeo-` in front.
+/// - If the name is too long, a hash replaces its middle. A trailing timestamp is kept, so the
+///   snapshots of one volume and policy still sort by time. At worst only the hash and the
+///   timestamp remain.
+/// - If it contains a reserved part, its underscores become dots and the hash is added.
+/// - If it has a reserved prefix, `lumeo-` is prepended.
 ///
-/// @param longest the most characters in a name
-/// @param dashesCountTwice whether a dash takes two of them
+/// @param longest the maximum name length
+/// @param dashesCountTwice whether a dash counts as two characters
 /// @param reservedPrefixes regular expressions that no name may begin with
-/// @param reservedParts what no name may contain; each has an underscore
-/// @param noRoom why even the shortest name does not fit, or null if it does
+/// @param reservedParts forbidden substrings; each contains an underscore
+/// @param noRoom the reason why even the shortest name does not fit, or null if it does
 public record SnapshotNames(
     int longest,
     boolean dashesCountTwice,
@@ -33,18 +34,18 @@ public record SnapshotNames(
 
   private static final Pattern TIME = Pattern.compile("-\\d{8}T\\d{6}Z$");
 
-  /// Room for what tells equal names apart: the id of an installation, the number of a copy.
+  /// Reserves space for a disambiguating suffix: an installation id or a copy number.
   private static final String LONGEST_SUFFIX = "-0000";
 
-  /// Why no snapshot can be named here; empty if there is room.
+  /// The reason why no snapshot name fits in this pool; empty if names fit.
   public Optional<String> whyNoRoom() {
     return Optional.ofNullable(noRoom);
   }
 
-  /// The name to use in place of `wanted`, always the same one. It fits unless there is [no
-  /// room][#whyNoRoom].
+  /// Deterministically maps a name to a valid one. It fits unless there is a [length
+  /// problem][#whyNoRoom].
   ///
-  /// @param wanted of letters, digits and `+_.-`
+  /// @param wanted letters, digits and `+_.-`
   public String safe(String wanted) {
     var name = hasReservedPrefix(wanted) ? "lumeo-" + wanted : wanted;
     return fits(name) && !hasReservedPart(name) ? name : hashed(name);

@@ -33,6 +33,9 @@ public record SnapshotSelector(NameResolver names, ZonedDateTime now) {
   private static final Duration CLOCK_TOLERANCE = Duration.ofMinutes(5);
 
   /// The snapshot that the [path][Address#path] of an address selects.
+  ///
+  /// @throws StorageFailure.NotFound if no snapshot matches
+  /// @throws StorageFailure.Refused if the selection is ambiguous
   public Volume select(String path) throws StorageFailure {
     int at = path.lastIndexOf('@');
     if (at < 0 || names.isVolumeOrSnapshot(path)) {
@@ -49,7 +52,7 @@ public record SnapshotSelector(NameResolver names, ZonedDateTime now) {
     return end.isPresent() ? newestBefore(end.get(), volume, all) : names.snapshot(path);
   }
 
-  /// Whether the word after `@` is a time, where no snapshot has it as its name.
+  /// Whether the text after `@` is a time expression. A snapshot with that name takes precedence.
   public static boolean isTime(String word) {
     return word.equals("latest") || word.equals("yesterday") || isDay(word);
   }
@@ -63,7 +66,7 @@ public record SnapshotSelector(NameResolver names, ZonedDateTime now) {
     return word.matches("\\d{4}-\\d\\d-\\d\\d");
   }
 
-  /// The readable ones, oldest first.
+  /// The volume's readable snapshots, oldest first.
   private List<Volume> snapshotsOf(String volume) throws StorageFailure {
     var snapshots =
         names.isVolumeOrSnapshot(volume)
@@ -96,7 +99,7 @@ public record SnapshotSelector(NameResolver names, ZonedDateTime now) {
     var copies = names.copiesOf(volume).stream().filter(SnapshotSelector::isReadable).toList();
     if (copies.stream().map(Volume::origin).distinct().count() > 1) {
       throw new StorageFailure.Refused(
-          "several volumes called %s have copies here; name the copy itself, such as %s"
+          "several volumes named %s have copies here; specify the copy itself, such as %s"
               .formatted(Words.printable(volume), names.address(copies.getLast()).quoted()));
     }
     return copies.stream();
@@ -116,7 +119,7 @@ public record SnapshotSelector(NameResolver names, ZonedDateTime now) {
     return Objects.requireNonNull(snapshot.createdAt());
   }
 
-  /// The first instant that is too late; empty if the word is not a time.
+  /// The exclusive upper time bound; empty if the text is not a time expression.
   private Optional<Instant> end(String word) throws StorageFailure {
     if (word.equals("latest")) {
       return Optional.of(Instant.MAX);
@@ -128,7 +131,7 @@ public record SnapshotSelector(NameResolver names, ZonedDateTime now) {
       return isDay(word) ? Optional.of(endOf(LocalDate.parse(word))) : Optional.empty();
     } catch (DateTimeParseException e) {
       throw new StorageFailure.NotFound(
-          "%s is neither a snapshot nor a day; write YEAR-MONTH-DAY".formatted(word));
+          "%s is neither a snapshot nor a valid date; expected YEAR-MONTH-DAY".formatted(word));
     }
   }
 
@@ -140,7 +143,7 @@ public record SnapshotSelector(NameResolver names, ZonedDateTime now) {
     if (all.isEmpty()) {
       throw new StorageFailure.NotFound(
           "%s has no snapshot".formatted(names.address(names.volumeOrSnapshot(volume)).quoted()),
-          RemedyAction.CREATE_SNAPSHOT.of().withInstruction("take one with '{command}'"));
+          RemedyAction.CREATE_SNAPSHOT.of().withInstruction("create one with '{command}'"));
     }
     checkDates(end, end.equals(Instant.MAX) ? List.of(all.getLast()) : all);
     return all.reversed().stream()
@@ -148,7 +151,7 @@ public record SnapshotSelector(NameResolver names, ZonedDateTime now) {
         .findFirst()
         .orElseThrow(() ->
             new StorageFailure.NotFound(
-                "%s has no snapshot that old; its oldest is %s, of %s"
+                "%s has no snapshot that old; its oldest is %s, from %s"
                     .formatted(
                         Words.printable(volume),
                         names.address(all.getFirst()).quoted(),

@@ -18,12 +18,12 @@ import org.jspecify.annotations.Nullable;
 /// A requested change to storage. Volumes and pools are named by uuid. All sizes are bytes. A
 /// system that needs whole units rounds them up, and its plan says so.
 public sealed interface Change {
-  /// Which kind of change it is, as people read it: `extend-volume`.
+  /// The kind of change: `extend-volume`.
   default String kind() {
     return Records.typeName(getClass()).orElseThrow();
   }
 
-  /// The uuid of the volume, pool or group that it is about; the first, if there are several.
+  /// The UUID of the affected volume, pool or volume group; the first, if there are several.
   default String subject() {
     return switch (this) {
       case CreateSnapshot c -> c.volume();
@@ -73,10 +73,10 @@ public sealed interface Change {
     return bytes != null && bytes != 0;
   }
 
-  /// A snapshot of a volume.
+  /// Creates a snapshot of a volume.
   ///
   /// @param store the size of a classic snapshot's store; null for thin snapshots
-  /// @param active whether it can be read at once; a thin one is never activated at boot
+  /// @param active whether it is activated immediately; a thin one is never activated at boot
   record CreateSnapshot(
       String volume,
       String name,
@@ -86,33 +86,32 @@ public sealed interface Change {
       SortedSet<String> tags)
       implements Change {}
 
-  /// Several snapshots at one instant: all of them, or none. Most systems take only those of one
-  /// pool.
+  /// Creates several snapshots atomically. Most systems require them to be in one pool.
   record CreateSnapshots(List<CreateSnapshot> snapshots) implements Change {
     /// Checks that there is at least one.
     public CreateSnapshots {
       if (snapshots.isEmpty()) {
-        throw new IllegalArgumentException("name at least one snapshot");
+        throw new IllegalArgumentException("specify at least one snapshot");
       }
       snapshots = List.copyOf(snapshots);
     }
   }
 
-  /// How large a classic snapshot's store is to be.
+  /// The requested size of a classic snapshot's store.
   sealed interface StoreSize {
     record Bytes(long bytes) implements StoreSize {}
 
-    /// A share of the origin.
+    /// A size relative to the origin.
     ///
-    /// @param percent of the origin's size, 1 to 100; room for the exception table comes on top
+    /// @param percent of the origin's size, 1 to 100, excluding the exception table
     record OfOrigin(int percent) implements StoreSize {}
   }
 
-  /// A writable volume that begins as a copy of a snapshot or volume and shares its blocks. It is
-  /// not activated at boot, as its file system has the UUID of the source's.
+  /// Creates a writable volume that initially shares all blocks with a snapshot or volume. It is
+  /// not activated at boot, because its file system has the same UUID as the source's.
   ///
-  /// @param quotaBytes the most it may take of its pool; null for the quota of its source
-  /// @param options as in [CreateVolume]; what is not given is as in its source
+  /// @param quotaBytes the maximum pool space that it may use; null to inherit the source's quota
+  /// @param options as in [CreateVolume]; omitted ones are inherited from the source
   record CreateClone(
       String source,
       String name,
@@ -121,7 +120,7 @@ public sealed interface Change {
       @Nullable Long quotaBytes,
       SortedMap<String, String> options)
       implements Change {
-    /// One with the options of its source.
+    /// A clone with the options of its source.
     public CreateClone(
         String source,
         String name,
@@ -131,22 +130,20 @@ public sealed interface Change {
       this(source, name, active, tags, quotaBytes, Collections.emptySortedMap());
     }
 
-    /// One with the quota of its source.
+    /// A clone with the quota of its source.
     public CreateClone(String source, String name, boolean active, SortedSet<String> tags) {
       this(source, name, active, tags, null);
     }
   }
 
-  /// An empty volume.
+  /// Creates an empty volume.
   ///
-  /// @param pool a thin pool's uuid for a thin volume, a volume group's for a thick one
-  /// @param keyFile where on the host the key is that it is encrypted with; null for one that is
-  ///   not
-  /// @param quotaBytes the most it may take of its pool; null or 0 for no limit
-  /// @param externalOrigin the absolute path of a file or device that is read where the volume has
-  ///   not been written, or null
-  /// @param options values of the pool's [io.lumeo.storage.PoolTraits#volumeOptions], by their
-  ///   names
+  /// @param pool a thin pool's UUID for a thin volume, a volume group's for a thick one
+  /// @param keyFile the host path of its encryption key; null for no encryption
+  /// @param quotaBytes the maximum pool space that it may use; null or 0 for no limit
+  /// @param externalOrigin the absolute path of a file or device that backs its unwritten ranges,
+  ///     or null
+  /// @param options values of the pool's [io.lumeo.storage.PoolTraits#volumeOptions], by name
   record CreateVolume(
       String pool,
       String name,
@@ -157,7 +154,7 @@ public sealed interface Change {
       @Nullable String externalOrigin,
       SortedMap<String, String> options)
       implements Change {
-    /// One without options.
+    /// A volume without options.
     public CreateVolume(
         String pool,
         String name,
@@ -177,7 +174,7 @@ public sealed interface Change {
           Collections.emptySortedMap());
     }
 
-    /// One without a quota or an external origin.
+    /// A volume without a quota or an external origin.
     public CreateVolume(
         String pool,
         String name,
@@ -187,23 +184,23 @@ public sealed interface Change {
       this(pool, name, sizeBytes, tags, keyFile, null, null);
     }
 
-    /// One that is not encrypted.
+    /// An unencrypted volume.
     public CreateVolume(String pool, String name, long sizeBytes, SortedSet<String> tags) {
       this(pool, name, sizeBytes, tags, null);
     }
   }
 
-  /// A volume for a copy of a snapshot from another system. It is written by
+  /// Creates the target volume for a snapshot from another system. It is written through
   /// [io.lumeo.storage.StorageSystem#open], and is [incomplete][IncompleteCopies] until
   /// [CompleteCopy].
   ///
-  /// @param pool the uuid of the thin pool, or of the pool of Lumeo's own, that is to hold it
-  /// @param sizeBytes how large it is without a base; with one it is as large as that
-  /// @param base the uuid of an earlier copy, or of another read-only snapshot, whose content it
-  ///   begins with; null for none
-  /// @param snapshot the uuid of the snapshot that is copied
-  /// @param origin the uuid of the volume that is a snapshot of
-  /// @param createdAt when the snapshot was taken
+  /// @param pool the UUID of the target thin pool or Lumeo pool
+  /// @param sizeBytes its size if there is no base; otherwise it gets the base's size
+  /// @param base the UUID of an earlier copy or another read-only snapshot that provides its
+  ///     initial content, or null
+  /// @param snapshot the UUID of the source snapshot
+  /// @param origin the UUID of the source snapshot's volume
+  /// @param createdAt the source snapshot's creation time
   record BeginCopy(
       String pool,
       String name,
@@ -221,11 +218,11 @@ public sealed interface Change {
   /// Marks a copy as complete. Seals it first, if [SealCopy] has not.
   record CompleteCopy(String volume) implements Change {}
 
-  /// A thin pool in a volume group.
+  /// Creates a thin pool in a volume group.
   ///
-  /// @param dataDevices where the data is to lie, or empty for the system's choice
-  /// @param metadataDevices where the metadata is to lie, or empty for the system's choice
-  /// @param profile a metadata profile of LVM's, or null
+  /// @param dataDevices the devices for the data; empty to let the system choose
+  /// @param metadataDevices the devices for the metadata; empty to let the system choose
+  /// @param profile an LVM metadata profile, or null
   record CreateThinPool(
       String group,
       String name,
@@ -238,9 +235,9 @@ public sealed interface Change {
       SortedSet<String> tags)
       implements Change {}
 
-  /// Makes a volume larger.
+  /// Extends a volume.
   ///
-  /// @param sizeBytes what it is to be afterwards
+  /// @param sizeBytes the new size
   /// @param fileSystem whether to grow its file system too
   record ExtendVolume(String volume, long sizeBytes, WithFileSystem fileSystem) implements Change {}
 
@@ -249,14 +246,14 @@ public sealed interface Change {
     GROW,
     /// As [#GROW] if the system sees a file system of a type that it can grow, else as [#LEAVE].
     GROW_IF_SEEN,
-    /// Only the volume, whatever lies on it.
+    /// Extend only the volume, regardless of its content.
     LEAVE
   }
 
-  /// Makes a volume smaller. What lies beyond its new end is lost.
+  /// Shrinks a volume. Data beyond its new end is lost.
   record ShrinkVolume(String volume, long sizeBytes) implements Change {}
 
-  /// Limits what a volume may take of its pool.
+  /// Limits the pool space that a volume may use.
   ///
   /// @param quotaBytes 0 for no limit
   record SetQuota(String volume, long quotaBytes) implements Change {}
@@ -271,8 +268,8 @@ public sealed interface Change {
 
   record ExtendPoolMetadata(String pool, long sizeBytes) implements Change {}
 
-  /// Rebuilds a thin pool's metadata after damage, and keeps what was there before. Refused a
-  /// second time: what the first has not mended needs a person.
+  /// Rebuilds a thin pool's damaged metadata and keeps the old metadata. A second repair is
+  /// rejected: any remaining damage needs manual recovery.
   record RepairPoolMetadata(String pool) implements Change {}
 
   record AddDevices(String pool, List<String> devices) implements Change {}
@@ -285,7 +282,7 @@ public sealed interface Change {
       String volume, String snapshot, boolean keepSnapshot, @Nullable String safetySnapshot)
       implements Change {}
 
-  /// Returns what the file system on a volume has freed to its pool.
+  /// Returns the free space of a volume's file system to its pool.
   record Trim(String volume) implements Change {}
 
   /// Sets a pool's discard mode.
@@ -293,19 +290,19 @@ public sealed interface Change {
   /// @param mode `ignore`, `nopassdown` or `passdown`
   record SetDiscards(String pool, String mode) implements Change {}
 
-  /// Says what a full pool does with a write that needs space.
+  /// Sets how a full pool handles a write that needs space.
   ///
-  /// @param enabled whether the write fails at once; else it waits for the pool to be extended
+  /// @param enabled whether the write fails immediately instead of waiting for an extension
   record SetErrorIfNoSpace(String pool, boolean enabled) implements Change {}
 
-  /// Sets several options of a pool at once. What is null stays as it is.
+  /// Sets several options of a pool. Null leaves an option unchanged.
   ///
   /// @param lowWaterBytes the free space below which the pool raises an event; 0 for none
   /// @param discards as in [SetDiscards]
-  /// @param readOnly takes effect when the pool is opened next
-  /// @param noSpaceTimeoutSeconds how long a write waits for space; 0 is for ever
-  /// @param autoExtendStepBytes by how much the pool extends itself; 0 turns that off
-  /// @param commitPeriodSeconds how long a write may stay uncommitted when nobody flushes
+  /// @param readOnly takes effect when the pool is next opened
+  /// @param noSpaceTimeoutSeconds how long a write waits for space; 0 for no limit
+  /// @param autoExtendStepBytes the auto-extend increment; 0 disables auto-extend
+  /// @param commitPeriodSeconds how long a write may stay uncommitted without a flush
   record SetPoolOptions(
       String pool,
       @Nullable Long lowWaterBytes,
@@ -318,8 +315,8 @@ public sealed interface Change {
       @Nullable Long autoExtendMaximumBytes,
       @Nullable Long commitPeriodSeconds)
       implements Change {
-    /// The same as changes that the most systems can make: two options have changes of their own.
-    /// Empty if nothing is set.
+    /// Converts this to the most widely supported changes: two options have dedicated ones. Empty
+    /// if nothing is set.
     public List<Change> simplest() {
       if (hasRareOptions() || autoExtendMaximumBytes != null) {
         return List.of(this);
@@ -353,7 +350,7 @@ public sealed interface Change {
       try {
         return words.length == 2 && words[0].equals("delete") && Long.parseLong(words[1]) == device;
       } catch (NumberFormatException _) {
-        return false; // the pool refuses the message and says why
+        return false; // the pool rejects the message with its own error
       }
     }
   }
@@ -376,26 +373,29 @@ public sealed interface Change {
   /// Moves a volume to the trash, from where it can be restored. It may be purged after
   /// `timeToLive`. Needs [io.lumeo.storage.Capability#TRASH].
   record Trash(String volume, Duration timeToLive) implements Change {
-    /// How long what a person deletes can come back, unless they say otherwise.
+    /// The default retention of manually deleted volumes.
     public static final Duration USUAL_TIME = Duration.ofDays(7);
   }
 
   record RestoreFromTrash(String volume) implements Change {}
 
-  /// Removes for good what is in the trash and past its time.
+  /// Permanently deletes an expired volume from the trash.
   record Purge(String volume) implements Change {}
 
-  /// Removes a volume for good and at once, in the trash or not. It has the guards of [Trash].
-  /// Policies use it only to make room, and for snapshots of an incomplete group.
+  /// Deletes a volume immediately and permanently, whether or not it is in the trash. It has the
+  /// same safety checks as [Trash]. Policies use it only to free space, and for snapshots of an
+  /// incomplete group.
   ///
-  /// @param onlyFromTrash whether it is refused once the volume has been restored: advice may be
-  ///   minutes old when it is followed
+  /// @param onlyFromTrash whether to reject it if the volume has been restored: a remedy may be
+  ///     minutes old when it is applied
   record Delete(String volume, boolean onlyFromTrash) implements Change {
     public Delete(String volume) {
       this(volume, false);
     }
 
-    /// Refuses a volume with this name and these tags if it is not as the caller saw it.
+    /// Checks that the volume is still in the state that the caller saw.
+    ///
+    /// @throws StorageFailure.Refused if `onlyFromTrash` is set and it is not in the trash
     public void check(String name, Collection<String> tags) throws StorageFailure.Refused {
       if (onlyFromTrash && !OwnTags.isInTrash(tags)) {
         throw new StorageFailure.Refused(
@@ -407,29 +407,29 @@ public sealed interface Change {
   /// Sets a pool's autoextend rule; null turns it off.
   record SetSelfExtension(String pool, Pool.@Nullable SelfExtension rule) implements Change {}
 
-  /// Puts a volume group's metadata back as a backup has it.
+  /// Restores a volume group's metadata from a backup.
   ///
-  /// @param backup the name of the backup in our own store
+  /// @param backup the name of the backup in Lumeo's backup directory
   record RestoreGroupMetadata(String group, String backup) implements Change {}
 
-  /// Routine maintenance of LVM, which touches no data.
+  /// Runs an LVM maintenance task, which touches no data.
   ///
-  /// @param target the uuid of what the task is for
+  /// @param target the UUID of the task's target
   record Maintain(String target, Maintenance task) implements Change {}
 
   enum Maintenance {
-    /// Renews LVM's own backup of a group's metadata.
+    /// Refreshes LVM's own backup of a volume group's metadata.
     BACKUP,
-    /// Writes a group's newest metadata over copies that are old or damaged.
+    /// Overwrites stale or damaged copies of a volume group's metadata with the newest one.
     METADATA,
-    /// Lets a group use all of those of its devices that have grown.
+    /// Resizes the physical volumes whose devices have grown.
     RESIZE,
-    /// Has dmeventd watch a thin pool or a classic snapshot.
+    /// Enables dmeventd monitoring of a thin pool or a classic snapshot.
     MONITOR,
-    /// Lets a volume be activated with the others of its group.
+    /// Enables activation of a volume together with its volume group.
     AUTOACTIVATE;
 
-    /// As it is typed.
+    /// The task's name on the command line.
     public String word() {
       return name().toLowerCase(Locale.ROOT);
     }

@@ -25,11 +25,11 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.stream.Stream;
 
-/// File locks that allow one writer per pool or volume group. Threads queue; another process is
-/// awaited only for a limited time. The kernel drops a lock when its process ends, so none is left
-/// behind. The directory may be another user's: see [TrustedDirectory].
+/// Manages the file locks that allow one writer per pool or volume group. Threads queue without a
+/// limit; waiting for another process times out. The kernel releases a lock when its process exits.
+/// The directory may belong to another user: see [TrustedDirectory].
 ///
-/// Safe for use by several threads.
+/// Thread-safe.
 public final class ChangeLocks {
   /// Most changes take a few seconds.
   private static final Duration PATIENCE = Duration.ofSeconds(30);
@@ -48,14 +48,14 @@ public final class ChangeLocks {
   private final Duration patience;
   private final Map<String, ReentrantLock> queues = new ConcurrentHashMap<>();
 
-  /// Locks that are files of a directory. Another process is waited for for half a minute.
+  /// Creates a manager that waits up to 30 seconds for another process.
   ///
-  /// @param directory where they are; made when it is first needed
+  /// @param directory the directory of the lock files; created on first use
   public ChangeLocks(Path directory) {
     this(directory, PATIENCE);
   }
 
-  /// @param patience how long another process is waited for
+  /// @param patience how long to wait for another process
   ChangeLocks(Path directory, Duration patience) {
     this.directory = directory;
     this.patience = patience;
@@ -68,7 +68,7 @@ public final class ChangeLocks {
       try {
         channel.close();
       } catch (IOException e) {
-        throw new CommandFailed("a lock could not be given up: " + e.getMessage(), e);
+        throw new CommandFailed("cannot release the lock: " + e.getMessage(), e);
       } finally {
         OPEN.remove(file);
         queue.unlock();
@@ -76,12 +76,13 @@ public final class ChangeLocks {
     }
   }
 
-  /// Waits for the lock and takes it.
+  /// Acquires the lock, waiting if necessary.
   ///
-  /// @param uuid of the pool or group
-  /// @param what it is, for people: `group vg`
-  /// @throws Busy if another process goes on changing it
+  /// @param uuid the UUID of the pool or volume group
+  /// @param what the locked object, for messages: `group vg`
+  /// @throws Busy if another process still holds it after the timeout
   /// @throws Cancelled if the thread is interrupted while it waits
+  /// @throws CommandFailed if the lock file cannot be opened
   public Held take(String uuid, String what) throws StorageFailure {
     var queue = queues.computeIfAbsent(uuid, _ -> new ReentrantLock(true));
     try {
@@ -115,9 +116,10 @@ public final class ChangeLocks {
     }
   }
 
-  /// The same without any waiting.
+  /// Acquires the lock without waiting.
   ///
-  /// @return nothing if anybody has it, here or in another process
+  /// @return empty if another thread or process holds it
+  /// @throws CommandFailed if the lock file cannot be opened
   public Optional<Held> takeIfFree(String uuid, String what) throws StorageFailure {
     var queue = queues.computeIfAbsent(uuid, _ -> new ReentrantLock(true));
     if (!queue.tryLock()) {
@@ -135,16 +137,20 @@ public final class ChangeLocks {
   }
 
   /// Deletes a lock that is never needed again. The caller must hold it.
+  ///
+  /// @throws CommandFailed if the lock file cannot be deleted
   public void forget(String uuid) throws CommandFailed {
     queues.remove(uuid);
     try (var trusted = TrustedDirectory.makeForOwner(directory)) {
       trusted.delete(uuid + SUFFIX);
     } catch (IOException e) {
-      throw new CommandFailed("a lock could not be removed: " + e.getMessage(), e);
+      throw new CommandFailed("cannot delete the lock: " + e.getMessage(), e);
     }
   }
 
   /// The names of all locks, held or left by a killed process.
+  ///
+  /// @throws CommandFailed if the directory cannot be read
   public List<String> known() throws CommandFailed {
     try (var files = Files.exists(directory) ? Files.list(directory) : Stream.<Path>empty()) {
       return files
@@ -153,7 +159,7 @@ public final class ChangeLocks {
           .map(name -> name.substring(0, name.length() - SUFFIX.length()))
           .toList();
     } catch (IOException e) {
-      throw new CommandFailed("locks could not be looked for: " + e.getMessage(), e);
+      throw new CommandFailed("cannot list the locks: " + e.getMessage(), e);
     }
   }
 
@@ -172,7 +178,7 @@ public final class ChangeLocks {
       }
     } catch (IOException e) {
       throw new CommandFailed(
-          "cannot lock %s by %s: %s; check that the state directory is there and writable"
+          "cannot lock %s using %s: %s; check that the state directory exists and is writable"
               .formatted(what, directory.resolve(name), e.getMessage()),
           e);
     }
@@ -188,7 +194,7 @@ public final class ChangeLocks {
       channel.truncate(0).write(ByteBuffer.wrap(pid.getBytes(US_ASCII)));
       return channel;
     } catch (Busy | IOException | RuntimeException e) {
-      channel.close(); // open, it would hold the lock for as long as this process lives
+      channel.close(); // otherwise the lock would be held until this process exits
       throw e;
     }
   }
@@ -202,7 +208,7 @@ public final class ChangeLocks {
     try {
       return channel.tryLock() != null;
     } catch (OverlappingFileLockException e) {
-      return false; // this process has it by another path, such as a bind mount
+      return false; // this process holds it through another path, such as a bind mount
     }
   }
 }

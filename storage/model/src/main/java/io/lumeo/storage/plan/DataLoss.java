@@ -10,38 +10,39 @@ import java.util.Optional;
 public final class DataLoss {
   private DataLoss() {}
 
-  /// In one sentence; empty when nothing is lost.
+  /// Describes the loss in one sentence; empty if nothing is lost.
   ///
-  /// @param inventory of the system that is changed
+  /// @param inventory the inventory of the affected system
   public static Optional<String> of(Change change, Inventory inventory) {
     return Optional.ofNullable(
         switch (change) {
           case Change.Trash(var volume, _) ->
-              "%s goes into the trash and nobody can use it there"
+              "%s will be moved to the trash and become unavailable"
                   .formatted(volume(inventory, volume));
           case Change.Purge(var volume) ->
-              "%s is lost for good".formatted(volume(inventory, volume));
+              "%s will be permanently deleted".formatted(volume(inventory, volume));
           case Change.Delete(var volume, _) ->
-              "%s is lost for good".formatted(volume(inventory, volume));
+              "%s will be permanently deleted".formatted(volume(inventory, volume));
           case Change.ShrinkVolume(var volume, var bytes) ->
-              "what %s holds beyond %s is lost"
+              "the data of %s beyond %s will be lost"
                   .formatted(volume(inventory, volume), Words.bytes(bytes));
           case Change.SendPoolMessage(_, var message) ->
               message.strip().toLowerCase(Locale.ROOT).startsWith("delete")
-                  ? "the thin device that '%s' names is lost for good"
+                  ? "'%s' will permanently delete a thin device"
                       .formatted(Words.printable(message))
                   : null;
           case Change.RollBack(var volume, var snapshot, _, var safety) ->
               safety == null
-                  ? "%s becomes what %s is, and what it holds now is lost"
+                  ? "%s will be rolled back to %s, and its current content will be lost"
                       .formatted(volume(inventory, volume), volume(inventory, snapshot))
-                  : "%s becomes what %s is; what it holds now is kept in the snapshot %s"
+                  : ("%s will be rolled back to %s; its current content will be kept in"
+                      + " snapshot %s")
                       .formatted(volume(inventory, volume), volume(inventory, snapshot), safety);
           case Change.RepairPoolMetadata(var pool) ->
-              "the metadata of %s are replaced by what can be read of them"
+              "the metadata of %s will be rebuilt from its readable parts"
                   .formatted(pool(inventory, pool));
           case Change.RestoreGroupMetadata(var group, var backup) ->
-              "the metadata of %s become those of %s".formatted(pool(inventory, group), backup);
+              "the metadata of %s will be replaced by backup %s".formatted(pool(inventory, group), backup);
           case Change.CreateSnapshot _,
               Change.CreateSnapshots _,
               Change.SetQuota _,

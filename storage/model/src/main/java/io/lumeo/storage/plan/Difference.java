@@ -11,7 +11,7 @@ public record Difference(SortedMap<String, Long> before, SortedMap<String, Long>
   /// For a change that was not measured.
   public static final Difference NONE = new Difference(new TreeMap<>(), new TreeMap<>());
 
-  /// The pool's sequence, among sizes.
+  /// The key of the pool's sequence.
   public static final String SEQUENCE = "sequence";
 
   public Difference {

@@ -5,9 +5,9 @@ import java.util.SortedSet;
 
 /// An executable plan: the public [Plan] and the driver's steps behind it.
 ///
-/// @param <S> what its system runs as one step
-/// @param volumes the uuids of volumes that it changes and that were there before
-/// @param steps one for each of the plan's
+/// @param <S> the driver's step type
+/// @param volumes the UUIDs of the existing volumes that it changes
+/// @param steps one per step of the plan
 public record Draft<S>(Plan plan, SortedSet<String> volumes, List<S> steps) {
 
   /// Keeps a copy of the steps.
@@ -15,7 +15,7 @@ public record Draft<S>(Plan plan, SortedSet<String> volumes, List<S> steps) {
     steps = List.copyOf(steps);
   }
 
-  /// Whether it would do the same as `other`, step by step.
+  /// Whether `other` has the same pool and the same steps.
   public boolean doesTheSameAs(Plan other) {
     return plan.pool().equals(other.pool()) && plan.steps().equals(other.steps());
   }

@@ -4,14 +4,13 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// The result of a plan.
+/// The result of applying a plan.
 ///
-/// @param volumes the uuids of volumes that were made or changed
-/// @param effects what is different now, in words with figures
-/// @param pending what will only happen later, and what brings it about; empty when all is done
-/// @param backup the file, on the host itself, in which the pool's metadata was kept before
-///   anything was changed; null when none was made
-/// @param difference the same as `effects` in figures, for the record
+/// @param volumes the UUIDs of the created or changed volumes
+/// @param effects descriptions of the changes
+/// @param pending descriptions of deferred effects and their triggers; empty if there are none
+/// @param backup the host path of the metadata backup taken before the change, or null
+/// @param difference the effects as numbers, for the audit log
 public record Outcome(
     String plan,
     Result result,
@@ -21,7 +20,7 @@ public record Outcome(
     @Nullable String backup,
     Difference difference) {
 
-  /// What came of a plan that makes no backup and measures nothing.
+  /// An outcome without a backup or measurements.
   public Outcome(
       String plan,
       Result result,
@@ -31,12 +30,12 @@ public record Outcome(
     this(plan, result, volumes, effects, pending, null, Difference.NONE);
   }
 
-  /// Of a plan that was to be finished or undone, and had ended already.
+  /// The outcome of resuming or undoing a plan that had already finished.
   public static Outcome ended(String plan) {
-    return new Outcome(plan, Result.UNCHANGED, List.of(), List.of("it has ended"), List.of());
+    return new Outcome(plan, Result.UNCHANGED, List.of(), List.of("the plan has already finished"), List.of());
   }
 
-  /// The same, with one more thing that is different now.
+  /// A copy with an additional effect.
   public Outcome alsoWith(String effect) {
     var all = new ArrayList<>(effects);
     all.add(effect);
@@ -45,11 +44,11 @@ public record Outcome(
 
   public enum Result {
     DONE,
-    /// It was so already.
+    /// There was nothing to do.
     UNCHANGED,
-    /// Done as far as can be: the rest waits for something in `pending`.
+    /// Applied, but some effects are deferred; see `pending`.
     DELAYED,
-    /// Begun, could not be finished, and undone.
+    /// Started, could not be finished, and was rolled back.
     UNDONE
   }
 }

@@ -5,15 +5,15 @@ import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.NotFound;
 import java.util.List;
 
-/// The ordered steps that would make a change, computed before anything is done.
+/// The ordered steps that apply a change, computed before anything is modified.
 ///
-/// @param id unique, and sorts by time
-/// @param pool the uuid of the pool (a volume group for LVM) whose sequence the plan holds for
-/// @param sequence the pool's sequence when the plan was made
-/// @param preconditions the facts that are rechecked before the first step, in words
-/// @param expected what will be different afterwards, in words with figures
-/// @param notes what a person should know: rounding, what cannot be undone, when it takes effect
-/// @param warnings risks that a guard found without refusing the change
+/// @param id unique and sortable by time
+/// @param pool the UUID of the pool (a volume group for LVM) that `sequence` refers to
+/// @param sequence the pool's sequence at planning time
+/// @param preconditions descriptions of the conditions that are rechecked before the first step
+/// @param expected descriptions of the expected effects
+/// @param notes information for the user, such as rounding, irreversible steps or delays
+/// @param warnings risks that a safety check found without rejecting the change
 public record Plan(
     String id,
     String system,
@@ -40,11 +40,11 @@ public record Plan(
     this(id, system, change, pool, sequence, preconditions, steps, expected, notes, List.of());
   }
 
-  /// One step.
+  /// One step of a plan.
   ///
-  /// @param title what it does, for people
-  /// @param arguments the exact argument vector; empty when the step is not a command
-  /// @param undo the argument vector that takes it back; empty when nothing does
+  /// @param title a description for users
+  /// @param arguments the exact argument vector; empty if the step is not a command
+  /// @param undo the argument vector that undoes it; empty if there is none
   public record Step(String title, List<String> arguments, List<String> undo) {}
 
   /// True if there is nothing to do.
@@ -52,20 +52,24 @@ public record Plan(
     return steps.isEmpty();
   }
 
-  /// Refuses a plan that another system made, or whose id is malformed.
+  /// Checks that the plan belongs to the named system.
+  ///
+  /// @throws NotFound if another system created it or its id is malformed
   public void checkMadeBy(String name) throws NotFound {
     if (!system.equals(name) || !PlanId.isOne(id)) {
-      throw new NotFound("the plan %s is none of %s's".formatted(Words.printable(id), name));
+      throw new NotFound("plan %s does not belong to %s".formatted(Words.printable(id), name));
     }
   }
 
-  /// Refuses to apply this plan if planning again gave other steps or preconditions.
+  /// Checks that replanning gave the same result.
+  ///
+  /// @throws StorageFailure.Moved if the pool, steps or preconditions differ
   public void checkSameAs(Plan again) throws StorageFailure.Moved {
     if (!pool.equals(again.pool)
         || !steps.equals(again.steps)
         || !preconditions.equals(again.preconditions)) {
       throw new StorageFailure.Moved(
-          "the pool has changed, and the plan would be another now; plan again");
+          "the pool has changed, so the plan is out of date; plan again");
     }
   }
 }

@@ -80,44 +80,59 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
   /// `owner` is searched, and [FlatNamespace] never needs an alias.
   ///
   /// @param owner the uuid of the volume whose snapshot needs the name; null if a volume needs it
+  /// @throws StorageFailure if the system cannot be queried
   protected abstract Optional<VolumeRef> findByName(String storedName, @Nullable String owner)
       throws StorageFailure;
 
   /// Adds the steps that change a volume's name and tags.
+  ///
+  /// @throws StorageFailure if the driver rejects the update
   protected abstract void update(VolumeUpdate update) throws StorageFailure;
 
   /// Adds the steps that delete a volume permanently.
+  ///
+  /// @throws StorageFailure if the driver rejects the deletion
   protected abstract B remove(String uuid) throws StorageFailure;
 
-  /// Refuses to trash or delete a volume for the driver's own reasons, such as an open client.
+  /// Runs the driver's own checks before a volume is trashed or deleted.
+  ///
+  /// @throws StorageFailure if it cannot be removed, for example because a client has it open
   protected void checkRemovable(String uuid) throws StorageFailure {}
 
   /// Whether the system keeps the volume in a trash of its own, where its name does not change.
+  ///
+  /// @throws StorageFailure if the volume cannot be looked up
   protected boolean isInNativeTrash(String uuid) throws StorageFailure {
     return false;
   }
 
-  /// Refuses a name that the system cannot store.
+  /// Validates a name.
   ///
-  /// @param renamed the uuid of the volume that gets the name; null for a new one
+  /// @param renamed the UUID of the volume that gets the name; null for a new one
+  /// @throws StorageFailure if the system cannot store the name
   protected void checkName(String name, @Nullable String renamed) throws StorageFailure {
     checkPortableName(name);
   }
 
-  /// Refuses a name that addresses and NBD clients do not allow.
+  /// Validates a name for use in addresses and by NBD clients.
+  ///
+  /// @throws InvalidArgument if it is not allowed
   public static void checkPortableName(String name) throws InvalidArgument {
     if (!NAME.matcher(name).matches()) {
       throw new InvalidArgument(
-          "'%s' is not a volume name; use 1 to 127 letters, digits, '+', '_', '.' and '-', not starting with '-'"
+          ("invalid volume name '%s': expected 1 to 127 letters, digits, '+', '_', '.' or"
+              + " '-', not starting with '-'")
               .formatted(Words.printable(name)));
     }
   }
 
-  /// Refuses a tag that the system cannot store.
+  /// Validates a tag.
+  ///
+  /// @throws Refused if the system cannot store it
   protected void checkTag(String tag) throws Refused {
     if (!TAG.matcher(tag).matches()) {
       throw new InvalidArgument(
-          "'%s' cannot be a tag: use 1 to 255 letters, digits and +_.:/=@-"
+          "invalid tag '%s': use 1 to 255 letters, digits and +_.:/=@-"
               .formatted(Words.printable(tag)));
     }
   }
@@ -192,6 +207,8 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
   // --- shared rules
 
   /// Applies [IncompleteCopies]. Every driver calls this first.
+  ///
+  /// @throws Refused if the change uses an incomplete copy
   public final void checkNoIncompleteCopy(Change change) throws StorageFailure {
     for (var uuid : IncompleteCopies.usedBy(change)) {
       var volume = volume(uuid);
@@ -199,21 +216,27 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
     }
   }
 
-  /// Refuses to remove a held volume, as a deletion or a rollback would.
+  /// Checks that a deletion or a rollback may remove a volume.
+  ///
+  /// @throws Refused if it is held
   public final void checkNotHeld(String uuid) throws StorageFailure {
     var volume = volume(uuid);
     OwnTags.checkNotHeld(displayName(volume.name()), volume.tags());
   }
 
-  /// Refuses a size that is not a positive number of sectors.
+  /// Validates a volume size.
+  ///
+  /// @throws InvalidArgument if it is not a positive multiple of 512
   public static void checkSize(long bytes) throws InvalidArgument {
     if (bytes <= 0 || bytes % Units.SECTOR_BYTES != 0) {
       throw new InvalidArgument(
-          "a volume cannot have %d bytes; give a positive multiple of 512".formatted(bytes));
+          "a volume cannot have %d bytes; specify a positive multiple of 512".formatted(bytes));
     }
   }
 
-  /// Refuses a snapshot or a volume in the trash, where snapshots are immutable.
+  /// Checks that a volume can be modified, on a system with immutable snapshots.
+  ///
+  /// @throws Refused if it is a snapshot or is in the trash
   public final void checkWritable(String uuid) throws StorageFailure {
     var volume = volume(uuid);
     if (volume.isSnapshot()) {
@@ -224,9 +247,10 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
     OwnTags.checkNotInTrash(volume.tags());
   }
 
-  /// Checks and describes an extension in sectors, for which the driver then adds the step.
+  /// Validates and describes an extension, for which the driver then adds the step.
   ///
-  /// @return the title of that step; empty if the volume has the size already
+  /// @return the title of that step; empty if the volume already has that size
+  /// @throws InvalidArgument if the size is smaller or not a multiple of 512
   public final Optional<String> extension(Change.ExtendVolume change, long currentBytes)
       throws StorageFailure {
     var name = volume(change.volume()).name();
@@ -234,11 +258,11 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
     var to = Words.bytes(change.sizeBytes());
     if (change.sizeBytes() < currentBytes) {
       throw new InvalidArgument(
-          "'%s' has %s and is not made smaller to %s: what lies beyond would be lost"
+          "cannot shrink '%s' from %s to %s: data beyond the new size would be lost"
               .formatted(name, from, to));
     }
     if (change.sizeBytes() == currentBytes) {
-      note("'%s' is as large as that already", name);
+      note("'%s' already has that size", name);
       return Optional.empty();
     }
     checkSize(change.sizeBytes());
@@ -248,37 +272,49 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
   }
 
   /// Describes a rollback in place, and returns the title of the step that the driver adds for it.
+  ///
+  /// @throws NotFound if the volume or the snapshot does not exist
   public final String rollback(Change.RollBack change, long volumeBytes, long snapshotBytes)
       throws StorageFailure {
     var name = volume(change.volume()).name();
     var snapshot = volume(change.snapshot()).name();
     if (change.safetySnapshot() == null) {
-      note("what '%s' holds now is lost; a safety snapshot would keep it", name);
+      note("the current content of '%s' will be lost; a safety snapshot would keep it", name);
     }
     if (snapshotBytes != volumeBytes) {
-      note("'%s' has %s then", name, Words.bytes(snapshotBytes));
+      note("the size of '%s' will change to %s", name, Words.bytes(snapshotBytes));
     }
-    expect("'%s' is what '%s' is", name, snapshot);
+    expect("'%s' has the content of '%s'", name, snapshot);
     return "roll '%s' back to '%s'".formatted(name, snapshot);
   }
 
-  /// Refuses a volume name that is invalid or taken.
+  /// Reserves a volume name for this plan.
+  ///
+  /// @throws Refused if it is invalid or taken
   public final void reserveName(String name) throws StorageFailure {
     claim(name, null, null, Set.of());
   }
 
   /// Names and tags an empty volume.
+  ///
+  /// @throws Refused if the name is taken, or the name or a tag is invalid
   public final Naming newVolume(String name, Collection<String> tags) throws StorageFailure {
     return claim(name, null, null, newTags(tags));
   }
 
   /// Names and tags a snapshot of the volume `origin`.
+  ///
+  /// @throws Refused if the name is taken, or the name or a tag is invalid
+  /// @throws NotFound if the origin does not exist
   public final Naming newSnapshot(String origin, String name, Collection<String> tags)
       throws StorageFailure {
     return claim(name, origin, null, derivedTags(origin, tags));
   }
 
   /// Names and tags a clone.
+  ///
+  /// @throws Refused if the name is taken, or the name or a tag is invalid
+  /// @throws NotFound if the source does not exist
   public final Naming newClone(Change.CreateClone change) throws StorageFailure {
     var tags =
         derivedTags(
@@ -289,11 +325,13 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
   }
 
   /// Names and tags an incomplete copy. Its name belongs to its volume on the source.
+  ///
+  /// @throws Refused if the name is taken, or the name, a tag or the base is invalid
   public final Naming newCopy(Change.BeginCopy change) throws StorageFailure {
     var base = change.base() == null ? null : volume(change.base());
     if (base != null && !base.isSnapshot() && OwnTags.copiedIn(base.tags()).isEmpty()) {
       throw new Refused(
-          "'%s' is no whole copy of a snapshot, so nothing can be built on it"
+          "cannot use '%s' as a base: it is not a complete copy of a snapshot"
               .formatted(displayName(base.name())));
     }
     var tags = newTags(change.tags());
@@ -306,6 +344,8 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
   }
 
   /// Validates the caller's tags, and adds those by which Lumeo recognizes what this plan created.
+  ///
+  /// @throws Refused if a tag is invalid or reserved
   public final SortedSet<String> newTags(Collection<String> tags) throws Refused {
     OwnTags.checkOfNew(tags);
     for (var tag : tags) {
@@ -325,23 +365,27 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
   }
 
   /// Plans a rename.
+  ///
+  /// @throws Refused if the volume is in the trash, or the name is invalid or taken
   public final B rename(Change.Rename change) throws StorageFailure {
     var volume = volume(change.volume());
     var from = displayName(volume.name());
     var to = displayName(change.newName());
     if (from.equals(to)) {
-      return note("'%s' is called so already", from);
+      return note("'%s' already has that name", from);
     }
     OwnTags.checkNotInTrash(volume.tags());
     var naming = claim(change.newName(), volume.owner(), volume.uuid(), volume.tags());
     update(
         new VolumeUpdate(
             "rename '%s' to '%s'".formatted(from, to), volume, naming.storedName(), naming.tags()));
-    return expect("'%s' is called '%s'", from, to)
-        .note("clients that are connected stay so; who connects anew uses the new name");
+    return expect("'%s' is renamed to '%s'", from, to)
+        .note("existing connections are not affected; new connections must use the new name");
   }
 
   /// Plans a change of tags, which includes holds. A tag that is both added and removed is kept.
+  ///
+  /// @throws Refused if a tag is invalid or reserved
   public final B setTags(Change.SetTags change) throws StorageFailure {
     var volume = volume(change.volume());
     var name = displayName(volume.name());
@@ -354,7 +398,7 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
     tags.removeAll(change.remove());
     tags.addAll(change.add());
     if (tags.equals(volume.tags())) {
-      return note("the tags of '%s' are so already", name);
+      return note("the tags of '%s' are unchanged", name);
     }
     var holder = OwnTags.holderIn(changed).filter(_ -> changed.size() == 1).orElse(null);
     if (holder == null) {
@@ -392,18 +436,18 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
       if (other.filter(one -> owner.equals(one.owner())).isPresent()
           || occupant(alias, owner, renamed).isPresent()) {
         throw new AlreadyExists(
-            "the volume has a snapshot '%s' already; %s".formatted(name, advice));
+            "snapshot '%s' already exists on this volume; %s".formatted(name, advice));
       }
       if (other.isPresent()) {
         storedName = alias;
         checkName(alias, renamed);
         note(
-            "'%s' is stored as '%s', since the pool has that name already",
+            "'%s' is stored as '%s' because its name is already used in the pool",
             name, displayName(alias));
       }
     } else if (other.isPresent()) {
       throw new AlreadyExists(
-          "there is a %s '%s' already; %s"
+          "%s '%s' already exists; %s"
               .formatted(
                   other.get().isSnapshot() ? "snapshot" : "volume", displayName(name), advice));
     }

@@ -11,20 +11,20 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 
-/// The journal entry of a plan that was begun.
+/// The journal entry of a started plan.
 ///
-/// @param <S> what its system runs as one step
-/// @param states how far each of its steps is
-/// @param ending how it ended, in words; empty while it has not
+/// @param <S> the driver's step type
+/// @param states the state of each step
+/// @param ending a description of the outcome; empty while the plan is unfinished
 public record PlanEntry<S>(Draft<S> draft, Instant begunAt, List<State> states, String ending) {
 
-  /// Of the file format. Raise it when a record in the journal changes its components.
+  /// The file format version. Increment it when a record in the journal changes its components.
   private static final int VERSION = 3;
 
   /// A step's state, journaled before it starts and after its result is seen.
   public enum State {
     WAITING,
-    /// It may have been begun. Whether it was, and what came of it, only the system knows.
+    /// The step may have started. Only the system's state shows whether it took effect.
     BEGUN,
     DONE,
     UNDONE
@@ -35,7 +35,7 @@ public record PlanEntry<S>(Draft<S> draft, Instant begunAt, List<State> states, 
     states = List.copyOf(states);
   }
 
-  /// Of a plan that is about to be begun.
+  /// Creates the entry of a plan that is about to start.
   public static <S> PlanEntry<S> begin(Draft<S> draft, Instant now) {
     var states = Collections.nCopies(draft.steps().size(), State.WAITING);
     return new PlanEntry<>(draft, now, states, "");
@@ -51,20 +51,20 @@ public record PlanEntry<S>(Draft<S> draft, Instant begunAt, List<State> states, 
   static <S> PlanEntry<S> decode(byte[] bytes, Class<S> step) throws InvalidJson {
     if (!(Json.read("the file", bytes) instanceof Map<?, ?> fields)
         || !(fields.remove("version") instanceof Long version)) {
-      throw new InvalidJson("it is not a journal of Lumeo's");
+      throw new InvalidJson("it is not a Lumeo journal");
     }
     if (version != VERSION) {
       throw new InvalidJson(
-          "it is of version %d, not %d: only the Lumeo that began it can finish it"
+          "it has version %d, not %d; finish it with the Lumeo version that started it"
               .formatted(version, VERSION));
     }
     var entry = (PlanEntry<S>) new RecordReader(true, step).object(fields, PlanEntry.class);
     if (!PlanId.isOne(entry.id())) { // it becomes the name of a file
-      throw new InvalidJson("'%s' is not the name of a plan".formatted(entry.id()));
+      throw new InvalidJson("'%s' is not a plan id".formatted(entry.id()));
     }
     int steps = entry.states().size();
     if (entry.draft().steps().size() != steps || entry.draft().plan().steps().size() != steps) {
-      throw new InvalidJson("its steps and their states differ in number");
+      throw new InvalidJson("the numbers of steps and step states differ");
     }
     return entry;
   }
@@ -77,14 +77,14 @@ public record PlanEntry<S>(Draft<S> draft, Instant begunAt, List<State> states, 
     return !ending.isEmpty();
   }
 
-  /// The same, with one step so far.
+  /// A copy with a new state for one step.
   public PlanEntry<S> with(int step, State state) {
     var changed = new ArrayList<>(states);
     changed.set(step, state);
     return new PlanEntry<>(draft, begunAt, changed, ending);
   }
 
-  /// The same, ended.
+  /// A copy that is marked as ended.
   public PlanEntry<S> ended(String how) {
     return new PlanEntry<>(draft, begunAt, states, how);
   }
@@ -94,7 +94,7 @@ public record PlanEntry<S>(Draft<S> draft, Instant begunAt, List<State> states, 
     return Collections.frequency(states, State.DONE);
   }
 
-  /// As others see it.
+  /// The driver-independent view of this entry.
   public UnfinishedPlan unfinished() {
     return new UnfinishedPlan(draft.plan(), begunAt, stepsDone());
   }

@@ -20,16 +20,16 @@ import org.jspecify.annotations.Nullable;
 /// the plan stays unfinished, to be finished later. **If the result is unknown**, as after a
 /// timeout, execution stops and the plan stays unfinished.
 ///
-/// @param <S> what the system runs as one step
+/// @param <S> the driver's step type
 public final class PlanExecution<S> {
   private final StepRunner<S> system;
   private final PlanJournal<S> journal;
   private final Progress progress;
   private PlanEntry<S> entry;
 
-  /// A plan to be run, or one that was begun.
+  /// Creates an executor for a new or interrupted plan.
   ///
-  /// @param system with state that was read under the lock of what is changed
+  /// @param system a runner whose state was read under the pool's lock
   public PlanExecution(
       StepRunner<S> system, PlanJournal<S> journal, Progress progress, PlanEntry<S> entry) {
     this.system = system;
@@ -39,6 +39,9 @@ public final class PlanExecution<S> {
   }
 
   /// Runs a new plan.
+  ///
+  /// @throws Partial if a step fails after an irreversible one
+  /// @throws StorageFailure if a step fails, the plan is cancelled or the journal cannot be written
   public Outcome run() throws StorageFailure {
     journal.write(entry);
     try {
@@ -48,23 +51,25 @@ public final class PlanExecution<S> {
     }
   }
 
-  /// Finishes an interrupted plan. If any step took effect, the rest run; if none did, it is
-  /// dropped, as it may no longer be wanted. A rollback that has not happened is not done late: it
-  /// would lose what was written since.
+  /// Resumes an interrupted plan. If any step took effect, the rest run; if none did, the plan is
+  /// dropped, as it may no longer be wanted. A volume rollback that has not taken effect is never
+  /// applied late, because it would lose newer writes.
+  ///
+  /// @throws StorageFailure if the plan can be neither finished nor undone
   public Outcome finish() throws StorageFailure {
     recognize();
     if (entry.stepsDone() < stepCount() && system.isMoot()) {
-      return end(Result.UNDONE, "what it was about is no longer there");
+      return end(Result.UNDONE, "its target no longer exists");
     }
     if (!hasTakenEffect()) {
       removeWhatIsHalfMade();
-      return end(Result.UNDONE, "nothing of it had been done");
+      return end(Result.UNDONE, "no step had been applied");
     }
     if (wouldOverwriteWhatIsNewer()) {
       takeBack(effective());
       return end(
           Result.UNDONE,
-          "it was taken back, as it would overwrite what was written since; plan it again");
+          "the plan was rolled back because it would overwrite newer data; plan it again");
     }
     try {
       return runWhatIsLeft();
@@ -78,6 +83,9 @@ public final class PlanExecution<S> {
   }
 
   /// Undoes an interrupted plan: all of it, or nothing if one step cannot be undone.
+  ///
+  /// @throws Refused if a step is irreversible
+  /// @throws StorageFailure if undoing a step fails
   public Outcome undo() throws StorageFailure {
     recognize();
     var taken = effective();
@@ -87,12 +95,12 @@ public final class PlanExecution<S> {
       if ((taken.contains(i) || (begun && !system.isHarmless(step(i))))
           && !system.canBeTakenBack(step(i))) {
         throw new Refused(
-            "%s cannot be taken back: nothing undoes '%s'; finish it".formatted(what(), title(i)));
+            "%s cannot be rolled back: step '%s' is irreversible; finish the plan instead".formatted(what(), title(i)));
       }
     }
     takeBack(taken);
     return end(
-        Result.UNDONE, taken.isEmpty() ? "nothing of it had been done" : "it was taken back");
+        Result.UNDONE, taken.isEmpty() ? "no step had been applied" : "the plan was rolled back");
   }
 
   /// Checks the system for the result of interrupted steps. After the commit point of a rollback,
@@ -166,7 +174,7 @@ public final class PlanExecution<S> {
     if (hindrance.isPresent()) {
       throw new StepFailed(
           new Refused(
-              "could not %s: %s; look at %s, then plan again"
+              "could not %s: %s; check %s, then plan again"
                   .formatted(title(index), hindrance.get(), entry.draft().plan().system())));
     }
     note(index, State.BEGUN);
@@ -183,15 +191,16 @@ public final class PlanExecution<S> {
     if (taken.stream().anyMatch(i -> !system.canBeTakenBack(step(i)))) {
       if (failure instanceof Cancelled) {
         return new Cancelled(
-            failure.getMessage() + "; what was done cannot be taken back: finish it");
+            failure.getMessage() + "; the completed steps cannot be rolled back, so finish the plan");
       }
       return new Partial(
-          "%s is half done: %s; what was done stays, and the plan can be finished"
+          ("%s is partially applied: %s; the completed steps are kept, and the plan can be"
+              + " finished")
               .formatted(what(), failure.getMessage()),
           failure);
     }
     takeBack(taken);
-    entry = entry.ended("taken back: " + failure.getMessage());
+    entry = entry.ended("rolled back: " + failure.getMessage());
     journal.write(entry);
     return failure;
   }
@@ -210,7 +219,7 @@ public final class PlanExecution<S> {
 
   private void takeBack(List<Integer> steps) throws StorageFailure {
     for (int i : steps.reversed()) {
-      progress.report("take back: " + title(i), 0, 0);
+      progress.report("roll back: " + title(i), 0, 0);
       takeBack(i);
     }
   }
@@ -223,7 +232,7 @@ public final class PlanExecution<S> {
     note(index, State.UNDONE);
   }
 
-  // --- the end
+  // --- completion
 
   private Outcome end(Result result, String how) throws CommandFailed {
     entry = entry.ended(result + ": " + how);
@@ -259,7 +268,7 @@ public final class PlanExecution<S> {
     return null;
   }
 
-  // --- noting
+  // --- journaling
 
   private void note(int step, State state) throws CommandFailed {
     entry = entry.with(step, state);

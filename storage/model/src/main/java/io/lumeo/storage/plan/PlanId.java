@@ -5,34 +5,36 @@ import java.time.Instant;
 import java.util.Locale;
 import java.util.random.RandomGenerator;
 
-/// A plan's id: a [Ulid]. What the plan creates is tagged with it, so that recovery recognizes
-/// half-made volumes.
+/// A plan's id: a [Ulid]. The plan tags new volumes with it, so that recovery recognizes partially
+/// created ones.
 public record PlanId(String text) {
 
-  /// Checks its form.
+  /// Validates the text.
+  ///
+  /// @throws IllegalArgumentException if it is not a ULID
   public PlanId {
     if (!isOne(text)) {
-      throw new IllegalArgumentException("'" + text + "' is not the name of a plan");
+      throw new IllegalArgumentException("'" + text + "' is not a plan id");
     }
   }
 
-  /// A new name for a plan that is made at that moment, to the millisecond.
+  /// Generates an id with this timestamp, truncated to milliseconds.
   public static PlanId at(Instant moment, RandomGenerator random) {
     return new PlanId(Ulid.at(moment, random).text());
   }
 
-  /// Whether that is the name of a plan.
+  /// Whether the text is a valid plan id.
   public static boolean isOne(String text) {
     return Ulid.isOne(text);
   }
 
-  /// When the plan was made. Planners use this instead of a clock, so that replanning before the
+  /// The plan's creation time. Planners use this instead of a clock, so that replanning before the
   /// first step gives the same plan.
   public Instant moment() {
     return new Ulid(text).moment();
   }
 
-  /// A few letters for the names of volumes, where the whole would be too long.
+  /// An eight-character form for use in volume names.
   public String brief() {
     return text.substring(text.length() - 8).toLowerCase(Locale.ROOT);
   }

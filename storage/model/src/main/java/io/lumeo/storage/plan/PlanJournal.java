@@ -15,19 +15,19 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/// Write-ahead journal of running plans: one file each, replaced atomically before and after every
-/// step and synced before the step starts. So every change to a system is on record.
+/// The write-ahead journal of running plans. Each plan has one file, which is replaced atomically
+/// before and after every step and synced before the step starts, so every change is recorded.
 ///
-/// The directory may be another user's. Anybody's plans are listed, but steps are handed out only
-/// if the caller or root wrote them: they are run with the caller's rights.
+/// The directory may belong to another user. All plans are listed, but steps are loaded only if the
+/// caller or root wrote them, because they run with the caller's privileges.
 ///
-/// Safe for use by several threads as long as each writes another plan.
+/// Thread-safe if each thread writes a different plan.
 ///
-/// @param <S> what its system runs as one step
+/// @param <S> the driver's step type
 public final class PlanJournal<S> {
   private static final String ENDING = ".json";
 
-  /// How many ended plans are kept as history.
+  /// The number of finished plans to keep.
   private static final int ENDED_KEPT = 200;
 
   private static final int MAX_ENTRY_BYTES = 256 << 20;
@@ -36,7 +36,7 @@ public final class PlanJournal<S> {
   private final Path ended;
   private final Class<S> step;
 
-  /// A journal in a directory, which is made when it is first needed.
+  /// Creates a journal whose directory is created on first use.
   ///
   /// @param step a record class
   public PlanJournal(Path dir, Class<S> step) {
@@ -45,7 +45,9 @@ public final class PlanJournal<S> {
     this.step = step;
   }
 
-  /// Returns when the entry is on the disk.
+  /// Writes an entry durably.
+  ///
+  /// @throws CommandFailed if the journal cannot be written
   public void write(PlanEntry<S> entry) throws CommandFailed {
     try (var running = TrustedDirectory.makeForOwner(dir);
         var history = TrustedDirectory.makeForOwner(ended)) {
@@ -59,7 +61,8 @@ public final class PlanJournal<S> {
       }
     } catch (IOException e) {
       throw new CommandFailed(
-          "the journal in %s cannot be written, so nothing is changed: %s; free space there or mend the disk"
+          ("the journal in %s cannot be written, so nothing is changed: %s; free space"
+              + " there or repair the disk")
               .formatted(dir, e.getMessage()),
           e);
     }
@@ -72,7 +75,9 @@ public final class PlanJournal<S> {
     }
   }
 
-  /// Plans that were begun and have not ended, whoever began them, oldest first.
+  /// Lists the unfinished plans of all users, oldest first.
+  ///
+  /// @throws CommandFailed if the journal or an entry cannot be read
   public List<UnfinishedPlan> unfinished() throws CommandFailed {
     var plans = new ArrayList<UnfinishedPlan>();
     if (Files.isDirectory(dir)) {
@@ -97,14 +102,17 @@ public final class PlanJournal<S> {
     }
   }
 
-  /// The plan of that name, if it was begun and has not ended.
+  /// The plan with this id, if it is unfinished.
+  ///
+  /// @throws CommandFailed if the journal or an entry cannot be read
   public Optional<UnfinishedPlan> unfinished(String id) throws CommandFailed {
     return unfinished().stream().filter(half -> half.plan().id().equals(id)).findFirst();
   }
 
-  /// The same with its steps, to finish or undo it.
+  /// Loads an unfinished plan with its steps, to resume or undo it.
   ///
-  /// @throws Denied if somebody besides the caller and root can have written them
+  /// @throws Denied if a user other than the caller and root could have written them
+  /// @throws CommandFailed if the entry cannot be read
   public Optional<PlanEntry<S>> toResume(String id) throws StorageFailure {
     if (unfinished(id).isEmpty()) {
       return Optional.empty();
@@ -115,7 +123,8 @@ public final class PlanJournal<S> {
           .filter(entry -> entry.id().equals(id) && !entry.hasEnded());
     } catch (StorageException.Denied foreign) {
       throw new Denied(
-          "plan %s is ended only by the user who began it, or by that user's server: %s"
+          ("plan %s can be finished or undone only by the user who started it, or by that"
+              + " user's server: %s")
               .formatted(id, foreign.getMessage()));
     } catch (IOException e) {
       throw unreadable(e);
@@ -136,7 +145,8 @@ public final class PlanJournal<S> {
       return PlanEntry.decode(bytes, step);
     } catch (InvalidJson | RuntimeException e) {
       throw new CommandFailed(
-          "%s tells of a plan that was begun and cannot be read: %s; look at the system, then move the file away"
+          ("the journal entry %s of an unfinished plan cannot be read: %s; check the"
+              + " system, then move the file away")
               .formatted(dir.resolve(name), Words.printable(String.valueOf(e.getMessage()))),
           e);
     }

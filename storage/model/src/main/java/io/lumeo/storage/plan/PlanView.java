@@ -9,13 +9,13 @@ import org.jspecify.annotations.Nullable;
 
 /// The JSON form of a plan.
 ///
-/// @param host the system it is for
-/// @param change which kind of change: `extend-volume`
-/// @param pool the uuid of the pool whose sequence it holds for
-/// @param dryRun whether it was only asked for
-/// @param begunAt when it was begun; null for one that was not
-/// @param stepsDone how many steps are known to be complete
-/// @param loss what it takes away, as [DataLoss] says it; null when that is nothing
+/// @param host the target system
+/// @param change the kind of change: `extend-volume`
+/// @param pool the UUID of the pool that `sequence` refers to
+/// @param dryRun whether the plan is only a preview
+/// @param begunAt the start time; null if it has not started
+/// @param stepsDone the number of steps known to be complete
+/// @param loss the [DataLoss] text; null if nothing is lost
 public record PlanView(
     String id,
     String host,
@@ -32,24 +32,24 @@ public record PlanView(
     List<String> warnings,
     @Nullable String loss) {
 
-  /// Of a plan that is only shown.
+  /// The view of a dry run.
   ///
-  /// @param inventory of the system it is for
+  /// @param inventory the target system's inventory
   public static PlanView of(Plan plan, Inventory inventory) {
     return of(plan, true, null, 0, DataLoss.of(plan.change(), inventory).orElse(null));
   }
 
-  /// The same where no inventory is at hand to say what it takes away.
+  /// The view of a dry run without a data loss warning, if no inventory is available.
   public static PlanView of(Plan plan) {
     return of(plan, true, null, 0, null);
   }
 
-  /// Of a plan that was begun.
+  /// The view of an unfinished plan.
   public static PlanView of(UnfinishedPlan half) {
     return of(half.plan(), false, half.begunAt(), half.stepsDone(), null);
   }
 
-  /// The same of one that was applied, to its last step.
+  /// A copy that shows the plan as fully applied.
   public PlanView appliedAt(Instant begun) {
     return Records.with(this, Map.of("dryRun", false, "begunAt", begun, "stepsDone", steps.size()));
   }

@@ -7,17 +7,21 @@ import java.io.IOException;
 import java.nio.channels.Channels;
 import java.nio.file.Path;
 
-/// Writes in a state directory, which root's commands share with a server that is not root. No link
-/// of that user is followed, and the directories that root makes there become that user's.
+/// Writes files in a state directory that root's commands share with an unprivileged server. That
+/// user's links are not followed, and directories that root creates there get that user as owner.
 public final class StateFiles {
   private StateFiles() {}
 
-  /// Makes a directory with its parents, or checks the way to it.
+  /// Creates a directory with its parents, or validates an existing path.
+  ///
+  /// @throws IOException if it is untrusted or cannot be created
   public static void makeDirectory(Path directory) throws IOException {
     TrustedDirectory.makeForOwner(directory).close();
   }
 
-  /// Makes a small file anew, with its directory. It is not flushed.
+  /// Creates or replaces a small file, creating its directory if needed. Does not sync.
+  ///
+  /// @throws IOException if the directory is untrusted or the file cannot be written
   public static void write(Path file, String text) throws IOException {
     try (var directory = TrustedDirectory.makeForOwner(file.toAbsolutePath().resolveSibling(""));
         var channel =

@@ -6,16 +6,17 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 
-/// A driver's executor for the steps of one plan. Its queries are answered from the state it read
-/// last.
+/// A driver's executor for the steps of one plan. Its queries use the most recently read state.
 ///
-/// @param <S> what it runs as one step
+/// @param <S> the driver's step type
 public interface StepRunner<S> {
 
   /// Rereads the system's state.
+  ///
+  /// @throws StorageFailure if the system cannot be queried
   void look() throws StorageFailure;
 
-  // --- what a step is
+  // --- step properties
 
   /// Whether its effect is unobservable, so that it is rerun when an interrupted plan is finished.
   boolean isRepeated(S step);
@@ -38,7 +39,7 @@ public interface StepRunner<S> {
     return Optional.empty();
   }
 
-  // --- what one sees of it
+  // --- observed state
 
   /// Whether it is observed to be done; never for a repeated step.
   boolean isDone(S step);
@@ -48,7 +49,10 @@ public interface StepRunner<S> {
     return isDone(step);
   }
 
-  /// Why it cannot run now, as a clause to follow a colon. Rereads the state if necessary.
+  /// The reason why the step cannot run now, as a clause to follow a colon. Rereads the state if
+  /// necessary.
+  ///
+  /// @throws StorageFailure if the system cannot be queried
   Optional<String> hindrance(S step) throws StorageFailure;
 
   /// Whether all of the plan's targets are gone, so nothing is left to do.
@@ -56,41 +60,42 @@ public interface StepRunner<S> {
     return false;
   }
 
-  // --- doing
+  // --- execution
 
-  /// Runs it and verifies the result. The system's state counts for more than the exit status.
+  /// Runs a step and verifies the result. The system's state takes precedence over the exit status.
   ///
-  /// @throws StepFailed if it is known that it was not done
-  /// @throws StorageFailure if that is not known; then nothing more is done
+  /// @throws StepFailed if the step is known to have failed
+  /// @throws StorageFailure if the result is unknown; execution then stops
   void run(S step, Progress progress) throws StepFailed, StorageFailure;
 
-  /// Undoes a step that has a visible effect, and verifies that.
+  /// Undoes a step that has a visible effect, and verifies the result.
   ///
-  /// @throws StorageFailure if it was not
+  /// @throws StorageFailure if the step could not be undone
   void takeBack(S step) throws StorageFailure;
 
-  // --- what came of all
+  // --- results
 
-  /// The uuids of the volumes that the plan made.
+  /// The UUIDs of the volumes that the plan created.
   Collection<String> made();
 
-  /// Observed effects beyond the expected ones, in words with figures.
+  /// Descriptions of observed effects beyond the expected ones.
   List<String> effects();
 
-  /// What is different now, in figures.
+  /// The measured size changes.
   default Difference difference() {
     return Difference.NONE;
   }
 
-  /// What will only happen later, and what brings it about.
+  /// Descriptions of deferred effects and their triggers.
   default List<String> pending() {
     return List.of();
   }
 
   /// Checks the result after the last step.
   ///
-  /// @return the damage that the steps have left, if any. The plan then ends as failed, and nothing
-  ///   is undone: a safety snapshot is needed more than ever
+  /// @return the damage that the steps caused, if any. The plan then fails without a rollback, so
+  ///     that a safety snapshot is kept
+  /// @throws StorageFailure if the check cannot be run
   default Optional<String> damage() throws StorageFailure {
     return Optional.empty();
   }

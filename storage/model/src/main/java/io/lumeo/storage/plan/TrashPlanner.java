@@ -17,11 +17,13 @@ public record TrashPlanner<B extends PlanBuilder<?, B>>(PlanBuilder<?, B> plan) 
   public static final String NAME_PREFIX = "lumeo-trash-";
 
   /// Moves a volume to the trash. If it is there already, its expiry can only be brought forward.
+  ///
+  /// @throws Refused if it is held or the retention is negative
   public B trash(Change.Trash change) throws StorageFailure {
     var volume = removable(change.volume());
     var name = nameOf(volume);
     if (change.timeToLive().isNegative()) {
-      throw new Refused("nothing stays in the trash for less than no time");
+      throw new Refused("the trash retention must not be negative");
     }
     var until = plan.id().moment().plus(change.timeToLive());
     var tags = new TreeSet<>(volume.tags());
@@ -40,10 +42,10 @@ public record TrashPlanner<B extends PlanBuilder<?, B>>(PlanBuilder<?, B> plan) 
           .expect("no space is freed before it is purged");
     }
     if (OwnTags.trashedUntilIn(volume.tags()).filter(end -> !until.isBefore(end)).isPresent()) {
-      return plan.note("'%s' is in the trash already", name);
+      return plan.note("'%s' is already in the trash", name);
     }
     return plan.retag("change the tags of '%s'".formatted(name), volume, tags)
-        .expect("'%s' stays in the trash until %s and no longer", name, until);
+        .expect("'%s' now stays in the trash only until %s", name, until);
   }
 
   private PlanBuilder.Naming claimTrashName(VolumeRef volume, Set<String> tags)
@@ -57,6 +59,8 @@ public record TrashPlanner<B extends PlanBuilder<?, B>>(PlanBuilder<?, B> plan) 
   }
 
   /// Restores a volume under its former name.
+  ///
+  /// @throws Refused if it is not in the trash or the name is taken
   public B restore(Change.RestoreFromTrash change) throws StorageFailure {
     var volume = plan.volume(change.volume());
     var former =
@@ -71,11 +75,13 @@ public record TrashPlanner<B extends PlanBuilder<?, B>>(PlanBuilder<?, B> plan) 
             volume,
             naming.storedName(),
             naming.tags()));
-    return plan.expect("'%s' is back", name);
+    return plan.expect("'%s' is restored", name);
   }
 
   /// Deletes an expired volume from the trash. Inspection clones and incomplete copies need not be
   /// there.
+  ///
+  /// @throws Refused if it is held, renamed, not in the trash or not yet expired
   public B purge(Change.Purge change) throws StorageFailure {
     var volume = removable(change.volume());
     checkNotRenamed(volume);
@@ -86,6 +92,8 @@ public record TrashPlanner<B extends PlanBuilder<?, B>>(PlanBuilder<?, B> plan) 
   }
 
   /// Deletes a volume now, in the trash or not.
+  ///
+  /// @throws Refused if it is held, was renamed in the trash, or was unexpectedly restored
   public B delete(Change.Delete change) throws StorageFailure {
     var volume = removable(change.volume());
     change.check(nameOf(volume), volume.tags());
@@ -99,29 +107,29 @@ public record TrashPlanner<B extends PlanBuilder<?, B>>(PlanBuilder<?, B> plan) 
     return plan.volume(uuid);
   }
 
-  /// Other tools do not know this trash, so a rename with them counts as a wish to restore.
+  /// Other tools are unaware of this trash, so a rename with them signals an intent to restore.
   private void checkNotRenamed(VolumeRef volume) throws StorageFailure {
     if (OwnTags.isRenamedInTrash(volume.name(), volume.tags())
         && !plan.isInNativeTrash(volume.uuid())) {
       throw new Refused(
-          "'%s' was given a name since it went to the trash, so somebody wants it"
+          "'%s' was renamed while in the trash, so it may still be needed"
               .formatted(nameOf(volume)),
           RemedyAction.RESTORE_FROM_TRASH
               .of(nameOf(volume))
-              .withInstruction("take it out: {command}"));
+              .withInstruction("restore it: {command}"));
     }
   }
 
   private void checkExpired(VolumeRef volume) throws Refused {
     var name = nameOf(volume);
     if (!OwnTags.isInTrash(volume.tags())) {
-      throw new Refused("'%s' is not in the trash; put it there first".formatted(name));
+      throw new Refused("'%s' is not in the trash; move it there first".formatted(name));
     }
     var until =
         OwnTags.trashedUntilIn(volume.tags())
             .orElseThrow(() ->
                 new Refused(
-                    "nobody knows until when '%s' is to stay in the trash; restore it, then trash it again"
+                    "the trash expiry of '%s' is unknown; restore it, then trash it again"
                         .formatted(name)));
     if (plan.id().moment().isBefore(until)) {
       throw new Refused(

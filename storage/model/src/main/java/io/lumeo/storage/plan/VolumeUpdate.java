@@ -7,9 +7,9 @@ import java.util.TreeSet;
 
 /// A new name and new tags for a volume, which a driver turns into steps.
 ///
-/// @param title describes it, for a driver that needs only one step
-/// @param volume as it is now
-/// @param tags all that it has afterwards
+/// @param title the step title, for a driver that needs only one step
+/// @param volume the volume's current state
+/// @param tags the complete set of new tags
 public record VolumeUpdate(
     String title, VolumeRef volume, String storedName, SortedSet<String> tags) {
   public String uuid() {

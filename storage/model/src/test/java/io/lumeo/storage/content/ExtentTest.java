@@ -20,10 +20,10 @@ class ExtentTest {
     assertThat(Extent.sum(tidy)).isEqualTo(40);
     assertThat(new Delta(tidy, List.of()).bytes()).isEqualTo(40);
     assertThat(new Delta(tidy, List.of()).isEmpty()).isFalse();
-    assertThatThrownBy(() -> new Extent(0, 0)).hasMessage("no part of a volume: 0+0");
+    assertThatThrownBy(() -> new Extent(0, 0)).hasMessage("invalid range: 0+0");
   }
 
-  /// The host computes it with a program of its own, of what it sees.
+  /// The host computes the digest with its own program, over the padded device.
   @Test
   void aRunsSumIsThatOfTheRunBetweenZeroes() throws Exception {
     var run = "what a volume holds".getBytes(UTF_8);

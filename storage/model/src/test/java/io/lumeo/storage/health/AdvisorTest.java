@@ -66,7 +66,7 @@ public class AdvisorTest {
   void withoutRoomTheGroupIsGivenADevice() {
     says(
         withRoomFor(1003).extendData(THIN),
-        "It cannot be mended now: no room.",
+        "This cannot be fixed now: no room.",
         "add-device vg /dev/a b --sudo");
   }
 
@@ -107,7 +107,7 @@ public class AdvisorTest {
             .withSpaces(Map.of("b", new SnapshotSpace("b", 1, 0)))
             .makeRoom(THIN),
         "extend-pool-data vg/thin 1200M",
-        "What is in the trash still holds space: purge it, or delete with --now to free space at once.",
+        "The trash still uses space: purge it, or delete with --now to free space immediately.",
         "purge-from-trash vg/b");
   }
 
@@ -135,7 +135,7 @@ public class AdvisorTest {
     for (var shared : List.of(clone, orphan, snapshot, origin)) {
       assertThat(adviceOn(shared, thin("tuesday", "web", 2)))
           .as(shared.name())
-          .endsWith("measure-trash --host db1 # only looks")
+          .endsWith("measure-trash --host db1 # read-only")
           .noneMatch(line -> line.contains("purge-from-trash"));
     }
     var small = Records.with(trashed("small", null), "data", new Usage(500 * MIB, MIB));
@@ -149,7 +149,7 @@ public class AdvisorTest {
     assertThat(adviceOn(holdingAlone(clone, MIB))).endsWith("purge-from-trash db1:vg/clone");
     assertThat(adviceOn(holdingAlone(clone, 0)))
         .as("it may share them with other things in the trash")
-        .anyMatch(line -> line.contains("the trash still holds space"))
+        .anyMatch(line -> line.contains("The trash still uses space"))
         .noneMatch(line -> line.contains("-trash"));
   }
 
@@ -224,8 +224,8 @@ public class AdvisorTest {
         advisor(_ -> {
           throw new StorageFailure.Busy("in use");
         });
-    says(refusing.extendVolume(DATA), "It cannot be mended now: in use.");
-    says(refusing.repair(THIN), "It cannot be mended now: in use.");
+    says(refusing.extendVolume(DATA), "This cannot be fixed now: in use.");
+    says(refusing.repair(THIN), "This cannot be fixed now: in use.");
     assertThat(refusing.addDevice(GROUP))
         .extracting(Remedy::kind)
         .containsExactly(Remedy.Kind.MANUAL);
@@ -258,14 +258,14 @@ public class AdvisorTest {
     says(
         accepting.extendWhatIsFull(OWN),
         "extend-pool-data own 1200M --sudo",
-        "Delete with --now to free space at once, or it goes to the trash.");
+        "Delete with --now to bypass the trash and free space immediately.");
     says(
         accepting.extendWhatIsFull(pool("own", OWN.traits(), Health.State.OUT_OF_SPACE, 16)),
         "extend-pool-metadata own 32M --sudo");
     assertThat(accepting.extendWhatIsFull(pool("thin", THIN.traits(), Health.State.READ_ONLY, 1)))
         .isEqualTo(accepting.check(THIN));
     says(accepting.repair(THIN), "repair-lvm-pool vg/thin --sudo");
-    assertThat(accepting.repair(OWN).getLast().line()).isEqualTo("check-pool --sudo # only looks");
+    assertThat(accepting.repair(OWN).getLast().line()).isEqualTo("check-pool --sudo # read-only");
   }
 
   @Test
@@ -287,8 +287,8 @@ public class AdvisorTest {
         List.of(
             far.look("dmesg | grep -i error"),
             far.targeted(RemedyAction.LIST_PLANS.of().readOnly())),
-        "ssh me@db1 'sudo dmesg | grep -i error' # only looks",
-        "list-plans --sudo # only looks");
+        "ssh me@db1 'sudo dmesg | grep -i error' # read-only",
+        "list-plans --sudo # read-only");
   }
 
   @Test
@@ -298,14 +298,14 @@ public class AdvisorTest {
                 "it is locked",
                 RemedyAction.UNLOCK_VOLUME.of("vg/data").withInstruction("name its key: {command}"))
             .repair(THIN),
-        "It cannot be mended now: it is locked; name its key: unlock-volume vg/data --sudo");
+        "This cannot be fixed now: it is locked; name its key: unlock-volume vg/data --sudo");
     says(
         refusingWith(
                 "it has failed",
                 RemedyAction.CHECK_POOL.of().withInstruction("check it with '{command}'"),
                 Remedy.manual("be quick"))
             .repair(THIN),
-        "It cannot be mended now: it has failed; be quick.");
+        "This cannot be fixed now: it has failed; be quick.");
   }
 
   private static Advisor refusingWith(String why, Remedy... remedies) {
@@ -360,7 +360,7 @@ public class AdvisorTest {
         accepting.propose(new Change.Maintain("vg", Change.Maintenance.RESIZE)),
         "maintain-lvm resize vg --sudo");
     assertThatThrownBy(() -> accepting.propose(new Change.Activate("data", false)))
-        .hasMessageContaining("no advice");
+        .hasMessageContaining("no remedy action");
   }
 
   @Test
@@ -440,9 +440,9 @@ public class AdvisorTest {
         SnapshotNames.PLAIN,
         new PoolRemedies(
             Map.of(),
-            "Stop who has the pool open; its check says how to go on.",
+            "Stop the process that has the pool open, then check the pool.",
             RemedyAction.CHECK_POOL.of().readOnly(),
-            Remedy.manual("Make room on the file system that holds the files of {name}.")));
+            Remedy.manual("Free some space on the file system that holds the files of {name}.")));
   }
 
   private static Pool pool(String name, PoolTraits traits, Health.State state, long metadataMib) {

@@ -36,8 +36,8 @@ class AddressTest {
     assertRefused(":photos", "the system before ':' is missing");
     assertRefused("./demo", "a directory needs a ':'");
     assertRefused("-oProxyCommand=x:", "cannot begin with '-'");
-    assertRefused("https://db1/photos", "a URL names no system");
-    assertRefused("https://db1:8443/photos", "a URL names no system");
+    assertRefused("https://db1/photos", "URLs can name a system");
+    assertRefused("https://db1:8443/photos", "URLs can name a system");
     assertRefused("@monday", "the volume before '@'");
     assertRefused("photos@", "one snapshot");
     assertRefused("photos@a@b", "one snapshot");

@@ -16,7 +16,7 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
-/// What Lumeo writes on what it makes, and reads from it when it remembers nothing.
+/// Tests the tags from which Lumeo recovers its knowledge of volumes without any state.
 class OwnTagsTest {
   private static final Instant MONDAY = Instant.parse("2026-03-02T12:00:00Z");
 
@@ -67,7 +67,7 @@ class OwnTagsTest {
   void nobodySetsOrTakesTheseByHandNorRemovesWhatIsHeld() {
     assertThatThrownBy(() -> OwnTags.checkNotReserved(tags("a", OwnTags.MANAGED)))
         .isInstanceOf(StorageFailure.Refused.class)
-        .hasMessageContaining("the tag lumeo.managed is Lumeo's own record");
+        .hasMessageContaining("the tag lumeo.managed is reserved by Lumeo");
     assertThatCode(() -> OwnTags.checkOfNew(tags("a", OwnTags.MANAGED))).doesNotThrowAnyException();
     assertThat(OwnTags.without(tags("a", OwnTags.CLONE, "lumeo.policy=web")))
         .containsExactlyInAnyOrder("a", "lumeo.policy=web");

@@ -99,7 +99,7 @@ class SnapshotSelectorTest {
 
     assertThat(among(here).select("photos@latest")).isEqualTo(here);
     assertThatThrownBy(() -> among(here, other).select("photos@latest"))
-        .hasMessageStartingWith("several volumes called photos have copies here");
+        .hasMessageStartingWith("several volumes named photos have copies here");
   }
 
   @Test
@@ -107,9 +107,9 @@ class SnapshotSelectorTest {
     assertThatThrownBy(() -> among(PHOTOS).select("photos@latest"))
         .hasMessageContaining("has no snapshot; take one");
     assertThatThrownBy(() -> among(PHOTOS, MONDAY).select("photos@2026-03-08"))
-        .hasMessageEndingWith("its oldest is db1:vg0/photos@monday, of 2026-03-09");
+        .hasMessageEndingWith("its oldest is db1:vg0/photos@monday, from 2026-03-09");
     assertThatThrownBy(() -> among(PHOTOS, MONDAY).select("photos@2026-13-01"))
-        .hasMessageContaining("neither a snapshot nor a day");
+        .hasMessageContaining("neither a snapshot nor a valid date");
     assertThatThrownBy(() -> among(PHOTOS, MONDAY).select("photos@friday"))
         .isInstanceOf(StorageFailure.NotFound.class);
   }

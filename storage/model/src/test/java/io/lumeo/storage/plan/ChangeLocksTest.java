@@ -106,8 +106,8 @@ class ChangeLocksTest {
     }
   }
 
-  /// What the kernel says of this process's descriptors of a file. A reader of `/proc/locks` may
-  /// miss a line while other processes unlock.
+  /// The kernel's information on this process's descriptors of a file. A reader of `/proc/locks`
+  /// may miss a line while other processes unlock.
   private static String descriptorsOf(Path file) throws IOException {
     var said = new StringBuilder();
     try (var descriptors = Files.newDirectoryStream(Path.of("/proc/self/fd"))) {

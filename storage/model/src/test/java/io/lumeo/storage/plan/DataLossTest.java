@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/// What a person is told before something is taken away.
+/// Tests the warnings shown before destructive changes.
 class DataLossTest {
   private static final Inventory GONE =
       new Inventory("here", Instant.EPOCH, List.of(), List.of(), List.of(), List.of());
@@ -21,23 +21,23 @@ class DataLossTest {
     var losses =
         Map.of(
             new Change.Trash("v", Duration.ofDays(7)),
-            "v goes into the trash and nobody can use it there",
+            "v will be moved to the trash and become unavailable",
             new Change.Delete("v", false),
-            "v is lost for good",
+            "v will be permanently deleted",
             new Change.ShrinkVolume("v", 1 << 30),
-            "what v holds beyond %s is lost".formatted(Words.bytes(1 << 30)),
+            "the data of v beyond %s will be lost".formatted(Words.bytes(1 << 30)),
             new Change.SendPoolMessage("p", "DELETE 7"),
-            "the thin device that 'DELETE 7' names is lost for good",
+            "'DELETE 7' will permanently delete a thin device",
             new Change.Purge("v"),
-            "v is lost for good",
+            "v will be permanently deleted",
             new Change.RollBack("v", "s", true, null),
-            "v becomes what s is, and what it holds now is lost",
+            "v will be rolled back to s, and its current content will be lost",
             new Change.RollBack("v", "s", true, "safe"),
-            "v becomes what s is; what it holds now is kept in the snapshot safe",
+            "v will be rolled back to s; its current content will be kept in snapshot safe",
             new Change.RepairPoolMetadata("p"),
-            "the metadata of p are replaced by what can be read of them",
+            "the metadata of p will be rebuilt from its readable parts",
             new Change.RestoreGroupMetadata("g", "b"),
-            "the metadata of g become those of b");
+            "the metadata of g will be replaced by backup b");
     losses.forEach((change, words) -> assertThat(DataLoss.of(change, GONE)).contains(words));
   }
 

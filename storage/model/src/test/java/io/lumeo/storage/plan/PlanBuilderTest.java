@@ -25,7 +25,7 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/// The shared rules, on a driver that makes each change at once.
+/// Tests the shared rules with a driver that applies each change immediately.
 class PlanBuilderTest {
   private static final PlanId ID = PlanId.at(Instant.EPOCH, new Random(1));
   private final Map<String, VolumeRef> stored = new TreeMap<>();
@@ -94,7 +94,7 @@ class PlanBuilderTest {
     snapshot("a", "s");
     var rename = new Change.Rename(snapshot("b", "s").uuid(), "t");
     assertThat(new Builder().rename(rename).build("test", rename, "p", 1).plan().expected())
-        .containsExactly("'s' is called 't'");
+        .containsExactly("'s' is renamed to 't'");
     assertThat(stored.get(rename.volume()).tags())
         .noneMatch(tag -> tag.startsWith(FlatNamespace.TAG));
     assertThat(new Builder().rename(rename).steps()).isEmpty();
@@ -169,7 +169,7 @@ class PlanBuilderTest {
     assertThat(builder.build("test", change, "p", 1).plan().notes())
         .singleElement()
         .asString()
-        .contains("is lost");
+        .contains("will be lost");
     assertThatThrownBy(() -> builder.checkWritable(change.snapshot()))
         .hasMessageContaining("is a snapshot");
   }

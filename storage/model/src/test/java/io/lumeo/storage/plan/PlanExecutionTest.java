@@ -25,7 +25,7 @@ import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Plans on their way through a system that is a set of words: each step puts one into it.
+/// Tests plan execution on a fake system: a set of strings to which each step adds one.
 class PlanExecutionTest {
   private static final Instant NOW = Instant.parse("2026-03-01T12:00:00Z");
 
@@ -33,20 +33,20 @@ class PlanExecutionTest {
 
   private final Shelf shelf = new Shelf();
 
-  /// What is different about a step's word.
+  /// The behavior of a step.
   private enum Kind {
     PLAIN,
-    /// Nothing takes it back.
+    /// Cannot be undone.
     FOR_GOOD,
     HARMLESS,
-    /// Nobody can see whether it was done.
+    /// Has no observable effect.
     REPEATED,
     BACKUP
   }
 
   private record Word(String text, Kind kind) {}
 
-  /// A set of words, and what befalls whoever puts one there.
+  /// A set of strings with injectable failures.
   private static final class Shelf implements StepRunner<Word> {
     private final Set<String> words = new TreeSet<>();
     private String failing = "";
@@ -58,7 +58,7 @@ class PlanExecutionTest {
 
     @Override
     public void look() {
-      // It is always in view.
+      // The state is always current.
     }
 
     @Override
@@ -210,13 +210,13 @@ class PlanExecutionTest {
     shelf.hindered = "b";
     assertThatThrownBy(() -> execution(entry).run())
         .isInstanceOf(Partial.class)
-        .hasMessageContaining("could not b: it is in the way; look at shelf, then plan again");
+        .hasMessageContaining("could not b: it is in the way; check shelf, then plan again");
     var left = journal().toResume(entry.id()).orElseThrow();
     assertThat(left.unfinished().stepsDone()).isEqualTo(1);
     assertThatThrownBy(() -> execution(left).finish()).isInstanceOf(Partial.class);
     assertThatThrownBy(() -> execution(left).undo())
         .isInstanceOf(Refused.class)
-        .hasMessageContaining("nothing undoes 'a'; finish it");
+        .hasMessageContaining("step 'a' is irreversible; finish the plan");
     shelf.hindered = "";
     assertThat(execution(left).finish().result()).isEqualTo(Result.DONE);
     assertThat(shelf.words).containsExactly("a", "b");
@@ -248,11 +248,11 @@ class PlanExecutionTest {
     shelf.words.add("half a");
     var outcome = execution(entry(plain("a"), plain("b")).with(0, State.BEGUN)).finish();
     assertThat(outcome.result()).isEqualTo(Result.UNDONE);
-    assertThat(outcome.effects()).containsExactly("nothing of it had been done");
+    assertThat(outcome.effects()).containsExactly("no step had been applied");
     assertThat(shelf.words).isEmpty();
   }
 
-  /// Its volume has been written to since, and nothing keeps that.
+  /// The volume has been written to since, and no snapshot has those writes.
   @Test
   void aVolumeIsNotMadeWhatItsSnapshotIsWhenNobodyWaitsForThatAnyMore() throws StorageFailure {
     var wanted = new Change.RollBack("v", "s", true, "safety");
@@ -260,7 +260,7 @@ class PlanExecutionTest {
     var begun = entry(wanted, plain("safety"), forGood("merge"), plain("rest"));
     var outcome = execution(begun.with(0, State.DONE).with(1, State.BEGUN)).finish();
     assertThat(outcome.result()).isEqualTo(Result.UNDONE);
-    assertThat(outcome.effects()).singleElement().asString().contains("what was written since");
+    assertThat(outcome.effects()).singleElement().asString().contains("overwrite newer data");
     assertThat(shelf.words).isEmpty();
 
     shelf.words.addAll(List.of("safety", "merge"));
@@ -274,7 +274,7 @@ class PlanExecutionTest {
   void whatItWasAboutMayBeGone() throws StorageFailure {
     shelf.emptied = true;
     var outcome = execution(entry(forGood("a"), plain("b")).with(0, State.DONE)).finish();
-    assertThat(outcome.effects()).containsExactly("what it was about is no longer there");
+    assertThat(outcome.effects()).containsExactly("its target no longer exists");
   }
 
   @Test
@@ -282,10 +282,10 @@ class PlanExecutionTest {
     shelf.words.addAll(List.of("a", "b"));
     var begun = entry(plain("a"), plain("b")).with(0, State.DONE).with(1, State.BEGUN);
     var outcome = execution(begun).undo();
-    assertThat(outcome.effects()).containsExactly("it was taken back");
+    assertThat(outcome.effects()).containsExactly("the plan was rolled back");
     assertThat(shelf.words).isEmpty();
     assertThat(execution(entry(plain("a"))).undo().effects())
-        .containsExactly("nothing of it had been done");
+        .containsExactly("no step had been applied");
   }
 
   @Test
@@ -312,7 +312,7 @@ class PlanExecutionTest {
     assertThat(shelf.words).isEmpty();
     assertThatThrownBy(() -> stoppedBefore("b", entry(forGood("a"), plain("b"))).run())
         .isInstanceOf(Cancelled.class)
-        .hasMessageContaining("cannot be taken back: finish it");
+        .hasMessageContaining("cannot be rolled back, so finish the plan");
     assertThat(journal().unfinished()).hasSize(1);
   }
 

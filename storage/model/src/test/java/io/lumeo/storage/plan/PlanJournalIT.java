@@ -38,7 +38,7 @@ class PlanJournalIT {
 
   private record Step(List<String> requires, @Nullable String undo) {}
 
-  /// Giving files to other users takes root.
+  /// Changing a file's owner requires root.
   @Test
   void rootListsWhatTheUserOfAServerWroteAndGetsOnlyItsOwnSteps() throws Exception {
     Files.setAttribute(directory, "unix:uid", SERVER);
@@ -52,8 +52,8 @@ class PlanJournalIT {
     assertThat(journal.unfinished()).hasSize(3);
     assertThatThrownBy(() -> journal.toResume(id(1)))
         .isInstanceOf(StorageFailure.Denied.class)
-        .hasMessageContainingAll("the user who began it", "belongs to user " + SERVER);
-    assertThatThrownBy(() -> journal.toResume(id(2))).hasMessageContaining("written by others");
+        .hasMessageContainingAll("the user who started it", "belongs to user " + SERVER);
+    assertThatThrownBy(() -> journal.toResume(id(2))).hasMessageContaining("writable by other users");
     assertThat(journal.toResume(id(3))).contains(entry(3));
     assertThat(Files.getAttribute(directory.resolve("ended"), "unix:uid")).isEqualTo(SERVER);
   }

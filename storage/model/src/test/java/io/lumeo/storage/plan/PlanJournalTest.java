@@ -17,7 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/// A journal gives back what it was given, and refuses what is damaged.
+/// Tests that the journal round-trips entries and rejects damaged ones.
 class PlanJournalTest {
 
   @TempDir Path directory;
@@ -46,13 +46,13 @@ class PlanJournalTest {
       quoteCharacter = '^',
       textBlock =
           """
-          "version" : 3          | "version" : 2     | it is of version 2
-          "version" : 3          | "other" : 3       | it is not a journal of Lumeo's
+          "version" : 3          | "version" : 2     | it has version 2
+          "version" : 3          | "other" : 3       | it is not a Lumeo journal
           "version" : 3          | "version          | the file is not JSON
-          "trim"                 | "java.io.File"    | type 'java.io.File' is not known
+          "trim"                 | "java.io.File"    | unknown type 'java.io.File'
           "requires" : [ ],      | ^^                | field 'requires' is missing
-          "waiting"              | ^^                | differ in number
-          "id" : "               | "id" : "../       | is not the name of a plan
+          "waiting"              | ^^                | step states differ
+          "id" : "               | "id" : "../       | is not a plan id
           """)
   void aDamagedOrForeignEntryIsRefused(String intact, String damaged, String message)
       throws IOException, StorageFailure {

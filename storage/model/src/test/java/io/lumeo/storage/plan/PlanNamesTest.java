@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// Names that carry meaning: of plans, of tags and of sizes.
+/// Tests the text forms of plan ids, tags and sizes.
 class PlanNamesTest {
   private static final Instant NOW = Instant.parse("2026-03-01T12:00:00Z");
 
