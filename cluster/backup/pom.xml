@@ -10,7 +10,7 @@
     <relativePath>../..</relativePath>
   </parent>
   <artifactId>backup</artifactId>
-  <description>Takes backups of a cluster that runs, and reads them.</description>
+  <description>Creates and reads online backups of a cluster.</description>
   <properties>
     <!-- Taking a backup needs a whole cluster, so the tests of the server cover that part. -->
     <jacoco.skip>true</jacoco.skip>

@@ -10,7 +10,7 @@
     <relativePath>../..</relativePath>
   </parent>
   <artifactId>master</artifactId>
-  <description>What the leading master does: leases, generations, failure detection, repair and garbage collection.</description>
+  <description>The leader role: leases, generations, failure detection, repair and garbage collection.</description>
   <properties>
     <tempdir.factory>io.lumeo.testing.InMemory</tempdir.factory>
     <jacoco.skip>true</jacoco.skip>

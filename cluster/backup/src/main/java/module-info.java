@@ -1,6 +1,6 @@
 import org.jspecify.annotations.NullMarked;
 
-/// Takes backups of a cluster that runs, and reads them.
+/// Creates and reads backups of a running cluster.
 @NullMarked
 module io.lumeo.cluster.backup {
   requires transitive io.lumeo.cluster.metadata;

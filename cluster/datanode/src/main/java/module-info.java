@@ -1,6 +1,6 @@
 import org.jspecify.annotations.NullMarked;
 
-/// Keeps replicas: write sessions, fencing, copying from other datanodes, the scrub.
+/// The datanode: replica storage, write sessions, fencing, resync and scrubbing.
 @NullMarked
 module io.lumeo.cluster.datanode {
   requires transitive io.lumeo.cluster.store;

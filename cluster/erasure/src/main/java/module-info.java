@@ -1,6 +1,7 @@
 import org.jspecify.annotations.NullMarked;
 
-/// Reed-Solomon coding: k fragments of data and m of parity, of which any k give all the others.
+/// Reed-Solomon erasure coding: k data and m parity fragments, any k of which can reconstruct the
+/// others.
 @NullMarked
 module io.lumeo.cluster.erasure {
   requires io.lumeo.block;

@@ -1,6 +1,6 @@
 import org.jspecify.annotations.NullMarked;
 
-/// The files of a cluster as a directory, by FUSE.
+/// FUSE mount for the cluster's files.
 @NullMarked
 module io.lumeo.fuse {
   requires transitive io.lumeo.cluster.files;

@@ -1,7 +1,6 @@
 import org.jspecify.annotations.NullMarked;
 
-/// What the leading master does: leases, generations, failure detection, repair and garbage
-/// collection.
+/// The master service: leases, generations, failure detection, repair and garbage collection.
 @NullMarked
 module io.lumeo.cluster.master {
   requires transitive io.lumeo.cluster.metadata;

@@ -1,6 +1,7 @@
 import org.jspecify.annotations.NullMarked;
 
-/// The masters' state machine: volumes, extents, leases, placement and space, as a pure function.
+/// The masters' deterministic state machine: volumes, extents, leases, placement and space
+/// accounting.
 @NullMarked
 module io.lumeo.cluster.metadata {
   requires transitive io.lumeo.cluster.protocol;

@@ -1,7 +1,6 @@
 import org.jspecify.annotations.NullMarked;
 
-/// The messages of a cluster, and the interfaces through which time, the network and consensus come
-/// in.
+/// The cluster's messages, and its interfaces to time, networking and consensus.
 @NullMarked
 module io.lumeo.cluster.protocol {
   requires transitive io.lumeo.block;

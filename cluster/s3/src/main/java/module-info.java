@@ -1,8 +1,8 @@
 import org.jspecify.annotations.NullMarked;
 
-/// The files of a cluster over the protocol of S3, and its access keys.
+/// S3 gateway and access keys for the cluster's files.
 @NullMarked
-@SuppressWarnings("module") // the digit is no version
+@SuppressWarnings("module") // the digit is not a version number
 module io.lumeo.s3 {
   requires transitive io.lumeo.cluster.files;
   requires transitive io.lumeo.http;

@@ -7,8 +7,8 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
 
-/// The permissions and the time of a file or directory. They are kept in its metadata as rclone
-/// keeps them: `mode` in octal, `mtime` in seconds since 1970.
+/// The permissions and modification time of a file or directory. They are stored in its metadata in
+/// rclone's format: `mode` in octal, `mtime` in seconds since the epoch.
 record Attributes(int permissions, Instant modifiedAt) {
   static final int OF_FILES = 0644;
   static final int OF_DIRECTORIES = 0755;
@@ -17,12 +17,12 @@ record Attributes(int permissions, Instant modifiedAt) {
   private static final Pattern MODE = Pattern.compile("[0-7]{1,7}");
   private static final Pattern TIME = Pattern.compile("-?\\d{1,12}(\\.\\d{1,9})?");
 
-  /// Others choose the metadata, so there is never a set-user-ID bit.
+  /// Metadata is untrusted, so special bits such as set-user-ID are cleared.
   Attributes {
     permissions &= PERMISSION_BITS;
   }
 
-  /// What is missing or makes no sense is as if nobody had set it.
+  /// Missing or invalid values fall back to defaults.
   static Attributes of(FileVersion file) {
     var mode = file.metadata().getOrDefault("mode", "");
     var time = file.metadata().getOrDefault("mtime", "");

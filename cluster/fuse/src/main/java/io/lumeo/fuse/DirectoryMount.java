@@ -23,14 +23,14 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.function.Consumer;
 
-/// The files of a cluster, mounted as a directory for the user of this process. Files are read
-/// anywhere and written from start to end; one is stored, whole, when it is closed.
+/// A FUSE mount of the cluster's files for the current user. It supports random reads and
+/// sequential writes; a file is stored atomically when it is closed.
 ///
-/// One thread opens, serves and closes it; any may [#stop] it.
+/// One thread opens, serves and closes the mount; any thread may call [#stop].
 public final class DirectoryMount implements Closeable {
   private static final System.Logger LOG = System.getLogger(DirectoryMount.class.getName());
 
-  /// A write, and room for its headers.
+  /// The largest write plus its headers.
   private static final int REQUEST_BYTES = Replies.MAX_WRITE_BYTES + 4096;
 
   private static final String OPTIONS = "fsname=lumeo,subtype=lumeo,default_permissions";
@@ -39,7 +39,7 @@ public final class DirectoryMount implements Closeable {
   private final FuseDevice device;
   private final Session session;
 
-  /// The kernel has at most a request for each thread that calls, and a dozen more.
+  /// The kernel sends at most one request per calling thread, plus a dozen.
   private final ExecutorService requests = threads("fuse-request-");
 
   private final ExecutorService helpers = threads("fuse-helper-");
@@ -60,12 +60,12 @@ public final class DirectoryMount implements Closeable {
     device = FuseDevice.mount(directory, OPTIONS + (readOnly ? ",ro" : ""));
   }
 
-  /// Mounts. Programs that use the directory wait until [#serve] is called.
+  /// Mounts the directory. Programs that access it block until [#serve] is called.
   ///
-  /// @param prefix of the paths that are shown: empty, or ending with `/`
-  /// @param warnings is told, on any thread, why a program's call has failed
-  /// @throws StorageException if `directory` is no empty directory, or FUSE is missing or not
-  ///   allowed
+  /// @param prefix the path prefix to expose: empty, or ending with `/`
+  /// @param warnings receives the reasons for failed system calls, on any thread
+  /// @throws StorageException if `directory` is not an empty directory, or FUSE is unavailable or
+  ///     not permitted
   public static DirectoryMount open(
       FileStore files, String prefix, Path directory, boolean readOnly, Consumer<String> warnings)
       throws IOException {
@@ -73,7 +73,9 @@ public final class DirectoryMount implements Closeable {
     return new DirectoryMount(files, prefix, directory.toRealPath(), readOnly, warnings);
   }
 
-  /// Answers the kernel until the directory is unmounted, or until [#stop].
+  /// Serves kernel requests until the directory is unmounted or [#stop] is called.
+  ///
+  /// @throws IOException if the FUSE device cannot be read
   public void serve() throws IOException {
     try (var arena = Arena.ofConfined()) {
       var buffer = arena.allocate(REQUEST_BYTES);
@@ -99,8 +101,8 @@ public final class DirectoryMount implements Closeable {
     }
   }
 
-  /// Answers the requests that it has taken, drops the files that are still being written, and
-  /// unmounts, also if the directory is in use.
+  /// Completes pending requests, discards files that are still being written, and unmounts even if
+  /// the directory is in use.
   @Override
   public void close() throws IOException {
     stop();
@@ -118,22 +120,22 @@ public final class DirectoryMount implements Closeable {
       if (entries.iterator().hasNext()) {
         throw new StorageException.InvalidArgument(
             directory
-                + " is not empty, and a mount would hide what is in it; name an empty directory");
+                + " is not empty; use an empty directory as the mount point");
       }
     } catch (NoSuchFileException | NotDirectoryException _) {
       throw new StorageException.NotFound(
-          "there is no directory %s; make it first".formatted(directory));
+          "directory %s does not exist; create it first".formatted(directory));
     } catch (AccessDeniedException _) {
       throw StorageException.Denied.to(directory);
     } catch (FileSystemException e) {
       throw new StorageException.Failed(
-          "%s cannot be read: %s; if a mount there was killed, clear it with 'fusermount3 -u'"
+          "cannot read %s: %s; if it is a stale mount, remove it with 'fusermount3 -u'"
               .formatted(directory, e.getReason()),
           e);
     }
   }
 
-  /// A program waits for ever unless it gets a reply, so even a bug gives one.
+  /// Always replies, even after a bug, because the calling program would otherwise hang.
   private void reply(Request request) {
     var reply = Replies.to(request, Errno.EIO, Replies.EMPTY);
     try {
@@ -148,7 +150,7 @@ public final class DirectoryMount implements Closeable {
       try (var arena = Arena.ofConfined()) {
         device.write(arena.allocateFrom(ValueLayout.JAVA_BYTE, reply));
       } catch (IOException e) {
-        LOG.log(System.Logger.Level.ERROR, "the kernel has not taken a reply", e);
+        LOG.log(System.Logger.Level.ERROR, "cannot send a FUSE reply to the kernel", e);
       }
     }
   }
@@ -170,7 +172,7 @@ public final class DirectoryMount implements Closeable {
 
   private StorageException notUnmounted(String why) {
     return new StorageException.Failed(
-        "%s is served no more, but could not be unmounted: %s; try 'umount'"
+        "stopped serving %s but cannot unmount it: %s; try 'umount'"
             .formatted(directory, why));
   }
 

@@ -12,8 +12,8 @@ import java.util.Map;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/// A directory: the paths that begin alike. An empty file with the directory's own path, its
-/// marker, keeps its attributes and lets it be empty, as is the custom in S3.
+/// The inode of a directory, which is a common path prefix. As in S3, an empty marker file with the
+/// directory's path stores its attributes and allows it to be empty.
 final class DirectoryNode extends Node {
   private final FileStore files;
   private Attributes attributes;
@@ -47,7 +47,7 @@ final class DirectoryNode extends Node {
     }
   }
 
-  /// Sees to it that the directory outlasts what is in it.
+  /// Ensures that the directory survives the deletion of its contents.
   synchronized void keep() throws IOException {
     if (id == Nodes.ROOT || marker != null) {
       return;
@@ -55,14 +55,14 @@ final class DirectoryNode extends Node {
     try {
       mark(attributes, new Precondition.Absent());
     } catch (ClusterException e) {
-      // Somebody else has marked it; or the cluster is full, and deleting must work all the more.
+      // Another client created the marker, or the cluster is full and deletion must still work.
       if (e.code() != Code.STALE && e.code() != Code.NO_SPACE) {
         throw e;
       }
     }
   }
 
-  /// S3 lets a marker have bytes, which are not ours to drop.
+  /// Preserves the marker's content, if an S3 client gave it any.
   private void mark(Attributes wanted, Precondition ifSo) throws IOException {
     var old = files.head(path).filter(file -> !file.deleteMarker()).orElse(null);
     marker =

@@ -7,8 +7,8 @@ import java.io.InputStream;
 import java.util.LinkedHashMap;
 import org.jspecify.annotations.Nullable;
 
-/// The reads of a mount. One that begins where another has ended goes on in a stream, which fetches
-/// ahead; any other fetches only its own range. Thread-safe.
+/// Serves the reads of a mount from cached streams. Sequential reads reuse a stream that reads
+/// ahead; random reads fetch only their own range. Thread-safe.
 final class Downloads {
   /// Each holds up to 12 MiB, and nothing that needs closing.
   private static final int MAX_STREAMS = 32;
@@ -17,14 +17,14 @@ final class Downloads {
 
   private final FileStore files;
 
-  /// The longest unused comes first. One that is being read is not here.
+  /// Idle streams, least recently used first.
   private final LinkedHashMap<Place, InputStream> streams = new LinkedHashMap<>();
 
   Downloads(FileStore files) {
     this.files = files;
   }
 
-  /// Fewer bytes than asked only at the end of the file.
+  /// Returns fewer bytes than requested only at the end of the file.
   byte[] read(FileNode node, long offset, int mostBytes) throws IOException {
     var file = node.readable();
     var bytes = new byte[Math.clamp(file.sizeBytes() - offset, 0, mostBytes)];
@@ -34,7 +34,7 @@ final class Downloads {
     var stream = take(new Place(node.id, file.id(), offset));
     var source = stream != null ? stream : files.read(file, offset, bytes.length);
     if (source.readNBytes(bytes, 0, bytes.length) != bytes.length) {
-      throw new Refusal(Errno.EIO, "it has ended before its size");
+      throw new Refusal(Errno.EIO, "unexpected end of file");
     }
     long end = offset + bytes.length;
     if (end < file.sizeBytes()) {

@@ -10,10 +10,10 @@ import java.nio.ByteBuffer;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/// The next version of a file, written from start to end and stored by one put. Nobody else sees it
-/// before [#commit]. Guarded by its [FileNode].
+/// The uncommitted next version of a file, written sequentially and stored by one put. Other
+/// clients cannot see it before [#commit]. Guarded by its [FileNode].
 final class Draft {
-  /// Holes are stored as zeros, and the call that makes one cannot be interrupted.
+  /// Holes are stored as zeros, and the call that creates one cannot be interrupted.
   static final long MAX_HOLE_BYTES = 1 << 30;
 
   private static final int PIECE_BYTES = 1 << 20;
@@ -24,12 +24,12 @@ final class Draft {
   private final Precondition ifNew;
   private final Uploads uploads;
 
-  /// Whose bytes come first, when a file is appended to.
+  /// The version being appended to, if any.
   private @Nullable FileVersion base;
 
   private Uploads.@Nullable Put put;
 
-  /// Where the next write may begin. Up to the size, zeros follow.
+  /// The lowest offset for the next write. The rest of the file is zeros.
   private long end;
 
   private long sizeBytes;
@@ -76,7 +76,7 @@ final class Draft {
       return filledTo(path, sizeBytes).finish(attributes.addedTo(Map.of()));
     } catch (ClusterException e) {
       if (e.code() == Code.STALE && ifNew instanceof Precondition.Absent) {
-        throw new Refusal(Errno.EEXIST, "another machine has made it meanwhile");
+        throw new Refusal(Errno.EEXIST, "another client created the file concurrently");
       }
       throw e;
     }
@@ -93,12 +93,14 @@ final class Draft {
     if (offset < end) {
       throw new Refusal(
           Errno.EOPNOTSUPP,
-          "it cannot be changed at byte %d, before its end; write it elsewhere and copy it here"
+          ("cannot overwrite at byte %d: only sequential writes are supported; write the"
+              + " file elsewhere and copy it here")
               .formatted(offset));
     }
     if (offset - end > MAX_HOLE_BYTES) {
       throw new Refusal(
-          Errno.EFBIG, "a hole has at most 1 GiB; write the zeros, as 'cp --sparse=never' does");
+          Errno.EFBIG, "holes larger than 1 GiB are not supported; write the zeros, for example"
+              + " with 'cp --sparse=never'");
     }
   }
 

@@ -12,10 +12,10 @@ import java.time.InstantSource;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/// A file: the version that the cluster has, and the [Draft] of the next while somebody writes.
+/// The inode of a file: its stored version and, while it is being written, a [Draft].
 ///
-/// When another machine replaces the bytes, the path gets another node. So the kernel, which caches
-/// by node, never mixes two versions.
+/// When another client replaces the content, the path gets a new inode, so the kernel's per-inode
+/// cache never mixes two versions.
 final class FileNode extends Node {
   private final FileStore files;
   private final Uploads uploads;
@@ -23,7 +23,7 @@ final class FileNode extends Node {
   private @Nullable FileVersion stored;
   private volatile @Nullable Draft draft;
 
-  /// Its path was deleted, or is another node's now.
+  /// Whether the path was deleted or now belongs to another inode.
   private boolean unlinked;
 
   FileNode(
@@ -63,12 +63,12 @@ final class FileNode extends Node {
     }
   }
 
-  /// Does not wait for the node.
+  /// Does not take the inode's lock.
   boolean isBeingWritten() {
     return draft != null;
   }
 
-  /// Asks the cluster whether this still is the file of its path.
+  /// Checks with the cluster whether the path still refers to this file.
   synchronized boolean refresh() throws IOException {
     if (unlinked || draft != null) {
       return !unlinked;
@@ -84,23 +84,23 @@ final class FileNode extends Node {
 
   synchronized FileVersion readable() throws Refusal {
     if (draft != null) {
-      throw new Refusal(Errno.EBUSY, "it is being written; read it when it is closed");
+      throw new Refusal(Errno.EBUSY, "cannot read a file that is being written; retry after it is closed");
     }
     return stored();
   }
 
   // Writing
 
-  /// Begins a file that is new.
+  /// Starts writing a new file.
   ///
-  /// @param exclusive whether storing it fails if another machine has been quicker
+  /// @param exclusive whether the commit fails if another client creates the file first
   synchronized void create(OpenFile writer, int permissions, boolean exclusive) {
     var attributes = new Attributes(permissions, clock.instant());
     var ifSo = exclusive ? new Precondition.Absent() : Precondition.NONE;
     draft = new Draft(writer, null, ifSo, attributes, uploads);
   }
 
-  /// Adds bytes. A failure drops the draft: what lacks a write is not whole.
+  /// Appends bytes. A failure discards the pending write, which would be incomplete.
   synchronized void write(OpenFile writer, long offset, boolean atEnd, ByteBuffer bytes)
       throws IOException {
     edit(writer, it -> it.write(path, atEnd ? it.sizeBytes() : offset, bytes));
@@ -110,7 +110,7 @@ final class FileNode extends Node {
     edit(writer, it -> it.truncate(sizeBytes));
   }
 
-  /// Stores what this writer has written, or fails as its writing has.
+  /// Stores this writer's data, or rethrows its earlier write error.
   synchronized void commit(OpenFile writer) throws IOException {
     writer.requireSound();
     var written = draft;
@@ -124,7 +124,7 @@ final class FileNode extends Node {
     }
   }
 
-  /// Stores what anybody has written: `fsync` is about the file, and not about one descriptor.
+  /// Stores the data of any writer: `fsync` applies to the file, not to one descriptor.
   synchronized void sync(OpenFile asker) throws IOException {
     asker.requireSound();
     var written = draft;
@@ -133,7 +133,7 @@ final class FileNode extends Node {
     }
   }
 
-  /// Drops what this writer has written since the last commit, and tells whether there was any.
+  /// Discards this writer's uncommitted data and returns whether there was any.
   synchronized boolean abandon(OpenFile writer, Refusal why) {
     var written = draft;
     if (written == null || !written.writer.equals(writer)) {
@@ -145,7 +145,7 @@ final class FileNode extends Node {
 
   // Names
 
-  /// Gives the bytes a second path, then deletes the first: a crash between leaves both.
+  /// Copies the file to the target, then deletes the source: a crash in between leaves both.
   synchronized void move(String target, Precondition ifSo) throws IOException {
     requireLinked();
     var written = draft;
@@ -157,7 +157,7 @@ final class FileNode extends Node {
     try {
       files.delete(path, unchanged(old));
     } catch (ClusterException e) {
-      // Another machine has deleted or replaced it since, as it could have after the move.
+      // Another client deleted or replaced the source, which could also happen after the move.
       if (e.code() != Code.STALE && e.code() != Code.NOT_FOUND) {
         throw e;
       }
@@ -166,7 +166,7 @@ final class FileNode extends Node {
     path = target;
   }
 
-  /// Readers go on as long as the cluster keeps their version; a writer fails.
+  /// Readers continue while the cluster retains their version; a writer fails.
   synchronized void unlink() {
     unlinked = true;
     var written = draft;
@@ -197,7 +197,7 @@ final class FileNode extends Node {
       written = new Draft(writer, stored(), Precondition.NONE, Attributes.of(stored()), uploads);
       draft = written;
     } else if (!written.writer.equals(writer)) {
-      throw new Refusal(Errno.EBUSY, "it is being written; write it when it is closed");
+      throw new Refusal(Errno.EBUSY, "the file already has a writer; retry after it is closed");
     }
     return written;
   }

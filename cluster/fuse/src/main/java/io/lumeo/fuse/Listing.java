@@ -16,17 +16,16 @@ import java.util.Set;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// An open directory. It holds one page of the cluster's list at a time, however large the
-/// directory is. Thread-safe.
+/// A cursor over an open directory. It holds one page of the listing at a time. Thread-safe.
 ///
-/// Left out is what cannot have its name here: an empty one, `.`, `..`, one of more than 255 bytes,
-/// and a directory that is called as a file is.
+/// Entries that cannot be represented are omitted: empty names, `.`, `..`, names longer than 255
+/// bytes, and directories with the same name as a file.
 final class Listing {
   static final int MAX_NAME_BYTES = 255;
 
   record Entry(String name, boolean directory) {}
 
-  /// That of the cluster.
+  /// The cluster's sort order.
   private static final Comparator<String> ORDER =
       Comparator.comparing(name -> name.getBytes(UTF_8), Arrays::compareUnsigned);
 
@@ -39,12 +38,12 @@ final class Listing {
   private @Nullable FileQuery next;
   private Set<String> listedFirst = Set.of();
 
-  /// The files with whose names the last name begins: only they can be called as a later directory.
+  /// File names that are prefixes of the last name; only these can collide with a later directory.
   private final Deque<String> stems = new ArrayDeque<>();
 
-  /// Creates one.
+  /// Creates a cursor.
   ///
-  /// @param beingWritten the names of files in the directory that the cluster may not know yet
+  /// @param beingWritten the names of files in the directory that may not be stored yet
   Listing(FileStore files, String prefix, Supplier<Set<String>> beingWritten) {
     this.files = files;
     this.prefix = prefix;
@@ -52,7 +51,7 @@ final class Listing {
     rewind();
   }
 
-  /// At most `most` entries from this index on; none at the end.
+  /// Returns up to `maxEntries` entries starting at `index`; empty at the end.
   synchronized List<Entry> from(long index, int most) throws IOException {
     if (index == 0 || index < windowStart) {
       rewind();

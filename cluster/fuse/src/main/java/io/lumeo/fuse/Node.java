@@ -3,8 +3,8 @@ package io.lumeo.fuse;
 import java.io.IOException;
 import java.util.function.UnaryOperator;
 
-/// A file or directory that the kernel knows by a number. Thread-safe: its monitor is held while
-/// the cluster is asked about it, so that an older answer never replaces a newer one.
+/// A file or directory that the kernel refers to by inode number. Thread-safe: the monitor is held
+/// during cluster requests, so that an older response never overwrites a newer one.
 abstract sealed class Node permits FileNode, DirectoryNode {
   final long id;
 

@@ -6,13 +6,13 @@ import java.util.Map;
 import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 
-/// The nodes that the kernel knows, by number and by path. It counts how often it was told of each,
-/// and says when it forgets. Thread-safe; it never waits for a node.
+/// The inodes known to the kernel, indexed by number and by path, with their FUSE lookup counts.
+/// Thread-safe; never takes an inode's lock.
 final class Nodes {
   static final long ROOT = 1;
 
-  /// Numbers are inode numbers too. [Processes] knows an open file by that alone, so they are far
-  /// from those of any other file system.
+  /// [Processes] identifies open files by inode number alone, so the numbers start far from those
+  /// of other file systems.
   private long lastId = ThreadLocalRandom.current().nextLong(1L << 48, 1L << 52);
 
   private final Map<Long, Node> byId = new HashMap<>();
@@ -40,7 +40,7 @@ final class Nodes {
     return byPath.get(path);
   }
 
-  /// The kernel is about to be told of it.
+  /// Increments the lookup count before the inode is returned to the kernel.
   synchronized void tell(Node node) {
     byId.put(node.id, node);
     byPath.put(node.path, node);

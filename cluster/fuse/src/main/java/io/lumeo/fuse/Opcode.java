@@ -2,7 +2,7 @@ package io.lumeo.fuse;
 
 import java.util.Arrays;
 
-/// The requests of `linux/fuse.h` that a mount tells apart.
+/// The opcodes of `linux/fuse.h` that the mount handles.
 enum Opcode {
   LOOKUP(1),
   FORGET(2),

@@ -6,10 +6,10 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
-/// One `open` of a file, with all descriptors that `dup` and `fork` make of it. Thread-safe.
+/// An open file description, shared by the descriptors that `dup` and `fork` create. Thread-safe.
 ///
-/// The kernel tells of every `close` alike, and of the last one again only when nobody can hear of
-/// an error any more. So at each, [Processes] is asked whether it is the last.
+/// The kernel sends the same `FLUSH` for every `close`, and `RELEASE` arrives too late to report an
+/// error. Each `close` therefore uses [Processes] to determine whether it is the last.
 final class OpenFile {
   final FileNode node;
 
@@ -29,14 +29,14 @@ final class OpenFile {
     writers.computeIfAbsent(thread, processes::processOf);
   }
 
-  /// A thread closes one descriptor. Those who have only inherited it decide nothing.
+  /// Handles the `close` of one descriptor. Processes that merely inherited it are ignored.
   void close(int thread) throws IOException {
     requireSound();
     if (!node.isBeingWritten() || !writers.containsValue(processes.processOf(thread))) {
       return;
     }
     if (processes.isKilled(thread)) {
-      var why = new Refusal(Errno.EIO, "its writer was killed; what it wrote is dropped");
+      var why = new Refusal(Errno.EIO, "the writer was killed; uncommitted data was discarded");
       if (node.abandon(this, why)) {
         throw why;
       }
@@ -52,7 +52,7 @@ final class OpenFile {
     }
   }
 
-  /// From now on writing and closing fail so.
+  /// Fails all later writes and closes with this error number.
   void fail(int withErrno) {
     errno = withErrno;
   }

@@ -17,8 +17,8 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 
-/// [Processes] as proc(5) shows them. Nothing here touches an open file itself, which would be a
-/// request to the mount that asks.
+/// A [Processes] based on proc(5). It never accesses an open file itself, which would send a
+/// request back to the mount.
 final class ProcFileSystem implements Processes {
   private static final Path PROC = Path.of("/proc");
 
@@ -41,8 +41,8 @@ final class ProcFileSystem implements Processes {
     return field(read(of(thread).resolve("status")), "Tgid").map(Integer::parseInt).orElse(0);
   }
 
-  /// Only a process that ends has no memory, and it is in no `execve`. The last field of `stat` is
-  /// its status as `waitpid` will give it.
+  /// Only an exiting process has no memory, and it cannot be in `execve`. The last field of `stat`
+  /// is its exit status in `waitpid` format.
   @Override
   public boolean isKilled(int thread) {
     if (field(read(of(thread).resolve("status")), "VmSize").isPresent()) {
@@ -60,7 +60,7 @@ final class ProcFileSystem implements Processes {
         .join();
   }
 
-  /// What a descendant will lose at its `execve` does not count.
+  /// Ignores the close-on-exec descriptors of descendants.
   private static boolean search(Set<Integer> processes, long inode) {
     var seen = new HashSet<>(processes);
     var waiting = new ArrayDeque<>(processes);
@@ -109,7 +109,7 @@ final class ProcFileSystem implements Processes {
     try {
       return Files.readString(file, ISO_8859_1);
     } catch (IOException _) {
-      return ""; // gone meanwhile, or hidden
+      return ""; // exited or not visible
     }
   }
 
@@ -117,7 +117,7 @@ final class ProcFileSystem implements Processes {
     try (var entries = Files.list(directory)) {
       return entries.toList();
     } catch (IOException | UncheckedIOException _) {
-      return List.of(); // gone meanwhile, or hidden
+      return List.of(); // exited or not visible
     }
   }
 }

@@ -5,14 +5,14 @@ import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import java.io.IOException;
 
-/// A request that ends with an error number. A program sees only the number, so the reason is told
-/// to the person who mounted.
+/// Fails a FUSE request with an error number. Programs see only the number, so the reason is
+/// reported to the user who runs the mount.
 final class Refusal extends IOException {
   private static final long serialVersionUID = 1;
 
   private final int errno;
 
-  /// One that its number explains.
+  /// Creates an exception that needs no explanation.
   Refusal(int errno) {
     this.errno = errno;
   }
@@ -22,7 +22,7 @@ final class Refusal extends IOException {
     this.errno = errno;
   }
 
-  /// Any failure in these terms. A cluster that is away never makes a file seem missing.
+  /// Maps a failure to an error number. An unreachable cluster never yields `ENOENT`.
   static Refusal of(IOException failure) {
     return switch (failure) {
       case Refusal refusal -> refusal;

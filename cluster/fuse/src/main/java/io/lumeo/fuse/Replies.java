@@ -7,15 +7,15 @@ import java.nio.ByteOrder;
 import java.util.Arrays;
 import java.util.List;
 
-/// The bodies of replies, as version 7.31 of `linux/fuse.h` lays them out.
+/// Encodes replies for version 7.31 of `linux/fuse.h`.
 ///
-/// @param user who owns every file, with `group`
-@SuppressWarnings("ByteBufferBackingArray") // every buffer is allocated here, whole
+/// @param user the UID that owns every file; `group` is the GID
+@SuppressWarnings("ByteBufferBackingArray") // all buffers are allocated here, unsliced
 record Replies(int user, int group) {
   static final int MAX_WRITE_BYTES = 1 << 20;
   static final byte[] EMPTY = {};
 
-  /// The least that a `fuse_dirent` takes.
+  /// The minimum size of a `fuse_dirent`.
   static final int MIN_ENTRY_BYTES = 32;
 
   private static final int MAJOR = 7;
@@ -35,7 +35,7 @@ record Replies(int user, int group) {
   private static final int DT_REG = 8;
   private static final long UNKNOWN_INODE = 0xffff_ffffL;
 
-  /// How long the kernel believes a name or a status.
+  /// How long the kernel caches entries and attributes.
   private static final long VALID_SECONDS = 1;
 
   /// `fuse_out_header` and the body.
@@ -71,7 +71,8 @@ record Replies(int user, int group) {
         of(16 + ATTR_BYTES).putLong(status.settled() ? VALID_SECONDS : 0).putLong(0), status);
   }
 
-  /// `fuse_open_out`. Writes pass the page cache by: they come in order, and from their writer.
+  /// `fuse_open_out`. Writes bypass the page cache, so they arrive in order and from the writing
+  /// thread.
   static byte[] opened(long handle, boolean writing) {
     return of(16).putLong(handle).putInt(writing ? FOPEN_DIRECT_IO : 0).array();
   }
@@ -87,7 +88,7 @@ record Replies(int user, int group) {
     return of(8).putInt(bytes).array();
   }
 
-  /// `fuse_statfs_out`, with no sizes: what fits depends on each directory's rule.
+  /// `fuse_statfs_out`, without sizes: usable capacity depends on each directory's rule.
   static byte[] fileSystem() {
     return of(80)
         .position(5 * Long.BYTES)
@@ -97,7 +98,7 @@ record Replies(int user, int group) {
         .array();
   }
 
-  /// As many `fuse_dirent` as fit. Each tells the index of the next.
+  /// Encodes as many `fuse_dirent` as fit. Each contains the index of the next.
   static byte[] entries(List<Listing.Entry> entries, long firstIndex, int mostBytes) {
     var out = of(mostBytes);
     long next = firstIndex;
@@ -113,7 +114,7 @@ record Replies(int user, int group) {
     return Arrays.copyOf(out.array(), out.position());
   }
 
-  /// Ends a reply with `fuse_attr`. One link tells `find` that a directory's count means nothing.
+  /// Appends `fuse_attr`. A link count of 1 tells `find` not to rely on it for directories.
   private byte[] attr(ByteBuffer out, Status status) {
     var time = status.attributes().modifiedAt();
     long seconds = time.getEpochSecond();

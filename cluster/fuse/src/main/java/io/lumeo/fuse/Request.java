@@ -7,10 +7,9 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.charset.CharacterCodingException;
 
-/// A request of the kernel: `fuse_in_header` of `linux/fuse.h`, and what follows it. For one
-/// thread.
+/// A FUSE request: `fuse_in_header` of `linux/fuse.h` and the body. Not thread-safe.
 ///
-/// @param thread that made the call, or 0 if it is in another PID namespace
+/// @param thread the calling thread, or 0 if it is in another PID namespace
 record Request(Opcode opcode, long unique, long node, int thread, ByteBuffer body) {
   static Request of(byte[] bytes) {
     var in = ByteBuffer.wrap(bytes).order(ByteOrder.nativeOrder());
@@ -18,9 +17,9 @@ record Request(Opcode opcode, long unique, long node, int thread, ByteBuffer bod
     var opcode = Opcode.of(in.getInt());
     long unique = in.getLong();
     long node = in.getLong();
-    var _ = in.getLong(); // user and group: the kernel lets in only those of the mount
+    var _ = in.getLong(); // UID and GID: the kernel admits only the mount's owner
     int thread = in.getInt();
-    var _ = in.getInt(); // extensions, of which none was agreed
+    var _ = in.getInt(); // extensions: none negotiated
     return new Request(opcode, unique, node, thread, in);
   }
 

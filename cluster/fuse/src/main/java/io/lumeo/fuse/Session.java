@@ -12,8 +12,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// Answers the kernel's requests for one mount: bytes in, bytes out. Thread-safe; a call waits as
-/// long as the cluster does.
+/// Handles the FUSE requests of one mount. Thread-safe; calls block on the cluster.
 final class Session {
   private static final int ACCESS_MODE = 3;
   private static final int O_EXCL = 0x80;
@@ -25,7 +24,7 @@ final class Session {
   private static final int FATTR_MTIME = 1 << 5;
   private static final int FATTR_FH = 1 << 6;
 
-  /// Some thirty thousand years, which is what [Attributes] reads back.
+  /// About 30,000 years, the maximum that [Attributes] can parse.
   private static final long MAX_SECONDS = 999_999_999_998L;
 
   private final Tree tree;
@@ -37,9 +36,9 @@ final class Session {
   private final Map<Long, OpenFile> openFiles = new ConcurrentHashMap<>();
   private final Map<Long, Listing> openDirectories = new ConcurrentHashMap<>();
 
-  /// Creates one.
+  /// Creates a handler.
   ///
-  /// @param threads runs each upload at once
+  /// @param threads must start each upload immediately
   Session(
       FileStore files,
       String prefix,
@@ -55,7 +54,7 @@ final class Session {
     this.warnings = warnings;
   }
 
-  /// The reply; no bytes where the kernel expects none.
+  /// Returns the encoded reply; empty if the kernel expects none.
   byte[] answer(Request request) {
     try {
       var body = carryOut(request);
@@ -69,17 +68,17 @@ final class Session {
     }
   }
 
-  /// Drops all that is not committed. No request may be under way.
+  /// Discards all uncommitted writes. No request may be in progress.
   void end() {
     for (var open : openFiles.values()) {
       if (open.node.abandon(open, new Refusal(Errno.EIO))) {
-        warn(open.node.id, "it was still open; what was written is dropped");
+        warn(open.node.id, "the file was still open; uncommitted data was discarded");
       }
     }
   }
 
-  /// After `ENOSYS` the kernel does without: it keeps locks itself, refuses extended attributes,
-  /// and lets no signal interrupt a request, which would cost a writer its file.
+  /// After `ENOSYS` the kernel falls back: it handles locks locally, rejects extended attributes,
+  /// and does not interrupt requests on signals, which would discard a writer's file.
   private byte @Nullable [] carryOut(Request in) throws IOException {
     return switch (in.opcode()) {
       case INIT -> Replies.init(in.skip(8).u32(), in.u32());
@@ -128,8 +127,8 @@ final class Session {
     }
   }
 
-  /// `fuse_setattr_in`. Owners and the time of access are accepted and not kept, so that `cp -a`
-  /// and `tar` succeed.
+  /// `fuse_setattr_in`. Owner and access time are accepted but ignored, so that `cp -a` and `tar`
+  /// succeed.
   private byte[] setAttributes(Request in) throws IOException {
     int valid = in.u32();
     long handle = in.skip(4).u64();
@@ -198,7 +197,7 @@ final class Session {
     return Replies.opened(add(openFiles, open), (flags & ACCESS_MODE) != 0);
   }
 
-  /// `fuse_write_in`. For `O_APPEND` the kernel's offset may be that of a draft that was dropped.
+  /// `fuse_write_in`. With `O_APPEND`, the kernel's offset may refer to a discarded write.
   private byte[] write(Request in) throws IOException {
     var open = handle(openFiles, in.u64());
     long offset = in.u64();
@@ -250,7 +249,7 @@ final class Session {
     return Replies.EMPTY;
   }
 
-  /// Others choose paths, and a terminal obeys control characters.
+  /// Paths are untrusted, so control characters are masked before they reach a terminal.
   private void warn(long node, String reason) {
     warnings.accept("%s: %s".formatted(tree.nameOf(node), reason).replaceAll("\\p{Cc}", "?"));
   }

@@ -1,7 +1,7 @@
 package io.lumeo.fuse;
 
-/// What `stat` tells of a node.
+/// The `stat` result for an inode.
 ///
-/// @param settled whether the kernel may keep this for a while: not of a file that is being written
+/// @param settled whether the kernel may cache it; false while the file is being written
 record Status(
     long node, boolean directory, long sizeBytes, Attributes attributes, boolean settled) {}

@@ -20,9 +20,9 @@ import java.util.Set;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// The paths of a cluster as files in directories: finds, makes, deletes and renames them.
-/// Thread-safe; the kernel has checked permissions and kinds, and changes one directory in one
-/// request at a time.
+/// Presents the cluster's flat paths as a directory tree, with lookup, create, delete and rename.
+/// Thread-safe; the kernel checks permissions and file types, and serializes changes to each
+/// directory.
 final class Tree {
   private final FileStore files;
   private final Uploads uploads;
@@ -30,7 +30,7 @@ final class Tree {
   private final Nodes nodes = new Nodes();
   private final Supplier<Collection<OpenFile>> openFiles;
 
-  /// Creates one.
+  /// Creates a tree.
   ///
   /// @param prefix the path of the root: empty, or ending with `/`
   Tree(
@@ -119,8 +119,7 @@ final class Tree {
     nodes.unlink(path);
   }
 
-  /// A directory is refused as if its target were on another file system: `mv` then moves its
-  /// files.
+  /// Renaming a directory fails with `EXDEV`, so `mv` moves its files one by one.
   void rename(long parent, String name, long newParent, String newName, boolean replace)
       throws IOException {
     var from = path(parent, name);
@@ -171,7 +170,7 @@ final class Tree {
     void make() throws IOException;
   }
 
-  /// Takes a node's path from it. Its writer must not commit meanwhile, which would undo that.
+  /// Holds the inode's lock, because a concurrent commit would undo the change.
   private static void replacing(@Nullable Node old, Change change) throws IOException {
     if (old instanceof FileNode file) {
       synchronized (file) {

@@ -15,8 +15,8 @@ import java.util.concurrent.Semaphore;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
-/// The puts of a mount. [FileStore#put] pulls its bytes and the kernel pushes them, so each has a
-/// thread of its own. Thread-safe.
+/// Runs the uploads of a mount. [FileStore#put] pulls data while the kernel pushes it, so each
+/// upload has its own thread. Thread-safe.
 final class Uploads {
   /// Each holds up to 24 MiB.
   static final int MAX_AT_ONCE = 48;
@@ -30,22 +30,22 @@ final class Uploads {
     this.threads = threads;
   }
 
-  /// Begins a put, which must be finished or cancelled.
+  /// Starts an upload, which must be finished or canceled.
   ///
-  /// @param base whose bytes come first
+  /// @param base the version to append to, or null
   Put begin(String path, @Nullable FileVersion base, Precondition ifSo) throws IOException {
     var first =
         base == null ? InputStream.nullInputStream() : files.read(base, 0, base.sizeBytes());
     if (!room.tryAcquire()) {
       throw new Refusal(
-          Errno.ENFILE, MAX_AT_ONCE + " files are being written already; write fewer at once");
+          Errno.ENFILE, MAX_AT_ONCE + " files are already being written; write fewer files concurrently");
     }
     var put = new Put(first);
     threads.execute(() -> put.run(path, ifSo));
     return put;
   }
 
-  /// Hands the pieces of one file over, one at a time.
+  /// Passes one file's buffers to the upload thread, one at a time.
   final class Put {
     private final InputStream first;
     private final Map<String, String> metadata = new ConcurrentHashMap<>();
@@ -54,13 +54,14 @@ final class Uploads {
     private boolean cancelled;
     private boolean ended;
     private @Nullable FileVersion stored;
-    private IOException failure = new IOException("the upload has ended unexpectedly");
+    private IOException failure = new IOException("the upload ended unexpectedly");
 
     private Put(InputStream first) {
       this.first = first;
     }
 
-    /// Waits until the piece before is taken. The bytes must not change afterwards.
+    /// Blocks until the previous buffer is consumed. The caller must not modify the bytes
+    /// afterwards.
     synchronized void add(ByteBuffer bytes) throws IOException {
       await(() -> ended || !piece.hasRemaining());
       if (ended) {

@@ -25,7 +25,8 @@ import java.util.Optional;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// The calls of a [FileStore] that a mount makes, over a map. Lists have pages of three.
+/// An in-memory [FileStore] with the operations that a mount uses. Listings have three entries per
+/// page.
 final class MemoryFiles {
   private static final int PAGE = 3;
 
@@ -33,7 +34,7 @@ final class MemoryFiles {
   private final Map<Long, String> bytes = new HashMap<>();
   private long lastId;
 
-  /// What every call fails with, and a put when its body has ended.
+  /// The injected error for every call; a put fails after reading its body.
   volatile @Nullable Code failure;
 
   /// The ranges of the streams that were read, as `offset+length`.

@@ -16,8 +16,7 @@ import java.util.Set;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 
-/// Sends a [Session] the bytes that the kernel would, and says what `/proc` would. A reply with an
-/// error is thrown as a [Refusal].
+/// Simulates the kernel and `/proc` for a [Session]. Error replies are thrown as [Refusal].
 final class PlayedKernel implements Processes, AutoCloseable {
   static final int O_WRONLY = 1;
   static final int O_EXCL = 0x80;
@@ -30,7 +29,7 @@ final class PlayedKernel implements Processes, AutoCloseable {
   final List<String> warnings = new ArrayList<>();
   final Session session;
 
-  /// Who makes the calls.
+  /// The calling thread.
   int thread = 1;
 
   boolean killed;

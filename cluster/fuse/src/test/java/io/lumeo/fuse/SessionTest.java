@@ -32,8 +32,7 @@ import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/// What a mount makes of the kernel's requests, also of those that a real kernel sends only in a
-/// race.
+/// Tests the handling of FUSE requests, including those that a real kernel sends only in a race.
 class SessionTest {
   private final MemoryFiles files = new MemoryFiles();
   private final PlayedKernel kernel = new PlayedKernel(files.store(), "");

@@ -16,11 +16,12 @@ import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/// Bounds the requests under way, each of which holds up to 30 MiB of a process that also serves
-/// volumes. No key gets all places, and a free one goes to the key that has the fewest. While a key
-/// waits, those that have more must keep their [Pace], or lose a place to it. Thread-safe.
+/// Limits concurrent S3 requests, each of which holds up to 30 MiB in a process that also serves
+/// volumes. No access key gets all slots, and a free slot goes to the key that has the fewest.
+/// While a key waits, keys with more slots lose one to it if their [Pace] reports a slow client.
+/// Thread-safe.
 final class Admission {
-  /// How often one that waits looks for a client that has become slow.
+  /// How often a waiting request checks for slow clients.
   private static final long REVIEW_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private static final class Entrant {
@@ -29,7 +30,7 @@ final class Admission {
     final Runnable disconnect;
     final CountDownLatch admitted = new CountDownLatch(1);
 
-    /// For whom it was disconnected. It keeps its place until its memory is free.
+    /// The request that preempted this one. This one keeps its slot until its memory is freed.
     @Nullable Entrant successor;
 
     Entrant(String keyId, Pace pace, Runnable disconnect) {
@@ -55,9 +56,9 @@ final class Admission {
     this.nanos = nanos;
   }
 
-  /// Waits for a place, and gives what leaves it.
+  /// Waits for a slot and returns the action that releases it.
   ///
-  /// @param disconnect makes the request fail; it is called on another thread
+  /// @param disconnect aborts the request; called on another thread
   Runnable enter(String keyId, Pace pace, Runnable disconnect) throws IOException {
     var entrant = new Entrant(keyId, pace, disconnect);
     queue(entrant);
@@ -85,12 +86,12 @@ final class Admission {
           return;
         }
         if (left <= REVIEW_NANOS) {
-          throw Code.SLOW_DOWN.because("too many requests are under way; try again");
+          throw Code.SLOW_DOWN.because("too many concurrent requests; try again");
         }
       }
     } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
-      throw new InterruptedIOException("the gateway stops");
+      throw new InterruptedIOException("the gateway is shutting down");
     }
   }
 
@@ -101,7 +102,7 @@ final class Admission {
     }
   }
 
-  /// One at most: each change frees one place, or brings one request.
+  /// Admits at most one request: each event frees one slot or adds one request.
   private void admitNext() {
     if (running.size() == most || waiting.isEmpty()) {
       return;
@@ -118,8 +119,8 @@ final class Admission {
         });
   }
 
-  /// A key that has a place takes another only if that makes the shares more even; else two slow
-  /// keys would take turns at disconnecting each other.
+  /// A key that already has a slot preempts another only if that evens out the shares; otherwise
+  /// two slow keys would keep disconnecting each other.
   private synchronized Optional<Entrant> displaceFor(Entrant entrant) {
     if (!waiting.contains(entrant)
         || running.size() < most
@@ -136,7 +137,7 @@ final class Admission {
     return slow;
   }
 
-  /// The places of a key once those have left that were disconnected.
+  /// Returns the number of slots that a key will hold once preempted requests have finished.
   private long share(String keyId) {
     return running.stream()
         .map(each -> each.successor == null ? each : each.successor)

@@ -4,7 +4,7 @@ import io.lumeo.http.Role;
 import io.lumeo.s3.S3Exception.Code;
 import java.io.IOException;
 
-/// What S3 does with whole buckets.
+/// Implements the S3 bucket operations.
 final class BucketOperations {
   private final Buckets buckets;
 
@@ -12,12 +12,12 @@ final class BucketOperations {
     this.buckets = buckets;
   }
 
-  /// The cluster owns everything: keys have roles, and no property.
+  /// The cluster owns all objects: access keys have roles but own nothing.
   static Xml owner(String element) {
     return new Xml(element).add("ID", "lumeo").add("DisplayName", "lumeo");
   }
 
-  /// The one access control list that there is.
+  /// Returns the only supported access control list.
   static Response privateAcl() {
     var grantee =
         owner("Grantee")
@@ -52,8 +52,8 @@ final class BucketOperations {
             .add("ContinuationToken", rest.size() > limit ? rest.get(limit - 1).getKey() : null));
   }
 
-  /// A key for a part of the bucket may, too: backup tools make sure of their bucket this way. The
-  /// body could only name a region.
+  /// Also allowed for keys restricted to a prefix, because backup tools use it to ensure that their
+  /// bucket exists. The body is ignored; it can only name a region.
   Response create(Call call) throws IOException {
     call.requireTouches(Role.OPERATOR);
     buckets.create(call.bucket());
@@ -98,7 +98,7 @@ final class BucketOperations {
     }
     var status = wanted.child("Status").text();
     if (!status.equals("Enabled") && !status.equals("Suspended")) {
-      throw Element.malformed("the Status is Enabled or Suspended");
+      throw Element.malformed("Status must be Enabled or Suspended");
     }
     buckets.setVersioning(call.bucket(), status.equals("Enabled"));
     return Response.empty(200);

@@ -18,12 +18,13 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
 
-/// The buckets of a cluster: its top directories, if their names are fit. A bucket exists while it
-/// has files, or a property that keeps it when it is empty. It is versioned if its directory's rule
-/// keeps versions.
+/// Manages buckets, which are the cluster's top-level directories with valid bucket names. A bucket
+/// exists while it contains files or is registered by a property. It is versioned if its directory
+/// rule keeps versions.
 public final class Buckets {
   public static final String NAME_RULE =
-      "the name of a bucket has 3 to 63 small letters, digits, dots and hyphens, with a letter or digit at both ends and beside each dot, and is no IP address";
+      "a bucket name must consist of 3 to 63 lowercase letters, digits, dots and hyphens,"
+          + " have a letter or digit at both ends and next to each dot, and not be an IP address";
 
   private static final Pattern NAME =
       Pattern.compile(
@@ -41,7 +42,10 @@ public final class Buckets {
     return NAME.matcher(name).matches();
   }
 
-  /// With the time of their making; the epoch for a directory that S3 has never changed.
+  /// Returns all buckets with their creation times; the epoch for a directory never modified
+  /// through S3.
+  ///
+  /// @throws IOException if the request to the masters fails
   public SortedMap<String, Instant> all() throws IOException {
     var buckets = new TreeMap<String, Instant>();
     for (var query = FileQuery.of(Scope.CURRENT, "", "/"); query != null; ) {
@@ -68,7 +72,7 @@ public final class Buckets {
       throw new StorageException.InvalidArgument(NAME_RULE);
     }
     if (isKept(bucket) || hasFiles(bucket)) {
-      throw new StorageException.AlreadyExists("bucket '%s' exists already".formatted(bucket));
+      throw new StorageException.AlreadyExists("bucket '%s' already exists".formatted(bucket));
     }
     create(bucket);
   }
@@ -88,21 +92,21 @@ public final class Buckets {
     }
   }
 
-  /// Refuses a bucket that does not exist.
+  /// Throws `NoSuchBucket` if the bucket does not exist.
   void require(String bucket) throws IOException {
     if (!isKept(bucket)) {
       requireFiles(bucket);
     }
   }
 
-  /// The same before a change, which must not make the bucket vanish with its last file.
+  /// Also registers the bucket before a write, so that it survives the deletion of its last file.
   void requireAndKeep(String bucket) throws IOException {
     if (!isKept(bucket)) {
       requireFiles(bucket);
       try {
         create(bucket);
       } catch (ClusterException e) {
-        // Masters without memory must still take deletions; what else follows, they refuse too.
+        // Deletions must work when the masters are out of memory; they reject other writes anyway.
         if (e.code() != ClusterException.Code.NO_SPACE) {
           throw e;
         }
@@ -110,7 +114,7 @@ public final class Buckets {
     }
   }
 
-  /// It is no error if it exists.
+  /// Creates the bucket unless it already exists.
   void create(String bucket) throws IOException {
     try {
       files.setProperty(S3Properties.BUCKET + bucket, null, clock.instant().toString());
@@ -121,11 +125,11 @@ public final class Buckets {
     }
   }
 
-  /// A file that arrives meanwhile is not lost: with it the bucket exists again.
+  /// A file written concurrently is not lost: it implicitly recreates the bucket.
   void delete(String bucket) throws IOException {
     var kept = files.property(S3Properties.BUCKET + bucket);
     if (hasFiles(bucket)) {
-      throw Code.BUCKET_NOT_EMPTY.because("the bucket has objects, versions or delete markers");
+      throw Code.BUCKET_NOT_EMPTY.because("the bucket contains objects, versions or delete markers");
     }
     if (kept.isEmpty()) {
       throw missing();
@@ -143,13 +147,14 @@ public final class Buckets {
     return keepsVersions(bucket) ? switches(bucket) : Versioning.OFF;
   }
 
-  /// What the versioning is if the directory's rule keeps versions.
+  /// Returns the versioning state, assuming that the directory rule keeps versions.
   Versioning switches(String bucket) throws IOException {
     return versioning(files.property(S3Properties.VERSIONING + bucket));
   }
 
-  /// Either way the rule keeps versions from now on; one that does so for a limited time stays as
-  /// it is. If this ends halfway, versions have numbers in place of `null`, and so none is lost.
+  /// Enables or suspends versioning. In both cases the directory rule keeps versions from now on;
+  /// an existing retention period is preserved. If this is interrupted, versions get numeric IDs
+  /// instead of `null`, so none is lost.
   void setVersioning(String bucket, boolean enabled) throws IOException {
     var stored = files.property(S3Properties.VERSIONING + bucket);
     var old = keepsVersions(bucket) ? versioning(stored) : Versioning.OFF;
@@ -161,7 +166,7 @@ public final class Buckets {
       files.setProperty(S3Properties.VERSIONING + bucket, stored.orElse(null), changed.text());
     } catch (ClusterException e) {
       throw e.code() == ClusterException.Code.STALE
-          ? Code.OPERATION_ABORTED.because("another request has set the versioning; try again")
+          ? Code.OPERATION_ABORTED.because("another request changed the versioning state; try again")
           : e;
     }
   }
@@ -171,11 +176,13 @@ public final class Buckets {
   }
 
   /// Whether replaced and deleted objects are kept as versions.
+  ///
+  /// @throws IOException if the request to the masters fails
   public boolean keepsVersions(String bucket) throws IOException {
     return DirectoryRule.of(bucket + "/", files.rules()).keepVersions().isPositive();
   }
 
-  /// Else they would hold space for a week, and turn up in the next bucket of that name.
+  /// Leftover uploads would use space for a week and reappear in a new bucket of the same name.
   private void abortUploads(String bucket) throws IOException {
     List<Upload> page;
     do {
@@ -202,6 +209,6 @@ public final class Buckets {
   }
 
   static S3Exception missing() {
-    return Code.NO_SUCH_BUCKET.because("there is no such bucket");
+    return Code.NO_SUCH_BUCKET.because("the bucket does not exist");
   }
 }

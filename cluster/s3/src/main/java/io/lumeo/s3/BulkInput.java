@@ -3,7 +3,7 @@ package io.lumeo.s3;
 import java.io.IOException;
 import java.io.InputStream;
 
-/// A stream that only has to say how it reads many bytes.
+/// Base class for input streams that implement only bulk reads.
 abstract class BulkInput extends InputStream {
   /// As [InputStream#read(byte[], int, int)], for at least one byte.
   abstract int readSome(byte[] bytes, int from, int mostBytes) throws IOException;

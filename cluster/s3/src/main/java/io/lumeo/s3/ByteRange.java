@@ -5,11 +5,12 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
-/// Some bytes of an object.
+/// A byte range of an object.
 record ByteRange(long offset, long lengthBytes) {
   private static final Pattern ONE = Pattern.compile("bytes=(\\d{0,19})-(\\d{0,19})");
 
-  /// From `Range`. Empty unless that is one well-formed range: HTTP has others ignored.
+  /// Parses `Range`. Returns empty unless it is one well-formed range; other values are ignored, as
+  /// HTTP allows.
   static Optional<ByteRange> requested(String header, long sizeBytes) throws S3Exception {
     var range = ONE.matcher(header);
     if (!range.matches() || (range.group(1) + range.group(2)).isEmpty()) {
@@ -27,14 +28,14 @@ record ByteRange(long offset, long lengthBytes) {
     return Optional.of(new ByteRange(first, Math.min(last, sizeBytes - 1) - first + 1));
   }
 
-  /// From `x-amz-copy-source-range`, which must name both ends, inside the source.
+  /// Parses `x-amz-copy-source-range`, which must specify both ends, within the source.
   static ByteRange copied(String header, long sizeBytes) throws S3Exception {
     var range = ONE.matcher(header);
     if (!range.matches()
         || range.group(1).isEmpty()
         || range.group(2).isEmpty()
         || number(range.group(2)) < number(range.group(1))) {
-      throw Code.INVALID_ARGUMENT.because("write the range to copy as bytes=FIRST-LAST");
+      throw Code.INVALID_ARGUMENT.because("invalid copy source range: expected bytes=FIRST-LAST");
     }
     long first = number(range.group(1));
     long last = number(range.group(2));
@@ -57,7 +58,7 @@ record ByteRange(long offset, long lengthBytes) {
   private static S3Exception beyond(long sizeBytes) {
     return new S3Exception(
         Code.INVALID_RANGE,
-        "the range is beyond the object's %d bytes".formatted(sizeBytes),
+        "the range exceeds the object size of %d bytes".formatted(sizeBytes),
         Map.of("content-range", "bytes */" + sizeBytes));
   }
 }

@@ -8,10 +8,10 @@ import io.lumeo.http.Role;
 import io.lumeo.s3.S3Exception.Code;
 import io.lumeo.s3.auth.AccessKey;
 
-/// A request whose signature is proved.
+/// An authenticated S3 request with its caller, target and payload.
 ///
-/// @param bucket empty if it is about all buckets
-/// @param key of the object; empty if it is about the bucket
+/// @param bucket empty for service-level requests
+/// @param key the object key; empty for bucket-level requests
 record Call(
     Request request,
     AccessKey caller,
@@ -19,31 +19,31 @@ record Call(
     String key,
     Payload payload,
     LoggedRequest logged) {
-  /// The path of the object's file, if the caller may do with it what needs `role`.
+  /// Returns the object's file path after checking that the caller has `role` for it.
   String path(Role role) throws S3Exception {
     return path(role, bucket, key);
   }
 
-  /// The same for another object, or for all that begin with `objectKey`.
+  /// Returns the authorized path of another object, or of the prefix `objectKey`.
   String path(Role role, String objectBucket, String objectKey) throws S3Exception {
     var path = objectBucket + "/" + objectKey;
     require(role, caller.covers(path));
     if (path.getBytes(UTF_8).length > FileVersion.MAX_PATH_BYTES) {
       throw Code.KEY_TOO_LONG.because(
-          "bucket, slash and key have %d bytes at most".formatted(FileVersion.MAX_PATH_BYTES));
+          "the key is too long: BUCKET/KEY must not exceed %d bytes".formatted(FileVersion.MAX_PATH_BYTES));
     }
     if (path.contains("\0")) {
-      throw Code.INVALID_ARGUMENT.because("a key cannot hold NUL");
+      throw Code.INVALID_ARGUMENT.because("an object key must not contain NUL");
     }
     return path;
   }
 
-  /// For what a key may do that is limited to a part of the bucket.
+  /// Authorizes an operation that is also allowed for keys restricted to a prefix of the bucket.
   void requireTouches(Role role) throws S3Exception {
     require(role, caller.touches(bucket));
   }
 
-  /// The key of one of the bucket's paths.
+  /// Converts a file path in this bucket to an object key.
   String keyOf(String path) {
     return path.substring(bucket.length() + 1);
   }
@@ -51,12 +51,12 @@ record Call(
   private void require(Role role, boolean isInside) throws S3Exception {
     if (!isInside) {
       throw Code.ACCESS_DENIED.because(
-          "the key '%s' is limited to %s"
+          "access key '%s' is limited to %s"
               .formatted(caller.name(), String.join(", ", caller.prefixes())));
     }
     if (!caller.role().includes(role)) {
       throw Code.ACCESS_DENIED.because(
-          "this needs the role %s, and the key '%s' has %s"
+          "this operation requires the %s role, but access key '%s' has the %s role"
               .formatted(Records.word(role), caller.name(), Records.word(caller.role())));
     }
   }

@@ -15,8 +15,8 @@ import java.util.Map;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/// Decodes a body in `aws-chunked`. No chunk is held in memory: its bytes are given before its
-/// signature is proved, and only the end of the stream says that all were right.
+/// Decodes an `aws-chunked` body. Chunks are not buffered: their bytes are returned before the
+/// signature is verified, so the data is valid only once the end of the stream is reached.
 final class ChunkedBody extends BulkInput {
   private static final Pattern HEAD =
       Pattern.compile("(\\p{XDigit}{1,15})(?:;chunk-signature=(\\w+))?");
@@ -38,7 +38,7 @@ final class ChunkedBody extends BulkInput {
     this.chain = chain;
   }
 
-  /// By their names in lower case; filled when the stream has ended.
+  /// Returns the trailers by lowercase name; available at the end of the stream.
   Map<String, String> trailers() {
     return trailers;
   }
@@ -123,6 +123,6 @@ final class ChunkedBody extends BulkInput {
   }
 
   private static S3Exception malformed() {
-    return Code.INCOMPLETE_BODY.because("the body is cut short, or is not in aws-chunked");
+    return Code.INCOMPLETE_BODY.because("the body is truncated or is not valid aws-chunked encoding");
   }
 }

@@ -10,9 +10,9 @@ import java.time.temporal.ChronoUnit;
 import java.util.Arrays;
 import java.util.Optional;
 
-/// The conditional headers of a request, by RFC 9110.
+/// Evaluates the conditional headers of a request (RFC 9110).
 ///
-/// @param prefix of their names: empty, or that of the conditions on the source of a copy
+/// @param prefix the header name prefix: empty, or that of the copy source conditions
 record Conditions(Request request, String prefix) {
   static String quoted(String etag) {
     return '"' + etag + '"';
@@ -22,8 +22,8 @@ record Conditions(Request request, String prefix) {
     return etag.strip().replace("\"", "");
   }
 
-  /// What must hold at the instant at which a request changes its object. A condition that the
-  /// masters cannot judge is judged here, and then the object must stay as it was found.
+  /// Returns the precondition that the masters check atomically with a write. Conditions that they
+  /// cannot evaluate are evaluated here, and the object must then remain unchanged.
   static Precondition ofWrite(Request request, FileStore files, String path) throws IOException {
     var match = request.header("if-match").map(Conditions::unquoted);
     var noneMatch = request.header("if-none-match").map(Conditions::unquoted);
@@ -35,7 +35,7 @@ record Conditions(Request request, String prefix) {
     var found = files.head(path).filter(file -> !file.deleteMarker());
     if (found.isEmpty()) {
       if (match.isPresent()) {
-        throw Code.NO_SUCH_KEY.because("there is no such object");
+        throw Code.NO_SUCH_KEY.because("the object does not exist");
       }
       return new Precondition.Absent();
     }
@@ -47,7 +47,7 @@ record Conditions(Request request, String prefix) {
     return new Precondition.HasEtag(found.get().etag());
   }
 
-  /// Refuses an object that is not the one that the client has in mind.
+  /// Enforces `If-Match` and `If-Unmodified-Since`.
   void requireMatch(FileVersion file) throws S3Exception {
     boolean holds =
         names("if-match", file)
@@ -65,14 +65,14 @@ record Conditions(Request request, String prefix) {
         .orElse(false);
   }
 
-  /// Whether a range may be served: the rest, which the client has, must be of the same object. A
-  /// time does not say that, since an object can change twice in a second.
+  /// Evaluates `If-Range`. Only an ETag is accepted: a date is ambiguous, since an object can
+  /// change twice in a second.
   boolean allowsRange(FileVersion file) {
     return request.header("if-range").map(quoted(file.etag())::equals).orElse(true);
   }
 
   static S3Exception failed() {
-    return Code.PRECONDITION_FAILED.because("the object is not as the request demands");
+    return Code.PRECONDITION_FAILED.because("the object does not match the request's preconditions");
   }
 
   private Optional<Boolean> names(String header, FileVersion file) {

@@ -12,8 +12,8 @@ import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/// Deletes objects and versions. Only an administrator removes a version, so an operator's key that
-/// is stolen cannot destroy what a bucket has while its versioning is enabled.
+/// Implements the S3 delete operations. Only administrators can delete versions, so a stolen
+/// operator key cannot destroy data while versioning is enabled.
 final class Deletions {
   private static final int MAX_OBJECTS = 1000;
 
@@ -21,9 +21,10 @@ final class Deletions {
   private final Buckets buckets;
   private final Versions versions;
 
-  /// What is to be deleted.
+  /// An object or version to delete.
   ///
-  /// @param etag that it must have; likewise the size, and the time to the second
+  /// @param etag the expected ETag; the size and the modification time (in whole seconds) are
+  ///     conditions too
   private record Target(
       String key,
       @Nullable String version,
@@ -74,13 +75,13 @@ final class Deletions {
         .orElse(response);
   }
 
-  /// A failure of the cluster ends the request; to repeat it does no harm.
+  /// A cluster failure aborts the request, which is safe to retry.
   Response many(Call call) throws IOException {
     var versioning = begin(call);
     var list = Element.read(call.payload().checksummed(null, _ -> {}), "Delete");
     var objects = list.all("Object");
     if (objects.isEmpty() || objects.size() > MAX_OBJECTS) {
-      throw Element.malformed("it must name 1 to %d objects".formatted(MAX_OBJECTS));
+      throw Element.malformed("expected 1 to %d objects".formatted(MAX_OBJECTS));
     }
     boolean quiet = list.text("Quiet").orElse("").equals("true");
     var result = Xml.result("DeleteResult");
@@ -127,11 +128,11 @@ final class Deletions {
     }
   }
 
-  /// Gives the version that was removed, or the delete marker that was made.
+  /// Returns the deleted version or the new delete marker.
   private Optional<FileVersion> delete(Call call, Target target, Versioning versioning)
       throws IOException {
     if (target.key().isEmpty()) {
-      throw Code.INVALID_ARGUMENT.because("a key is empty");
+      throw Code.INVALID_ARGUMENT.because("an object key must not be empty");
     }
     var version = target.version();
     if (!versioning.isOff() && version != null) {
@@ -161,13 +162,13 @@ final class Deletions {
       return marker;
     } catch (ClusterException e) {
       if (e.code() == ClusterException.Code.NOT_FOUND) {
-        return Optional.empty(); // it is gone, as was wanted
+        return Optional.empty(); // already deleted
       }
       throw e.code() == ClusterException.Code.STALE ? Conditions.failed() : e;
     }
   }
 
-  /// The oldest first, so that none of them comes to light if this ends halfway.
+  /// Deletes the oldest first, so that an interruption cannot make an old version current.
   private Optional<FileVersion> purge(List<FileVersion> found, Target target) throws IOException {
     if (!found.isEmpty()) {
       target.requireMatch(found.getFirst());

@@ -12,20 +12,20 @@ import javax.xml.stream.XMLStreamConstants;
 import javax.xml.stream.XMLStreamException;
 import javax.xml.stream.XMLStreamReader;
 
-/// An element of the XML that a client has sent. Size, depth and number of elements are bounded,
-/// and a document type is refused, so there are no entities.
+/// A parsed element of an XML request body. Size, depth and element count are limited, and DTDs
+/// (and thus entities) are rejected.
 record Element(String name, String text, List<Element> children) {
-  /// Room for 10,000 parts with their checksums, or 1,000 long keys.
+  /// Enough for 10,000 parts with checksums, or 1,000 long keys.
   private static final int MAX_BYTES = 4 << 20;
 
   private static final int MAX_ELEMENTS = 50_000;
   private static final int MAX_DEPTH = 8;
 
-  /// Reads `body` to its end, so that its signature is proved before it is parsed.
+  /// Reads `body` completely, so that its signature is verified before parsing.
   static Element read(InputStream body, String root) throws IOException {
     var bytes = body.readNBytes(MAX_BYTES + 1);
     if (bytes.length > MAX_BYTES) {
-      throw malformed("it is longer than %d bytes".formatted(MAX_BYTES));
+      throw malformed("the document exceeds %d bytes".formatted(MAX_BYTES));
     }
     var factory = XMLInputFactory.newDefaultFactory();
     factory.setProperty(XMLInputFactory.SUPPORT_DTD, false);
@@ -34,7 +34,7 @@ record Element(String name, String text, List<Element> children) {
       var document = new Parser(factory.createXMLStreamReader(new ByteArrayInputStream(bytes)));
       return document.element("", 0).child(root);
     } catch (XMLStreamException _) {
-      throw malformed("it is not well-formed");
+      throw malformed("the document is not well-formed");
     }
   }
 
@@ -46,13 +46,13 @@ record Element(String name, String text, List<Element> children) {
     return all(child).stream().findFirst().map(Element::text);
   }
 
-  /// A child that must be there.
+  /// Returns a required child.
   Element child(String child) throws S3Exception {
     return all(child).stream().findFirst().orElseThrow(() -> malformed(child + " is missing"));
   }
 
   static S3Exception malformed(String why) {
-    return Code.MALFORMED_XML.because("the XML of the request cannot be used: " + why);
+    return Code.MALFORMED_XML.because("invalid XML in request: " + why);
   }
 
   private static final class Parser {
@@ -65,7 +65,7 @@ record Element(String name, String text, List<Element> children) {
 
     Element element(String name, int depth) throws XMLStreamException, S3Exception {
       if (depth > MAX_DEPTH || ++elements > MAX_ELEMENTS) {
-        throw malformed("it is too deep, or has too many elements");
+        throw malformed("the document is nested too deeply or has too many elements");
       }
       var text = new StringBuilder();
       var children = new ArrayList<Element>();
@@ -79,7 +79,7 @@ record Element(String name, String text, List<Element> children) {
             return new Element(name, text.toString(), children);
           }
           case XMLStreamConstants.COMMENT, XMLStreamConstants.PROCESSING_INSTRUCTION -> {}
-          default -> throw malformed("it has a document type or an entity");
+          default -> throw malformed("DTDs and entities are not allowed");
         }
       }
     }

@@ -7,7 +7,7 @@ import java.time.format.DateTimeParseException;
 import java.util.Locale;
 import java.util.Optional;
 
-/// Times in headers.
+/// Formats and parses dates in HTTP headers.
 public final class HttpDate {
   /// The JDK's RFC 1123 writes a day with one digit, which Go's clients refuse.
   private static final DateTimeFormatter FIXED =
@@ -20,7 +20,7 @@ public final class HttpDate {
     return FIXED.format(time);
   }
 
-  /// Empty if it is none.
+  /// Parses an RFC 1123 date; returns empty if it is invalid.
   public static Optional<Instant> parse(String text) {
     try {
       return Optional.of(DateTimeFormatter.RFC_1123_DATE_TIME.parse(text, Instant::from));

@@ -4,14 +4,14 @@ import io.lumeo.http.PercentCoding;
 import io.lumeo.s3.S3Exception.Code;
 import org.jspecify.annotations.Nullable;
 
-/// How a list writes keys: as they are, or percent-encoded.
+/// The encoding of keys in a list response: none or percent-encoding.
 ///
-/// @param type the value of `encoding-type`; null if there is none
+/// @param type the value of `encoding-type`; null if absent
 record KeyEncoding(@Nullable String type) {
   static KeyEncoding of(Request request) throws S3Exception {
     var type = request.query().get("encoding-type");
     if (type != null && !type.equals("url")) {
-      throw Code.INVALID_ARGUMENT.because("'encoding-type' can only be 'url'");
+      throw Code.INVALID_ARGUMENT.because("'encoding-type' must be 'url'");
     }
     return new KeyEncoding(type);
   }

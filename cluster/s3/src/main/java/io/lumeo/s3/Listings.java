@@ -13,12 +13,13 @@ import java.io.IOException;
 import java.util.Base64;
 import java.util.List;
 
-/// The three lists of a bucket's objects. Each answer is one page of the masters.
+/// Implements ListObjects, ListObjectsV2 and ListObjectVersions. Each response is one page from the
+/// masters.
 final class Listings {
   private final FileStore files;
   private final Buckets buckets;
 
-  /// A page, and its result with what the three have in common.
+  /// A page, and a response with the fields common to all three operations.
   private record Begun(FilePage page, Xml result, String prefix, KeyEncoding encoding) {}
 
   Listings(FileStore files, Buckets buckets) {
@@ -64,7 +65,7 @@ final class Listings {
     return end(call, list, call.request().parameter("fetch-owner").orElse("").equals("true"));
   }
 
-  /// Without versioning each object is its version `null`, and the trash is not shown.
+  /// Without versioning, each object has the version ID `null` and the trash is hidden.
   Response versions(Call call) throws IOException {
     var marker = call.request().parameter("key-marker").orElse("");
     var version = call.request().parameter("version-id-marker").orElse("");
@@ -157,7 +158,7 @@ final class Listings {
     try {
       return new String(Base64.getUrlDecoder().decode(token), UTF_8);
     } catch (IllegalArgumentException _) {
-      throw Code.INVALID_ARGUMENT.because("the continuation token is not one that was given");
+      throw Code.INVALID_ARGUMENT.because("invalid continuation token");
     }
   }
 }

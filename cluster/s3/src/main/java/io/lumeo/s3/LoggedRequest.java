@@ -8,10 +8,10 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/// Gathers what the log says of a request, as far as it gets. Of its query that is only the
-/// operation and the version: a presigned URL in a log would be a key.
+/// Builds the log entry of one S3 request as it is processed. Only the operation and the version
+/// are taken from the query, because a presigned URL is a credential.
 final class LoggedRequest {
-  /// More than any path has.
+  /// Longer than any valid path.
   private static final int MAX_CHARACTERS = 1100;
 
   private static final Set<String> CHANGES_OF_BUCKETS = Set.of("PUT", "DELETE");
@@ -51,9 +51,9 @@ final class LoggedRequest {
     details.put("error", refusal.code().text);
   }
 
-  /// Logs one of the objects that a request deletes, as if it had been asked for alone.
+  /// Logs one object of a multi-object delete as a separate request.
   ///
-  /// @param refusal null if it is deleted
+  /// @param refusal null if the object was deleted
   void deletion(String path, @Nullable String version, @Nullable S3Exception refusal) {
     var own = new LinkedHashMap<>(details);
     if (version != null) {
@@ -66,7 +66,7 @@ final class LoggedRequest {
     log.add(new RequestLog.Entry(Kind.ACCESS, who, "s3", "DELETE", cut(path), status, own));
   }
 
-  /// Logs the request. To be called before the answer is sent, which may fail.
+  /// Logs the request. Call this before sending the response, which may fail.
   void answered(Response answer) {
     details.put("answerBytes", answer.lengthBytes());
     details.put("ms", (System.nanoTime() - beganNanos) / 1_000_000);

@@ -13,10 +13,10 @@ import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/// Maps the headers of an object to the metadata of a file, and back. `x-amz-meta-owner` is the key
-/// `owner`; `Content-Type` and its like are keys in lower case.
+/// Converts between object headers and file metadata. `x-amz-meta-owner` maps to the key `owner`;
+/// standard headers such as `Content-Type` map to lowercase keys.
 final class Metadata {
-  /// The headers of HTTP that are stored.
+  /// The standard HTTP headers that are stored.
   static final Set<String> STANDARD =
       Set.of(
           "cache-control",
@@ -28,14 +28,14 @@ final class Metadata {
 
   private static final String USER = "x-amz-meta-";
 
-  /// Leaves room in a file's metadata for a checksum and the sizes of parts.
+  /// Leaves space in the file metadata for a checksum and the part sizes.
   private static final int MAX_BYTES = 7 << 10;
 
   private static final Pattern PRINTABLE = Pattern.compile("[\t -~]*");
 
   private Metadata() {}
 
-  /// What a request wants stored.
+  /// Extracts the metadata to store from a request.
   static Map<String, String> of(Request request) throws S3Exception {
     var metadata = new HashMap<String, String>();
     int bytes = 0;
@@ -44,21 +44,22 @@ final class Metadata {
       if (STANDARD.contains(name) || name.startsWith(USER)) {
         if (!HeaderSyntax.isHeaderName(name) || !PRINTABLE.matcher(header.getValue()).matches()) {
           throw Code.INVALID_ARGUMENT.because(
-              "metadata must be ASCII; encode the rest by RFC 2047");
+              "metadata must be ASCII; encode other characters as in RFC 2047");
         }
         metadata.put(key(name), header.getValue());
         bytes += name.length() + header.getValue().length();
       }
     }
     if (bytes > MAX_BYTES) {
-      throw Code.METADATA_TOO_LARGE.because("metadata has %d bytes at most".formatted(MAX_BYTES));
+      throw Code.METADATA_TOO_LARGE.because("metadata must not exceed %d bytes".formatted(MAX_BYTES));
     }
     metadata.computeIfPresent("content-encoding", (_, value) -> withoutAwsChunked(value));
     metadata.remove("content-encoding", "");
     return metadata;
   }
 
-  /// The headers of a stored object, without its checksum. Others than S3 may have written it.
+  /// Returns the headers of a stored object, except its checksum. The metadata may come from non-S3
+  /// clients.
   static Map<String, String> headers(Map<String, String> metadata) {
     var headers = new HashMap<>(Map.of("content-type", "binary/octet-stream"));
     metadata.forEach((key, value) -> {
@@ -75,14 +76,14 @@ final class Metadata {
     return headers;
   }
 
-  /// As it can stand in a header: by RFC 2047 unless it is plain ASCII.
+  /// Encodes a header value as in RFC 2047 unless it is printable ASCII.
   static String printable(String value) {
     return PRINTABLE.matcher(value).matches()
         ? value
         : "=?UTF-8?B?" + Base64.getEncoder().encodeToString(value.getBytes(UTF_8)) + "?=";
   }
 
-  /// The prefix stays where the key alone would mean something else.
+  /// Keeps the prefix if the bare key is reserved.
   private static String key(String header) {
     var own = header.startsWith(USER) ? header.substring(USER.length()) : "";
     return own.isEmpty() || isReserved(own) ? header : own;

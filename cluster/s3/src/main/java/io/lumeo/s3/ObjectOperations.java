@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/// Puts, gets and copies objects.
+/// Implements the S3 operations that put, get and copy objects.
 final class ObjectOperations {
   private final FileStore files;
   private final Buckets buckets;
@@ -72,11 +72,11 @@ final class ObjectOperations {
     return new Response(range.isPresent() ? 206 : 200, headers, wanted.lengthBytes(), body);
   }
 
-  /// The bytes of the part that is asked for; none if it is empty and all that there is.
+  /// Returns the range of the requested part; empty if the object is empty.
   private static Optional<ByteRange> part(
       Request request, FileVersion file, Map<String, String> headers) throws S3Exception {
     if (request.header("range").isPresent()) {
-      throw Code.INVALID_REQUEST.because("ask for a range or for a part, not for both");
+      throw Code.INVALID_REQUEST.because("Range and partNumber cannot be used together");
     }
     var sizes = PartSizes.of(file);
     sizes.ifPresent(it -> headers.put("x-amz-mp-parts-count", Integer.toString(it.bytes().size())));
@@ -87,8 +87,8 @@ final class ObjectOperations {
     return Optional.of(range).filter(_ -> file.sizeBytes() > 0);
   }
 
-  /// Fetches the first bytes now, so that a file which cannot be read gets an error in place of a
-  /// broken connection.
+  /// Fetches the first bytes now, so that an unreadable file causes an error response instead of a
+  /// closed connection.
   private static InputStream begun(InputStream file) throws IOException {
     var body = new BufferedInputStream(file);
     try {
@@ -103,7 +103,7 @@ final class ObjectOperations {
     }
   }
 
-  /// Moves no bytes, so it has no limit of size.
+  /// Copies only metadata, so there is no size limit.
   Response copy(Call call) throws IOException {
     var path = call.path(Role.OPERATOR);
     return versions.use(() -> versions.source(call), source -> copy(call, source, path));
@@ -116,7 +116,7 @@ final class ObjectOperations {
           case "COPY" -> null;
           case "REPLACE" -> new HashMap<>(Metadata.of(request));
           default ->
-              throw Code.INVALID_ARGUMENT.because("the metadata directive is COPY or REPLACE");
+              throw Code.INVALID_ARGUMENT.because("the metadata directive must be COPY or REPLACE");
         };
     if (metadata != null) {
       Checksum.Value.in(source.metadata())
@@ -124,7 +124,7 @@ final class ObjectOperations {
       PartSizes.of(source).ifPresent(sizes -> metadata.putAll(sizes.fields()));
     } else if (source.path().equals(path)
         && !request.header(Versions.COPY_SOURCE).orElse("").contains("?")) {
-      throw Code.INVALID_REQUEST.because("a copy of an object to itself must replace its metadata");
+      throw Code.INVALID_REQUEST.because("cannot copy an object to itself without replacing its metadata");
     }
     buckets.requireAndKeep(call.bucket());
     var stored = new HashMap<>(metadata == null ? source.metadata() : metadata);
@@ -144,7 +144,7 @@ final class ObjectOperations {
     return BucketOperations.privateAcl();
   }
 
-  /// No object has any; clients ask before they copy.
+  /// Returns an empty tag set; clients request tags before they copy.
   Response tags(Call call) throws IOException {
     versions.target(call);
     return Response.of(Xml.result("Tagging").add(new Xml("TagSet")));

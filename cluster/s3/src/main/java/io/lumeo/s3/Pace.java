@@ -4,8 +4,8 @@ import io.lumeo.http.Exchange;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
-/// How far the client of a request is behind 1 MiB a second. Only the time counts in which the
-/// gateway waits for the client, not for the cluster; and a fast start buys no pause. Thread-safe.
+/// Detects a client that transfers less than 1 MiB/s. Only time spent waiting for the client
+/// counts, not time spent waiting for the cluster, and a fast start earns no credit. Thread-safe.
 final class Pace implements Exchange.Watcher {
   private static final long BYTES_A_SECOND = 1 << 20;
   private static final long GRACE_NANOS = TimeUnit.SECONDS.toNanos(10);
@@ -19,7 +19,7 @@ final class Pace implements Exchange.Watcher {
     this.nanos = nanos;
   }
 
-  /// Whether it is more than ten seconds behind.
+  /// Whether the client lags more than ten seconds behind the minimum rate.
   synchronized boolean isSlow() {
     return behindNow() > GRACE_NANOS;
   }
@@ -30,7 +30,7 @@ final class Pace implements Exchange.Watcher {
     sinceNanos = nanos.getAsLong();
   }
 
-  /// What is long past is forgiven, so that a client which has become fast can catch up.
+  /// The lag is capped, so that a client that speeds up can recover.
   @Override
   public synchronized void transferEnded(int bytes) {
     long earnedNanos = TimeUnit.SECONDS.toNanos(bytes) / BYTES_A_SECOND;

@@ -9,11 +9,11 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 
-/// The parts of which a client wants an object made.
+/// The parts listed in a CompleteMultipartUpload request.
 record PartList(List<Named> named) {
   private static final long MIN_PART_BYTES = 5 << 20;
 
-  /// A part, as the client knows it.
+  /// A part as specified by the client.
   record Named(int number, String etag, Optional<String> checksum) {}
 
   static PartList of(Element document) throws S3Exception {
@@ -21,13 +21,13 @@ record PartList(List<Named> named) {
     for (var part : document.all("Part")) {
       var digits = part.child("PartNumber").text().strip();
       if (!digits.matches("\\d{1,9}")) {
-        throw Element.malformed("a PartNumber is no number");
+        throw Element.malformed("PartNumber must be a number");
       }
       int number = Integer.parseInt(digits);
       if (!named.isEmpty() && number == named.getLast().number()) {
-        named.removeLast(); // a client that has sent a part again may name both
+        named.removeLast(); // a client that re-uploaded a part may list it twice
       } else if (!named.isEmpty() && number < named.getLast().number()) {
-        throw Code.INVALID_PART_ORDER.because("the numbers of the parts must ascend");
+        throw Code.INVALID_PART_ORDER.because("part numbers must be in ascending order");
       }
       var checksum =
           part.children().stream()
@@ -37,12 +37,12 @@ record PartList(List<Named> named) {
       named.add(new Named(number, Conditions.unquoted(part.child("ETag").text()), checksum));
     }
     if (named.isEmpty()) {
-      throw Element.malformed("it names no part");
+      throw Element.malformed("at least one part is required");
     }
     return new PartList(named);
   }
 
-  /// Finds each among those that are stored.
+  /// Matches each listed part with a stored part.
   List<Upload.Part> choose(List<Upload.Part> stored) throws S3Exception {
     var byNumber = new HashMap<Integer, Upload.Part>();
     stored.forEach(part -> byNumber.put(part.number(), part));
@@ -53,17 +53,17 @@ record PartList(List<Named> named) {
           || !part.etag().equals(wanted.etag())
           || !part.checksum().equals(wanted.checksum().orElse(part.checksum()))) {
         throw Code.INVALID_PART.because(
-            "part %d is missing, or has another ETag or checksum".formatted(wanted.number()));
+            "part %d is missing or has a different ETag or checksum".formatted(wanted.number()));
       }
       if (!chosen.isEmpty() && chosen.getLast().sizeBytes() < MIN_PART_BYTES) {
-        throw Code.ENTITY_TOO_SMALL.because("each part but the last has at least 5 MiB");
+        throw Code.ENTITY_TOO_SMALL.because("each part except the last must be at least 5 MiB");
       }
       chosen.add(part);
     }
     return chosen;
   }
 
-  /// The ETag that the object has; empty if these cannot be parts.
+  /// Computes the multipart ETag; empty if a part's ETag is malformed.
   Optional<String> etag() {
     var md5 = Checksum.MD5.begin();
     for (var part : named) {

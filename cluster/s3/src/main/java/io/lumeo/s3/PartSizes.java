@@ -10,15 +10,16 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.StringJoiner;
 
-/// The sizes of the parts that an object was made of, for those who read it by `partNumber`. Its
-/// metadata has them as runs: `3*5242880,1*1024`.
+/// The part sizes of a multipart object, for reads by `partNumber`. They are stored run-length
+/// encoded in its metadata: `3*5242880,1*1024`.
 record PartSizes(List<Long> bytes) {
   static final String KEY = "x-amz-mp-parts";
 
-  /// What is left of a file's metadata beside a client's and a checksum.
+  /// The metadata space that remains after user metadata and a checksum.
   private static final int MAX_CHARACTERS = 600;
 
-  /// None if the object is one piece. Others than S3 may have written the metadata.
+  /// Returns empty for a single-part object. Validates the metadata, which non-S3 clients can
+  /// write.
   static Optional<PartSizes> of(FileVersion file) {
     var bytes = new ArrayList<Long>();
     for (var run : file.metadata().getOrDefault(KEY, "").split(",", -1)) {
@@ -31,7 +32,7 @@ record PartSizes(List<Long> bytes) {
     return Optional.of(new PartSizes(bytes)).filter(it -> it.sum(bytes.size()) == file.sizeBytes());
   }
 
-  /// What to add to the metadata; nothing if the sizes are too many and too different.
+  /// Returns the metadata to add; empty if the encoding would be too long.
   Map<String, String> fields() {
     var text = new StringJoiner(",");
     int first = 0;
@@ -47,7 +48,7 @@ record PartSizes(List<Long> bytes) {
   /// @param number from 1
   ByteRange range(int number) throws S3Exception {
     if (number < 1 || number > bytes.size()) {
-      throw Code.INVALID_PART.because("the object has the parts 1 to " + bytes.size());
+      throw Code.INVALID_PART.because("the part number must be between 1 and " + bytes.size());
     }
     return new ByteRange(sum(number - 1), bytes.get(number - 1));
   }

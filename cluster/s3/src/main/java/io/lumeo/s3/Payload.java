@@ -16,11 +16,11 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// The decoded body of a request. It ends only if it is all that the request says of it: length,
-/// signatures, `Content-MD5` and checksum. Otherwise it throws, so whoever stores it stores
-/// nothing.
+/// Decodes and verifies a request body. The stream reaches its end only if the length, signatures,
+/// `Content-MD5` and checksum all match. Otherwise it throws, so that nothing is stored. Not
+/// thread-safe.
 public final class Payload extends BulkInput {
-  /// Of an object that is put at once, and of a part.
+  /// The maximum size of a single PUT or of a part.
   static final long MAX_BYTES = 5L << 30;
 
   private static final String TRAILER = "x-amz-trailer";
@@ -39,6 +39,9 @@ public final class Payload extends BulkInput {
   private long countBytes;
   private boolean proved;
 
+  /// Wraps the body of a request.
+  ///
+  /// @throws S3Exception if a length or digest header is invalid, or the length exceeds 5 GiB
   public Payload(Request request, SignatureChain chain) throws S3Exception {
     this.request = request;
     var mode = request.header(Signature.CONTENT_SHA256).orElse(Signature.UNSIGNED_PAYLOAD);
@@ -60,19 +63,19 @@ public final class Payload extends BulkInput {
     return Math.max(0, lengthBytes);
   }
 
-  /// Refuses a request that does not say where its body ends: it would store nothing, in place of
-  /// what its sender meant.
+  /// Rejects a request with neither a length nor a transfer encoding, which would silently store an
+  /// empty object.
   void requireFramed() throws S3Exception {
     if (request.header("content-length").or(() -> request.header("transfer-encoding")).isEmpty()) {
       throw Code.MISSING_CONTENT_LENGTH.because("the request has no Content-Length");
     }
   }
 
-  /// Has the checksum proved that the request gives, in a header or a trailer. Call it before the
-  /// first read.
+  /// Enables verification of the checksum in a header or trailer. Call this before the first read.
   ///
-  /// @param wanted is computed even if the request gives none; null for no such
-  /// @param then is told the checksum, if there is one, just before the stream ends
+  /// @param wanted an algorithm to compute even if the request has no checksum; null for none
+  /// @param then receives the checksum, if any, just before the stream ends
+  /// @throws S3Exception if the request names an unknown or conflicting algorithm
   public Payload checksummed(@Nullable Checksum wanted, Consumer<Checksum.Value> then)
       throws S3Exception {
     algorithm = wanted;
@@ -112,12 +115,12 @@ public final class Payload extends BulkInput {
   private void prove() throws S3Exception {
     if (lengthBytes >= 0 && countBytes != lengthBytes) {
       throw Code.INCOMPLETE_BODY.because(
-          "the body has %d bytes, not %d as was said".formatted(countBytes, lengthBytes));
+          "the body has %d bytes, expected %d".formatted(countBytes, lengthBytes));
     }
     var sums = new EnumMap<Checksum, byte[]>(Checksum.class);
     digests.forEach((kind, digest) -> sums.put(kind, digest.digest()));
     if (signedSha256 != null && !MessageDigest.isEqual(signedSha256, sums.get(Checksum.SHA256))) {
-      throw Code.CONTENT_SHA256_MISMATCH.because("the body is not the one that was signed");
+      throw Code.CONTENT_SHA256_MISMATCH.because("the body does not match its signed SHA-256 hash");
     }
     if (md5 != null && !MessageDigest.isEqual(md5, sums.get(Checksum.MD5))) {
       throw Code.BAD_DIGEST.because("the body does not match its Content-MD5");
@@ -129,7 +132,7 @@ public final class Payload extends BulkInput {
     }
   }
 
-  /// A trailer that was announced and does not come is a mismatch.
+  /// A declared trailer that is missing counts as a mismatch.
   private void prove(Checksum.Value value) throws S3Exception {
     var name = value.algorithm().header();
     var trailers =
@@ -147,7 +150,7 @@ public final class Payload extends BulkInput {
   private void choose(Checksum given) throws S3Exception {
     if (algorithm != null && algorithm != given) {
       throw Code.INVALID_REQUEST.because(
-          "give one checksum: this has %s where %s is expected".formatted(given, algorithm));
+          "conflicting checksum algorithms: got %s, expected %s".formatted(given, algorithm));
     }
     algorithm = given;
   }
@@ -165,7 +168,7 @@ public final class Payload extends BulkInput {
           new ChunkedBody(body, chain);
       default ->
           throw Code.INVALID_ARGUMENT.because(
-              Signature.CONTENT_SHA256 + " is neither a hash nor a known kind of payload");
+              Signature.CONTENT_SHA256 + " must be a SHA-256 hash or a supported payload type");
     };
   }
 
@@ -175,7 +178,7 @@ public final class Payload extends BulkInput {
       return -1;
     }
     if (!text.matches("\\d{1,18}")) {
-      throw Code.INVALID_ARGUMENT.because(header + " is not a number of bytes");
+      throw Code.INVALID_ARGUMENT.because(header + " must be a number of bytes");
     }
     requireFits(Long.parseLong(text));
     return Long.parseLong(text);
@@ -183,14 +186,14 @@ public final class Payload extends BulkInput {
 
   static void requireFits(long bytes) throws S3Exception {
     if (bytes > MAX_BYTES) {
-      throw Code.ENTITY_TOO_LARGE.because("a body has 5 GiB at most; upload more in parts");
+      throw Code.ENTITY_TOO_LARGE.because("the body must not exceed 5 GiB; use a multipart upload");
     }
   }
 
   private static byte @Nullable [] md5(Request request) throws S3Exception {
     var text = request.header("content-md5").orElse(null);
     if (text != null && !text.matches("[A-Za-z0-9+/]{22}==")) {
-      throw Code.INVALID_DIGEST.because("Content-MD5 is not 16 bytes in Base64");
+      throw Code.INVALID_DIGEST.because("Content-MD5 must be 16 bytes in Base64");
     }
     return text == null ? null : Base64.getDecoder().decode(text);
   }

@@ -10,12 +10,12 @@ import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/// An HTTP request, not yet believed.
+/// An S3 HTTP request before authentication.
 ///
-/// @param path decoded, and not normalized: `..` and `//` are part of a key
+/// @param path decoded but not normalized: `..` and `//` are part of a key
 /// @param query decoded
-/// @param headers by their names in lower case; the values of one name are joined by commas
-/// @param body as it was sent; a client that waits for `100 Continue` gets it at the first read
+/// @param headers by lowercase name; repeated values are joined by commas
+/// @param body the raw body; the first read sends `100 Continue` if the client expects it
 public record Request(
     String method,
     String path,
@@ -23,12 +23,14 @@ public record Request(
     Map<String, String> headers,
     InputStream body) {
 
-  /// From path and query as they were sent.
+  /// Creates a request from the raw path and query.
+  ///
+  /// @throws IOException if the path is not absolute or the percent-encoding is invalid
   public static Request of(
       String method, String path, String query, Map<String, String> headers, InputStream body)
       throws IOException {
     if (!path.startsWith("/")) {
-      throw Code.INVALID_URI.because("the path does not begin with a slash");
+      throw Code.INVALID_URI.because("the path must begin with a slash");
     }
     return new Request(
         method, PercentCoding.decode(path), PercentCoding.parameters(query), headers, body);
@@ -42,11 +44,11 @@ public record Request(
     return Optional.ofNullable(query.get(name));
   }
 
-  /// A parameter that is a count.
+  /// Parses a non-negative integer parameter.
   int count(String name, int otherwise) throws S3Exception {
     var text = query.get(name);
     if (text != null && !text.matches("\\d{1,18}")) {
-      throw Code.INVALID_ARGUMENT.because("'%s' must be a whole number".formatted(name));
+      throw Code.INVALID_ARGUMENT.because("'%s' must be a non-negative integer".formatted(name));
     }
     return text == null ? otherwise : (int) Math.min(Long.parseLong(text), Integer.MAX_VALUE);
   }
@@ -67,7 +69,7 @@ public record Request(
     return new Request(method, "/" + bucket + path, query, headers, body);
   }
 
-  /// With the `x-amz-` parameters as headers, which is how a presigned URL carries them.
+  /// Moves the `x-amz-` query parameters of a presigned URL to the headers.
   Request hoisted() {
     var all = new HashMap<>(headers);
     var rest = new HashMap<String, String>();

@@ -5,11 +5,11 @@ import java.io.InputStream;
 import java.util.HashMap;
 import java.util.Map;
 
-/// An HTTP response.
+/// An S3 HTTP response.
 ///
-/// @param headers by their names in lower case
-/// @param lengthBytes of the body, also where `HEAD` leaves that out
-/// @param body is closed by whoever sends it
+/// @param headers by lowercase name
+/// @param lengthBytes the body length, even if `HEAD` omits the body
+/// @param body closed by the sender
 record Response(int status, Map<String, String> headers, long lengthBytes, InputStream body) {
   static Response empty(int status) {
     return new Response(status, Map.of(), 0, InputStream.nullInputStream());

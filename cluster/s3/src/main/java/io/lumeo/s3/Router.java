@@ -10,11 +10,11 @@ import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/// Finds the operation that a call means. What is not supported is refused, never ignored: a `PUT`
-/// of a retention must not replace the object, and a client that asks for encryption must not
-/// believe that it has it.
+/// Dispatches requests to S3 operations. Unsupported features are rejected, never ignored: a `PUT`
+/// of a retention setting must not overwrite the object, and a request for encryption must not
+/// appear to succeed.
 final class Router {
-  /// The parameters that do not choose an operation.
+  /// Query parameters that do not select an operation.
   private static final Pattern ARGUMENT =
       Pattern.compile(
           "prefix|delimiter|encoding-type|list-type|continuation-token|start-after|fetch-owner"
@@ -27,11 +27,11 @@ final class Router {
               + "|website-redirect-location|write-offset-bytes|rename-source|if-match-.*"
               + "|checksum-xxhash.*|(source-)?expected-bucket-owner)");
 
-  /// The exceptions to those, when an object is deleted.
+  /// Headers that are supported only when deleting an object.
   private static final Set<String> CONDITIONS_OF_DELETING =
       Set.of("x-amz-if-match-size", "x-amz-if-match-last-modified-time");
 
-  /// Headers that are accepted with the values that ask for what is so anyway.
+  /// Headers that are accepted only with values that match the default behavior.
   private static final Map<String, Set<String>> ONLY =
       Map.of(
           "x-amz-acl", Set.of("private", "bucket-owner-full-control"),
@@ -106,7 +106,7 @@ final class Router {
     };
   }
 
-  /// The method, and the parameters that choose an operation, as `PUT ?versioning`.
+  /// Returns the method and the parameters that select an operation, such as `PUT ?versioning`.
   static String operation(Request request) {
     return request.query().keySet().stream()
         .filter(name -> !ARGUMENT.matcher(name).matches())
@@ -123,7 +123,7 @@ final class Router {
           && (values == null
               ? UNSUPPORTED_HEADER.matcher(header.getKey()).matches()
               : !values.contains(header.getValue()))) {
-        throw unsupported("what the header %s asks for".formatted(header.getKey()));
+        throw unsupported("the feature requested by header %s".formatted(header.getKey()));
       }
     }
   }

@@ -8,12 +8,12 @@ import io.lumeo.problem.ProblemCode;
 import java.io.IOException;
 import java.util.Map;
 
-/// A refusal, as S3 tells it. It is an [IOException] so that a body can fail with it while it is
-/// being stored.
+/// An S3 error response. It extends [IOException] so that a request body can throw it while being
+/// stored.
 public final class S3Exception extends IOException {
   private static final long serialVersionUID = 1;
 
-  /// The error codes of S3 that are used here.
+  /// The S3 error codes that the gateway returns.
   public enum Code {
     ACCESS_DENIED(403, "AccessDenied"),
     AUTHORIZATION_HEADER_MALFORMED(400, "AuthorizationHeaderMalformed"),
@@ -68,14 +68,14 @@ public final class S3Exception extends IOException {
   private final Code code;
   private final transient Map<String, String> headers;
 
-  /// @param headers that the response has besides the usual
+  /// @param headers additional response headers
   S3Exception(Code code, String message, Map<String, String> headers) {
     super(message);
     this.code = code;
     this.headers = headers;
   }
 
-  /// A failure in the terms of S3. What only an operator can use is left to the log.
+  /// Converts an exception to an S3 error. Internal details are left to the log.
   public static S3Exception of(Exception failure) {
     return switch (failure) {
       case S3Exception refusal -> refusal;
@@ -99,20 +99,20 @@ public final class S3Exception extends IOException {
 
   private static S3Exception of(ClusterException failure) {
     return switch (failure.code()) {
-      case NOT_FOUND -> Code.NO_SUCH_KEY.because("there is no such object");
+      case NOT_FOUND -> Code.NO_SUCH_KEY.because("the object does not exist");
       case STALE, ALREADY_EXISTS ->
-          Code.PRECONDITION_FAILED.because("the object is not as the request demands");
+          Code.PRECONDITION_FAILED.because("the object does not match the request's preconditions");
       case INVALID, REFUSED -> Code.INVALID_REQUEST.because(String.valueOf(failure.getMessage()));
       case NO_SPACE -> Code.INSUFFICIENT_STORAGE.because("the cluster is full");
       case BUSY -> Code.SLOW_DOWN.because("the cluster is busy; try again");
       case UNREACHABLE, NOT_LEADER, LEASE_LOST, NO_SESSION, OUT_OF_ORDER ->
-          Code.SERVICE_UNAVAILABLE.because("the cluster does not answer; try again");
+          Code.SERVICE_UNAVAILABLE.because("the cluster is unavailable; try again");
       case DENIED, DAMAGED, FAILED -> internal();
     };
   }
 
   private static S3Exception internal() {
-    return Code.INTERNAL_ERROR.because("the request has failed; the gateway's log says why");
+    return Code.INTERNAL_ERROR.because("internal error; see the gateway log");
   }
 
   public Code code() {

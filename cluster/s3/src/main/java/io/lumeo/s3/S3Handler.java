@@ -16,7 +16,7 @@ import java.time.Duration;
 import java.time.InstantSource;
 import org.jspecify.annotations.Nullable;
 
-/// Verifies the signature of a request, routes it, and reports failures as S3 does.
+/// Authenticates and routes S3 requests, and converts failures to S3 error responses.
 final class S3Handler implements HttpServer.Handler {
   private static final System.Logger LOG = System.getLogger(S3Handler.class.getName());
 
@@ -66,7 +66,7 @@ final class S3Handler implements HttpServer.Handler {
     try {
       response.body().close();
     } catch (IOException e) {
-      LOG.log(Level.WARNING, "cannot close the body of a response", e);
+      LOG.log(Level.WARNING, "cannot close the response body", e);
     }
   }
 
@@ -105,7 +105,7 @@ final class S3Handler implements HttpServer.Handler {
         keys.valid(signature.keyId())
             .orElseThrow(() ->
                 Code.INVALID_ACCESS_KEY_ID.because(
-                    "the access key is unknown, revoked or expired, or suspended since a restore"));
+                    "the access key is unknown, revoked, expired, or suspended after a restore"));
     var chain = signature.verify(issued.secret());
     logged.signedBy(issued.key());
     exchange.authenticated("key " + signature.keyId());

@@ -13,26 +13,25 @@ import java.time.InstantSource;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/// Serves the files of a cluster as the objects of S3, with buckets in the path or the host name.
-/// It keeps nothing, so any number of them can stand behind one name.
+/// An S3 server for the cluster's files, with path-style and virtual-hosted addressing. It is
+/// stateless, so several instances can serve one endpoint.
 ///
-/// A request goes from the [S3Handler], which has its [io.lumeo.s3.auth.Signature] proved, to the
-/// [Router]. An operation gets a path only from [Call], which knows what the key may do, and a body
-/// only as a [Payload].
+/// [S3Handler] verifies a request's [io.lumeo.s3.auth.Signature] and passes it to the [Router].
+/// Operations obtain paths only from [Call], which authorizes them, and bodies only as a [Payload].
 public final class S3Server implements AutoCloseable {
   private final HttpServer server =
       new HttpServer(HttpServer.Profile.FILES, HttpLimits.DEFAULT, Set.of());
 
   private S3Server() {}
 
-  /// Starts one.
+  /// Starts a server.
   ///
   /// @param domain in lower case: requests to `BUCKET.domain` address that bucket; null for path
-  ///   style only
+  ///     style only
   /// @param certificates null for plain HTTP
-  /// @param files is not closed with the server
-  /// @param log is told of each request
-  /// @throws StorageException.Busy if it cannot listen there
+  /// @param files not closed with the server
+  /// @param log records each request
+  /// @throws StorageException.Busy if the address cannot be bound
   public static S3Server start(
       InetSocketAddress address,
       @Nullable String domain,
@@ -47,13 +46,13 @@ public final class S3Server implements AutoCloseable {
     } catch (SocketException _) {
       s3.close();
       throw new StorageException.Busy(
-          "S3 cannot listen on %s:%d; stop what listens there, or choose another 's3_address'"
+          "S3 cannot listen on %s:%d; free the port or change 's3_address'"
               .formatted(address.getHostString(), address.getPort()));
     }
     return s3;
   }
 
-  /// Takes no new requests, gives those under way a few seconds, and stops.
+  /// Stops accepting requests and waits a few seconds for those in progress.
   @Override
   public void close() {
     server.close();

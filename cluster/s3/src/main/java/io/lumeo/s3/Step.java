@@ -2,7 +2,7 @@ package io.lumeo.s3;
 
 import java.io.IOException;
 
-/// Work that asks the cluster.
+/// An operation that calls the cluster.
 interface Step<T> {
   T run() throws IOException;
 }

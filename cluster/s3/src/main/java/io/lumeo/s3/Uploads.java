@@ -16,7 +16,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
 
-/// Multipart uploads. The masters keep them, so any gateway can take any part.
+/// Implements the S3 multipart upload operations. The masters store the upload state, so any
+/// gateway can accept any part.
 final class Uploads {
   private static final int MAX_LISTED = 1000;
 
@@ -74,7 +75,7 @@ final class Uploads {
             : new ByteRange(0, source.sizeBytes());
     Payload.requireFits(range.lengthBytes());
     var algorithm = UploadChecksum.of(upload.metadata()).map(UploadChecksum::algorithm);
-    var digest = algorithm.orElse(Checksum.CRC32C).begin(); // else the cheapest, and unused
+    var digest = algorithm.orElse(Checksum.CRC32C).begin(); // the fallback is cheap and unused
     Upload.Part part;
     try (var bytes =
         new DigestInputStream(files.read(source, range.offset(), range.lengthBytes()), digest)) {
@@ -129,7 +130,7 @@ final class Uploads {
     return Response.of(result);
   }
 
-  /// A full page counts as truncated. A delimiter groups what one page has.
+  /// A full page is reported as truncated. The delimiter groups keys only within a page.
   Response list(Call call) throws IOException {
     var request = call.request();
     var prefix = request.parameter("prefix").orElse("");
@@ -177,13 +178,14 @@ final class Uploads {
     var size = Long.toString(parts.stream().mapToLong(Upload.Part::sizeBytes).sum());
     if (!call.request().header("x-amz-mp-object-size").orElse(size).equals(size)) {
       throw Code.INVALID_REQUEST.because(
-          "the parts have %s bytes, not as was said".formatted(size));
+          "the total part size of %s bytes does not match x-amz-mp-object-size".formatted(size));
     }
     var sum = UploadChecksum.of(upload.metadata()).map(checksum -> checksum.join(parts));
     var claimed = Checksum.Value.in(call.request().headers());
     if (claimed.isPresent() && sum.filter(claimed.get()::isSameAs).isEmpty()) {
       throw Code.BAD_DIGEST.because(
-          "the parts do not match the checksum, or its algorithm was not named when the upload began");
+          "the parts do not match the checksum, or its algorithm was not specified when"
+              + " the upload was created");
     }
     var more =
         new HashMap<>(new PartSizes(parts.stream().map(Upload.Part::sizeBytes).toList()).fields());
@@ -193,7 +195,7 @@ final class Uploads {
     return files.completeUpload(upload.id(), parts, more, precondition);
   }
 
-  /// A client that has lost the answer asks again.
+  /// Handles a retry by a client that lost the response.
   private FileVersion completed(Call call, PartList list) throws IOException {
     return files
         .head(call.path(Role.OPERATOR))
@@ -205,7 +207,7 @@ final class Uploads {
     return find(call, role).orElseThrow(Uploads::missing);
   }
 
-  /// Ids count through the whole cluster, so an upload of another path must not be found.
+  /// Upload IDs are cluster-wide, so the path must match too.
   private Optional<Upload> find(Call call, Role role) throws IOException {
     var path = call.path(role);
     var id = id(call.request().parameter("uploadId").orElse(""));
@@ -221,7 +223,7 @@ final class Uploads {
   private static int number(Call call) throws S3Exception {
     int number = call.request().count("partNumber", 0);
     if (number < 1 || number > Upload.MAX_PARTS) {
-      throw Code.INVALID_ARGUMENT.because("parts are numbered from 1 to " + Upload.MAX_PARTS);
+      throw Code.INVALID_ARGUMENT.because("the part number must be between 1 and " + Upload.MAX_PARTS);
     }
     return number;
   }
@@ -236,7 +238,7 @@ final class Uploads {
   }
 
   private static S3Exception missing() {
-    return Code.NO_SUCH_UPLOAD.because("there is no such upload; it may be complete or aborted");
+    return Code.NO_SUCH_UPLOAD.because("the upload does not exist; it may have been completed or aborted");
   }
 
   private static Xml result(String root, Call call) {

@@ -7,18 +7,19 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/// When versioning was enabled and suspended in a bucket. S3 calls a version `null` that was made
-/// while it was not enabled. Ids only rise, so the id of a version tells when it was made.
+/// The history of a bucket's versioning state. In S3, a version created while versioning is not
+/// enabled has the ID `null`. IDs increase monotonically, so a version's ID identifies the state at
+/// its creation.
 ///
-/// Not every writer knows of a suspension: commands and mounts promise a number for each version.
-/// So one that is made meanwhile is `null` only if its writer has marked it.
+/// The CLI and mounts are unaware of suspension and always return numeric IDs. A version created
+/// during a suspension is therefore `null` only if its writer marked it.
 ///
-/// @param switches the ids after which it was enabled, suspended, enabled and so on; none while the
-///   directory's rule keeps no versions
+/// @param switches the IDs after which versioning was enabled, suspended, enabled and so on; empty
+///     while the directory rule keeps no versions
 record Versioning(List<Long> switches) {
   static final Versioning OFF = new Versioning(List.of());
 
-  /// Of a directory whose rule was not set through S3.
+  /// The state of a directory whose rule was not set through S3.
   static final Versioning ALWAYS = new Versioning(List.of(0L));
 
   private static final String MARK = "x-amz-null";
@@ -49,8 +50,8 @@ record Versioning(List<Long> switches) {
     return new Versioning(Stream.concat(switches.stream(), more).toList());
   }
 
-  /// What a version that is written now needs in its metadata. A copy takes that along, so it holds
-  /// only for this path and this suspension.
+  /// Returns the metadata that marks a new version as `null`. Copies inherit metadata, so the
+  /// marker is valid only for this path and this suspension.
   Map<String, String> mark(String path) {
     return isSuspended()
         ? Map.of(MARK, Integer.toHexString((switches.getLast() + " " + path).hashCode()))
@@ -65,7 +66,7 @@ record Versioning(List<Long> switches) {
             || file.metadata().entrySet().containsAll(then.mark(file.path()).entrySet()));
   }
 
-  /// As clients know it.
+  /// Returns the version ID that S3 clients see.
   String idOf(FileVersion file) {
     return isNull(file) ? Versions.NULL : Long.toString(file.id());
   }

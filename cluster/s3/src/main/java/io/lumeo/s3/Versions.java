@@ -14,8 +14,8 @@ import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/// Finds the version of an object that a request means. Its id is the number that the masters gave
-/// it, or `null` if [Versioning] was not enabled then.
+/// Resolves the object version that a request refers to. A version ID is the number assigned by the
+/// masters, or `null` if versioning was not enabled at the time (see [Versioning]).
 final class Versions {
   static final String NULL = "null";
   static final String HEADER = "x-amz-version-id";
@@ -37,7 +37,7 @@ final class Versions {
 
   static long id(String text) throws S3Exception {
     if (!text.matches("[1-9]\\d{0,17}")) {
-      throw Code.INVALID_ARGUMENT.because("the version id is not one that was given");
+      throw Code.INVALID_ARGUMENT.because("invalid version ID");
     }
     return Long.parseLong(text);
   }
@@ -52,7 +52,7 @@ final class Versions {
     var sides = call.request().header(COPY_SOURCE).orElse("").split("\\?", 2);
     var names = PercentCoding.decode(sides[0]).replaceFirst("^/", "").split("/", 2);
     if (names.length < 2 || names[1].isEmpty() || !Buckets.isName(names[0])) {
-      throw Code.INVALID_ARGUMENT.because("write the source of a copy as BUCKET/KEY");
+      throw Code.INVALID_ARGUMENT.because("invalid copy source: expected BUCKET/KEY");
     }
     var version = sides.length == 2 ? PercentCoding.parameters(sides[1]).get("versionId") : null;
     var file = existing(names[0], call.path(Role.VIEWER, names[0], names[1]), version);
@@ -64,8 +64,8 @@ final class Versions {
     return file;
   }
 
-  /// Uses an object, and looks for it again if it is replaced between the two: a read that races
-  /// with a write gets one of the objects, and never none.
+  /// Resolves an object and runs the handler, retrying if the object is replaced in between. A read
+  /// that races with a write thus sees either the old or the new object.
   Response use(Step<FileVersion> find, Use use) throws IOException {
     for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
       var file = find.run();
@@ -77,12 +77,12 @@ final class Versions {
         }
       }
     }
-    throw Code.SLOW_DOWN.because("the object is replaced faster than it can be read; try again");
+    throw Code.SLOW_DOWN.because("the object is being overwritten faster than it can be read; try again");
   }
 
-  /// The versions and delete markers that have this id, the newest first. Numbers count through the
-  /// whole cluster, so one of another path must not be found. Several are `null` if the trash had
-  /// some, or a write ended before it had removed the last.
+  /// Returns the versions and delete markers with this ID, newest first. IDs are cluster-wide, so
+  /// the path must match too. Several can be `null` if some were in the trash, or if a write was
+  /// interrupted before it removed the previous one.
   List<FileVersion> named(Versioning versioning, String path, String version) throws IOException {
     if (!version.equals(NULL)) {
       return files.version(id(version)).filter(it -> it.path().equals(path)).stream().toList();
@@ -99,19 +99,19 @@ final class Versions {
     return found;
   }
 
-  /// Begins a write, and gives what the new version needs in its metadata.
+  /// Returns the metadata that a new version needs.
   Map<String, String> mark(String bucket, String path) throws IOException {
     return buckets.switches(bucket).mark(path);
   }
 
-  /// Ends a write, and gives the header that names the new version.
+  /// Completes a write and returns the version ID header.
   Map<String, String> written(FileVersion file) throws IOException {
     var versioning = versioningOf(file);
     replaceNull(versioning, file);
     return header(HEADER, versioning, file);
   }
 
-  /// While versioning is suspended, a new version or delete marker takes the place of `null`.
+  /// While versioning is suspended, a new version or delete marker replaces the `null` version.
   void replaceNull(Versioning versioning, FileVersion file) throws IOException {
     if (versioning.isSuspended() && versioning.isNull(file)) {
       for (var old : named(versioning, file.path(), NULL)) {
@@ -122,7 +122,7 @@ final class Versions {
     }
   }
 
-  /// The header that names a file's version, if that has a number.
+  /// Returns the version ID header, unless the ID is `null`.
   Map<String, String> header(String name, FileVersion file) throws IOException {
     return header(name, versioningOf(file), file);
   }
@@ -152,8 +152,8 @@ final class Versions {
     }
     throw version == null
         ? new S3Exception(
-            Code.NO_SUCH_KEY, "there is no such object", Map.of(MARKER_HEADER, "false"))
-        : Code.NO_SUCH_VERSION.because("the object has no such version");
+            Code.NO_SUCH_KEY, "the object does not exist", Map.of(MARKER_HEADER, "false"))
+        : Code.NO_SUCH_VERSION.because("the object version does not exist");
   }
 
   private Optional<FileVersion> find(Versioning versioning, String path, String version)

@@ -8,7 +8,7 @@ import java.time.format.DateTimeFormatter;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/// An element of a response, while it is written.
+/// Builds an element of an XML response.
 final class Xml {
   private static final String NAMESPACE = "http://s3.amazonaws.com/doc/2006-03-01/";
   private static final DateTimeFormatter TIME =
@@ -34,7 +34,7 @@ final class Xml {
     return this;
   }
 
-  /// Adds a child with a text, unless that is null. A time has whole seconds, as in headers.
+  /// Adds a text child unless the value is null. Times are truncated to seconds, as in headers.
   Xml add(String child, @Nullable Object value) {
     if (value != null) {
       content.append('<').append(child).append('>');
@@ -58,7 +58,7 @@ final class Xml {
     return "<" + name + attributes + ">" + content + "</" + name + ">";
   }
 
-  /// XML 1.0 has no place for most control characters: clients that expect them in keys ask for
+  /// XML 1.0 cannot represent most control characters; clients that expect them in keys use
   /// `encoding-type=url`.
   private void escape(String text) {
     for (int at = 0; at < text.length(); at++) {

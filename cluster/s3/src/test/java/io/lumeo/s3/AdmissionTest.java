@@ -15,7 +15,8 @@ import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/// Four places, three for a key, and no patience: a request is admitted or refused at once.
+/// Uses four slots, three per key, and a zero timeout, so requests are admitted or rejected
+/// immediately.
 class AdmissionTest {
   private final List<Client> disconnected = new ArrayList<>();
   private long nanos;

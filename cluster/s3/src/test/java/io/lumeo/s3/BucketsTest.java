@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 
 class BucketsTest {
 
-  /// Or nothing could be deleted there, just when that is what helps.
+  /// Otherwise nothing could be deleted to free memory.
   @Test
   void aDirectoryCanBeChangedThoughTheMastersHaveNoMemoryToKeepItsBucket() {
     assertThatCode(() -> refusing(Code.NO_SPACE).requireAndKeep("directory"))

@@ -17,8 +17,8 @@ import java.util.Map;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/// The JSON of this API: what [Records] makes, with the names of components in `snake_case`. The
-/// keys of maps are data, and stay as they are.
+/// Serializes node API responses with [Records], converting component names to `snake_case`. Map
+/// keys are data and are not converted.
 public final class ApiJson {
   private static final Pattern HUMP = Pattern.compile("(?<=[a-z0-9])(?=[A-Z])");
 

@@ -28,11 +28,11 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.Semaphore;
 
-/// The REST API of one node, on the connections that its port hands over. It adds the routes that
-/// every node has: slow requests, profiles and the OpenAPI description.
+/// Serves a node's REST API on the HTTP connections accepted by its cluster port. It adds the
+/// routes common to all nodes: slow requests, profiles and the OpenAPI description.
 ///
-/// Every route needs an administrator unless it is [open][Route#open]. An open route must change
-/// nothing, and name no volume or file. Thread-safe.
+/// Every route requires an administrator unless it is [public][Route#open]. A public route must be
+/// read-only and must not reveal volume or file names. Thread-safe.
 public final class ApiServer implements HttpConnection.Server, AutoCloseable {
   /// Concurrent requests of unauthenticated clients. Each holds a thread and gives the event loop
   /// work, also after its connection has ended.
@@ -48,13 +48,13 @@ public final class ApiServer implements HttpConnection.Server, AutoCloseable {
   private final List<String> trustedAddresses;
   private final RequestLog log;
 
-  /// The slow requests, the newest first. Those of the cluster's protocol have the method `RPC`.
+  /// The slow requests, newest first. Cluster protocol requests have the method `RPC`.
   record SlowListing(long thresholdMs, List<SlowRequests.SlowRequest> slowRequests) {}
 
-  /// Creates one.
+  /// Creates a server.
   ///
-  /// @param trustedAddresses IP addresses whose requests count as an administrator's
-  /// @param log receives changes, and all requests for files
+  /// @param trustedAddresses IP addresses that are granted administrator access
+  /// @param log records changes and all file requests
   public ApiServer(Peer node, List<Route> routes, List<String> trustedAddresses, RequestLog log) {
     this(node, routes, trustedAddresses, log, HttpLimits.DEFAULT);
   }
@@ -78,14 +78,14 @@ public final class ApiServer implements HttpConnection.Server, AutoCloseable {
         ApiJson.route(
             "GET",
             "/api/v1/stats/slow-requests",
-            "The last requests that took this node long, the newest first.",
+            "List recent slow requests on this node, newest first.",
             SlowListing.class,
             _ -> new SlowListing(SLOW.toMillis(), slow.list())));
     all.add(
         Route.of(
                 "GET",
                 "/api/v1/openapi.json",
-                "This description.",
+                "Get this OpenAPI description.",
                 _ -> Answer.ok(OpenApi.describe(all, info)))
             .giving(Shape.other("application/json"))
             .open());
@@ -98,7 +98,7 @@ public final class ApiServer implements HttpConnection.Server, AutoCloseable {
     this.log = log;
   }
 
-  /// `service`, whose slow requests are listed with those of HTTP.
+  /// Wraps `service` so that its slow requests are listed with the HTTP ones.
   public Service timed(Service service) {
     return (from, request) -> {
       long began = System.nanoTime();
@@ -173,7 +173,7 @@ public final class ApiServer implements HttpConnection.Server, AutoCloseable {
   private Answer runAnonymously(Router.Match match, Request request) throws IOException {
     if (!openRequests.tryAcquire()) {
       throw new HttpProblem(
-          ProblemCode.FAILED, "too many are asking this node; try again, or as an administrator");
+          ProblemCode.FAILED, "too many anonymous requests; try again or authenticate as an administrator");
     }
     try {
       return run(match, request, Caller.nobody(request.address()));

@@ -11,19 +11,19 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// The routes of a master about single extents, which this API calls chunks.
+/// Master REST routes for individual extents, which this API calls chunks.
 public record ChunkRoutes(ClusterCalls calls) {
   private static final int PAGE = 1000;
 
   /// A page of chunks.
   ///
-  /// @param nextAfter what to give as `after` for the next page; null on the last
+  /// @param nextAfter the `after` value for the next page; null on the last page
   record Page(List<AdminRequest.Chunk> chunks, @Nullable Long nextAfter) {}
 
-  /// What a look at each current replica of a chunk has found.
+  /// The result of verifying each current replica of a chunk.
   ///
-  /// @param repairing whether a replica is missing, damaged or silent. The leader mends or replaces
-  ///   it from the others
+  /// @param repairing whether a replica is missing, damaged or unreachable; the leader repairs or
+  ///     replaces it from the others
   record Repair(long chunkId, boolean repairing, List<Checked> replicas) {}
 
   /// One replica.
@@ -36,16 +36,16 @@ public record ChunkRoutes(ClusterCalls calls) {
         ApiJson.route(
                 "GET",
                 "/api/v1/chunks",
-                "The chunks of a datanode, ascending by id.",
+                "List the chunks of a datanode in ascending ID order.",
                 Page.class,
                 this::list)
             .withQuery("node", "The datanode; required.")
-            .withQuery("after", "The next_after of the page before.")
-            .withQuery("limit", "How many: 1 to 1000, by default 1000."),
+            .withQuery("after", "The next_after value of the previous page.")
+            .withQuery("limit", "Page size, 1 to 1000 (default: 1000)."),
         ApiJson.route(
             "POST",
             "/api/v1/chunks/{id}/repair",
-            "Proves the checksums of each replica of a chunk now. What is damaged is mended from another.",
+            "Verify all replicas of a chunk and repair damaged ones.",
             Repair.class,
             request -> repair(Call.parseNumber("id", request.segment("id"), 1, Long.MAX_VALUE))));
   }
@@ -55,7 +55,7 @@ public record ChunkRoutes(ClusterCalls calls) {
         request
             .query("node")
             .orElseThrow(() ->
-                new ClusterException(Code.INVALID, "name a datanode, as in ?node=datanode-1"));
+                new ClusterException(Code.INVALID, "the 'node' parameter is required, for example ?node=datanode-1"));
     int limit = (int) request.number("limit", 1, PAGE, PAGE);
     long after = request.number("after", 0, Long.MAX_VALUE, 0);
     var chunks = calls.leader(new AdminRequest.ListChunks(node, after, limit)).chunks();
@@ -81,7 +81,7 @@ public record ChunkRoutes(ClusterCalls calls) {
     if (replicas.stream().allMatch(replica -> replica.failure() != null)) {
       throw new ClusterException(
           Code.UNREACHABLE,
-          "no replica of chunk %d can be read, so there is none to repair from; start one of %s"
+          "cannot repair chunk %d: no replica is readable; start one of %s"
               .formatted(id, chunk.current()));
     }
     boolean whole =

@@ -22,14 +22,14 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/// How the routes of a master ask the cluster: by its protocol, as commands do, with the master's
-/// certificate. So a follower answers what the leader would.
+/// A blocking cluster protocol client for a master's REST routes. It uses the master's certificate
+/// and forwards to the leader, so followers return the same results.
 ///
-/// Thread-safe. Calls block, and must not be made on the event loop.
+/// Thread-safe. Must not be called on the event loop.
 public final class ClusterCalls {
   private static final Duration ATTEMPT = Duration.ofSeconds(15);
 
-  /// An election is over by then, if there is a majority.
+  /// Long enough for an election, given a quorum.
   private static final Duration ELECTION = Duration.ofSeconds(3);
 
   private final EventLoop loop;
@@ -37,9 +37,9 @@ public final class ClusterCalls {
   private final String self;
   private final MasterClient masters;
 
-  /// Creates one.
+  /// Creates a client.
   ///
-  /// @param self the address of this master, which names the leader
+  /// @param self the address of this master, used to discover the leader
   public ClusterCalls(EventLoop loop, Network network, String self) {
     this.loop = loop;
     this.network = network;
@@ -47,20 +47,22 @@ public final class ClusterCalls {
     this.masters = new MasterClient(loop, network, List.of(self));
   }
 
-  /// Asks the leader, again if it changes: the request must be idempotent.
+  /// Sends an idempotent request to the leader, retrying if the leader changes.
   ///
-  /// @throws ClusterException what the leader answered; or `UNREACHABLE` or `NOT_LEADER` after
-  ///   about 15 s, and then a change may or may not have been made
+  /// @throws ClusterException the leader's error; or `UNREACHABLE` or `NOT_LEADER` after about 15
+  ///     s, in which case the outcome is unknown
   public <R extends Record> R leader(Request<R> request) throws IOException {
     return await(() -> masters.call(request, ATTEMPT, ATTEMPT));
   }
 
-  /// Asks one node, once.
+  /// Sends a request to one node without retrying.
+  ///
+  /// @throws ClusterException if the node rejects it or is unreachable
   public <R extends Record> R node(String address, Request<R> request) throws IOException {
     return await(() -> network.call(address, request, ATTEMPT));
   }
 
-  /// Makes a change of files once, however often it must be asked for, and gives its id.
+  /// Applies a file change exactly once despite retries, and returns its ID.
   long change(FileChange change) throws IOException {
     long id = ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE);
     return leader(new FileRequest.Change(id, change)).id();
@@ -75,10 +77,10 @@ public final class ClusterCalls {
     return leaderElseSelf(AdminRequest.Status::new, ELECTION);
   }
 
-  /// The leader's answer; without a leader this master's own, marked as stale. A leader that is
-  /// only slow is waited for.
+  /// Returns the leader's response or, without a leader, this master's own, marked as stale. Waits
+  /// for a leader that is merely slow.
   ///
-  /// @param question is told whether the answer may be stale
+  /// @param question creates the request, given whether a stale response is allowed
   <R extends Record> R leaderElseSelf(Function<Boolean, Request<R>> question) throws IOException {
     return leaderElseSelf(question, ATTEMPT);
   }
@@ -99,7 +101,8 @@ public final class ClusterCalls {
     return await(loop, ATTEMPT.multipliedBy(3), call);
   }
 
-  /// Begins `work` on the loop and waits for it. A loop that has ended completes nothing.
+  /// Starts `work` on the event loop and waits with a timeout, since a stopped loop never completes
+  /// it.
   static <R> R await(EventLoop loop, Duration patience, Supplier<CompletableFuture<R>> work)
       throws IOException {
     var result = new CompletableFuture<R>();
@@ -110,7 +113,7 @@ public final class ClusterCalls {
       throw ClusterException.of(e);
     } catch (TimeoutException _) {
       throw new ClusterException(
-          Code.UNREACHABLE, "the node has not ended that in time; see its log");
+          Code.UNREACHABLE, "the operation timed out; see the node's log");
     } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
       throw new InterruptedIOException("interrupted while waiting for the cluster");

@@ -11,25 +11,25 @@ import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// The routes of a master about the whole cluster: its health, repair and rebalance.
+/// Master REST routes for cluster health, recovery and rebalancing.
 public record ClusterRoutes(ClusterCalls calls) {
-  /// How a cluster is.
+  /// The overall health state of a cluster.
   enum Condition {
     HEALTHY,
-    /// All data can be used, but something is being repaired or needs an operator.
+    /// All data is available, but a repair is running or operator action is required.
     DEGRADED,
-    /// Some data cannot be used, or no master has a majority.
+    /// Some data is unavailable, or the masters have no quorum.
     UNAVAILABLE
   }
 
   /// The health of a cluster.
   ///
-  /// @param asyncWalNodes the datanodes for whose disks a client's flush need not wait
+  /// @param asyncWalNodes the datanodes that may acknowledge a flush before it is on disk
   record Health(Condition status, List<ProblemView> problems, List<String> asyncWalNodes) {}
 
-  /// All of a cluster's state.
+  /// The complete status of a cluster.
   ///
-  /// @param stale whether no master had a majority, so that this may be old
+  /// @param stale whether it may be outdated because there is no quorum
   record Status(
       String cluster,
       boolean stale,
@@ -39,9 +39,9 @@ public record ClusterRoutes(ClusterCalls calls) {
       Recovery recovery,
       List<NodeBody> nodes) {}
 
-  /// What is being healed or moved.
+  /// The progress of repair and rebalancing.
   ///
-  /// @param whole whether every chunk has all its replicas, and none is known to be damaged
+  /// @param whole whether every chunk has all its replicas and none is known to be damaged
   record Recovery(
       boolean stale,
       boolean whole,
@@ -59,40 +59,40 @@ public record ClusterRoutes(ClusterCalls calls) {
         Route.of(
                 "GET",
                 "/api/v1/cluster/health",
-                "The health of the cluster; with status 503 if it is unavailable.",
+                "Get cluster health; returns 503 if the cluster is unavailable.",
                 _ -> health())
             .giving(Shape.one(Health.class))
             .open(),
         ApiJson.route(
                 "GET",
                 "/api/v1/cluster/status",
-                "Health, space, recovery and nodes at one moment.",
+                "Get cluster health, space, recovery progress and nodes.",
                 Status.class,
                 _ -> status())
             .open(),
         ApiJson.route(
                 "GET",
                 "/api/v1/recovery/status",
-                "What is being healed or moved, and why it waits.",
+                "Get the progress of repair and rebalancing.",
                 Recovery.class,
                 _ -> recovery(calls.status()))
             .open(),
         ApiJson.route(
             "POST",
             "/api/v1/recovery/start",
-            "Has the leader ask all datanodes now what they hold. Repair starts by itself.",
+            "Request replica reports from all datanodes; repair starts automatically.",
             Recovery.class,
             _ -> recovery(after(new AdminRequest.Scan()))),
         ApiJson.route(
             "POST",
             "/api/v1/rebalance/start",
-            "Begins to move replicas until the datanodes are evenly full.",
+            "Start moving replicas to even out datanode usage.",
             Recovery.class,
             _ -> recovery(after(new AdminRequest.Rebalance(true)))),
         ApiJson.route(
             "POST",
             "/api/v1/rebalance/stop",
-            "Stops the rebalance; what has been moved stays moved.",
+            "Stop rebalancing; completed moves are kept.",
             Recovery.class,
             _ -> recovery(after(new AdminRequest.Rebalance(false)))));
   }

@@ -16,9 +16,9 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
-/// The routes of a datanode. They work while the masters are away.
+/// The REST routes of a datanode. They work without the masters.
 ///
-/// @param checkpoint empties the write-ahead logs of its disks; called on the loop
+/// @param checkpoint truncates the write-ahead logs of its disks; called on the event loop
 public record DatanodeRoutes(
     EventLoop loop,
     Service datanode,
@@ -29,18 +29,20 @@ public record DatanodeRoutes(
   /// The disks of a datanode.
   record Disks(List<DatanodeStatus.Disk> disks) {}
 
-  /// What has come of the disks in a datanode's configuration file.
+  /// The result of reloading the disks from a datanode's configuration file.
   ///
-  /// @param added the names of those that it uses from now on
-  /// @param grown those that have a larger capacity from now on
-  /// @param changed those that the file describes differently or not at all, which holds from its
-  ///   next start on
+  /// @param added the names of new disks
+  /// @param grown the disks whose capacity was increased
+  /// @param changed the disks that were otherwise changed or removed, which takes effect at the
+  ///     next restart
   public record AddedDisks(List<String> added, List<String> grown, List<String> changed) {}
 
-  /// Where a running datanode gets more disks.
+  /// Reloads the disk configuration of a running datanode.
   @FunctionalInterface
   public interface DiskSource {
-    /// Adds those that are new in its configuration file. Blocks.
+    /// Adds the new disks in the configuration file. Blocks.
+    ///
+    /// @throws IOException if the file is invalid or a disk cannot be opened
     AddedDisks add() throws IOException;
   }
 
@@ -49,32 +51,32 @@ public record DatanodeRoutes(
         ApiJson.route(
             "POST",
             "/api/v1/disks",
-            "Adds the disks that are new in its configuration file, and grows those with a larger capacity.",
+            "Add new disks and apply capacity increases from the configuration file.",
             AddedDisks.class,
             _ -> newDisks.add()),
         ApiJson.route(
             "POST",
             "/api/v1/verify/all",
-            "Begins to prove every checksum, unless that is under way.",
+            "Start a scrub of all data, unless one is running.",
             ScrubProgress.class,
             request -> scrub(request, ScrubAction.START)),
         ApiJson.route(
             "DELETE",
             "/api/v1/verify/all",
-            "Stops that.",
+            "Stop the scrub.",
             ScrubProgress.class,
             request -> scrub(request, ScrubAction.STOP)),
         ApiJson.route(
                 "GET",
                 "/api/v1/verify/status",
-                "How far that is, or what it has found.",
+                "Get the progress or result of the scrub.",
                 ScrubProgress.class,
                 request -> scrub(request, ScrubAction.NONE))
             .open(),
         ApiJson.route(
             "POST",
             "/api/v1/wal/cleanup",
-            "Empties the write-ahead logs, and gives the space of what was deleted back to the file systems.",
+            "Truncate the write-ahead logs and release the space of deleted data.",
             Disks.class,
             _ -> new Disks(ClusterCalls.await(loop, PATIENCE, checkpoint).disks())));
   }

@@ -9,15 +9,15 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 
-/// The routes of a master that tell of erasure coding, and mend fragments.
+/// Master REST routes for erasure coding status and fragment repair.
 public record ErasureRoutes(ClusterCalls calls) {
   private static final int PAGE_FILES = 1000;
 
-  /// The files that have lost something. Repair needs no request to begin.
+  /// The files with missing data. Repair starts automatically.
   ///
-  /// @param rebuildable those with missing fragments of which enough others are up
-  /// @param unavailable those, coded or not, with bytes that cannot be read or rebuilt now
-  /// @param next what to give as `after` for the next page; 0 after the last
+  /// @param rebuildable files with missing fragments that can be rebuilt from the others
+  /// @param unavailable files, erasure-coded or not, that currently cannot be read or rebuilt
+  /// @param next the `after` value for the next page; 0 on the last page
   record Recoverable(List<FileHealth> rebuildable, List<FileHealth> unavailable, long next) {}
 
   public List<Route> routes() {
@@ -25,28 +25,28 @@ public record ErasureRoutes(ClusterCalls calls) {
         ApiJson.route(
             "GET",
             "/api/v1/erasure-coding",
-            "What is erasure-coded, what that costs, and why segments wait for it.",
+            "Get erasure coding status, overhead and pending segments.",
             CodingStatus.class,
             _ -> calls.leader(new FileRequest.GetCoding())),
         ApiJson.route(
             "POST",
             "/api/v1/erasure-coding/seal",
-            "Seals the segments that wait to become full before they are coded.",
+            "Seal partially filled segments so that they can be erasure-coded.",
             CodingStatus.class,
             _ -> seal()),
         ApiJson.route(
             "POST",
             "/api/v1/chunks/{id}/ec-repair",
-            "Proves a fragment now, and computes its damaged blocks from the other fragments.",
+            "Verify a fragment and rebuild its damaged blocks from the others.",
             FileRequest.Mended.class,
             request -> mend(Call.parseNumber("id", request.segment("id"), 1, Long.MAX_VALUE))),
         ApiJson.route(
                 "POST",
                 "/api/v1/recovery/erasure-code",
-                "Says which files can be rebuilt from their fragments, and which cannot.",
+                "List the files that can and cannot be rebuilt from their fragments.",
                 Recoverable.class,
                 request -> recoverable(request.number("after", 0, Long.MAX_VALUE, 0)))
-            .withQuery("after", "The 'next' of the page before."));
+            .withQuery("after", "The 'next' value of the previous page."));
   }
 
   private CodingStatus seal() throws IOException {

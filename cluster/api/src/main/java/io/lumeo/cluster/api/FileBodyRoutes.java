@@ -24,17 +24,17 @@ import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.regex.Pattern;
 
-/// What a gateway answers about files: all that carries their bytes, and uploads in parts.
+/// Gateway REST routes for file uploads, downloads and multipart uploads.
 public final class FileBodyRoutes {
   private static final String BYTES = "application/octet-stream";
   private static final String PATH = "The path of the file. Required.";
-  private static final String MD5 = "Of the body, in hex; with another nothing is stored.";
-  private static final String METADATA = "A JSON object of texts, to keep with the file.";
+  private static final String MD5 = "Hex MD5 of the body; nothing is stored on a mismatch.";
+  private static final String METADATA = "A JSON object of strings to store with the file.";
   private static final String REPLACE =
-      "1 replaces a file of that path; otherwise that is refused.";
+      "Set to 1 to overwrite an existing file.";
   private static final Pattern RANGE = Pattern.compile("bytes=(\\d{0,18})-(\\d{0,18})");
 
-  /// Answers a request from a store.
+  /// Handles a request using a file store.
   interface Operation {
     Answer answer(FileStore files, Call request) throws IOException;
   }
@@ -53,7 +53,7 @@ public final class FileBodyRoutes {
         Route.of(
                 "POST",
                 "/api/v1/files",
-                "Stores the body as a file, whole or not at all.",
+                "Store the request body as a file, atomically.",
                 by.apply(FileBodyRoutes::put))
             .giving(Shape.one(FileVersion.class))
             .taking(Shape.other(BYTES))
@@ -64,13 +64,13 @@ public final class FileBodyRoutes {
         Route.of(
                 "GET",
                 "/api/v1/files/{id}/content",
-                "The bytes of a version, or one Range of them.",
+                "Download a file version, or one Range of it.",
                 by.apply(FileBodyRoutes::content))
             .giving(Shape.other(BYTES)),
         Route.of(
                 "POST",
                 "/api/v1/uploads",
-                "Begins an upload in parts.",
+                "Start a multipart upload.",
                 by.apply((files, it) -> ApiJson.answer(files.beginUpload(path(it), metadata(it)))))
             .giving(Shape.one(Upload.class))
             .withQuery("path", PATH)
@@ -78,13 +78,13 @@ public final class FileBodyRoutes {
         Route.of(
                 "GET",
                 "/api/v1/uploads/{id}",
-                "An upload, and the parts that have arrived.",
+                "Get a multipart upload and its uploaded parts.",
                 by.apply((files, it) -> ApiJson.answer(progress(files, id(it)))))
             .giving(Shape.one(Progress.class)),
         Route.of(
                 "PUT",
                 "/api/v1/uploads/{id}/parts/{number}",
-                "Stores the body as a part, from 1 to 10000.",
+                "Upload a part, numbered 1 to 10000.",
                 by.apply(FileBodyRoutes::putPart))
             .giving(Shape.one(Upload.Part.class))
             .taking(Shape.other(BYTES))
@@ -92,15 +92,15 @@ public final class FileBodyRoutes {
         Route.of(
                 "POST",
                 "/api/v1/uploads/{id}/complete",
-                "Makes the parts a file.",
+                "Complete a multipart upload.",
                 by.apply(FileBodyRoutes::complete))
             .giving(Shape.one(FileVersion.class))
-            .withQuery("parts", "How many: those from 1 to this must have arrived. Required.")
+            .withQuery("parts", "The number of parts; all must be uploaded. Required.")
             .withQuery("replace", REPLACE),
         Route.of(
                 "DELETE",
                 "/api/v1/uploads/{id}",
-                "Drops an upload and its parts.",
+                "Abort a multipart upload and delete its parts.",
                 by.apply(FileBodyRoutes::abort))
             .giving(Shape.one(Progress.class)));
   }
@@ -141,7 +141,7 @@ public final class FileBodyRoutes {
       var error =
           ErrorResponse.of(
               ProblemCode.OUT_OF_RANGE,
-              "the file has %d bytes; ask for a range inside it".formatted(size));
+              "the range exceeds the file size of %d bytes".formatted(size));
       return Answer.of(error.withStatus(416)).with("Content-Range", "bytes */" + size);
     }
     return bytes(files, file, first, end - first)
@@ -173,7 +173,7 @@ public final class FileBodyRoutes {
     if (parts.size() < count) {
       throw new ClusterException(
           Code.INVALID,
-          "only %d of the %d parts have arrived; send the others".formatted(parts.size(), count));
+          "only %d of the %d parts have been uploaded; upload the rest".formatted(parts.size(), count));
     }
     return ApiJson.answer(
         files.completeUpload(id(request), parts, Map.of(), precondition(request)));
@@ -193,7 +193,7 @@ public final class FileBodyRoutes {
     return request
         .query("path")
         .orElseThrow(
-            () -> new ClusterException(Code.INVALID, "the file needs a name; give ?path="));
+            () -> new ClusterException(Code.INVALID, "the 'path' parameter is required"));
   }
 
   private static InputStream body(Call request) throws IOException {
@@ -209,7 +209,7 @@ public final class FileBodyRoutes {
     var tree = Json.read(request.query("metadata").orElse("{}").getBytes(UTF_8));
     if (!(tree instanceof Map<?, ?> fields
         && fields.values().stream().allMatch(String.class::isInstance))) {
-      throw new ClusterException(Code.INVALID, "'metadata' must be a JSON object of texts");
+      throw new ClusterException(Code.INVALID, "'metadata' must be a JSON object of strings");
     }
     var metadata = new TreeMap<String, String>();
     fields.forEach((key, value) -> metadata.put(String.valueOf(key), String.valueOf(value)));

@@ -26,13 +26,13 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// What any master answers about files. Requests with their bytes it redirects to a gateway, which
-/// has the [FileBodyRoutes].
+/// Master REST routes for file metadata. Data transfers are redirected to a gateway's
+/// [FileBodyRoutes].
 public final class FileRoutes {
   /// A page of files.
   ///
-  /// @param nextAfter with `nextAfterVersion` what asks for the next page; null after the last
-  /// @param stale whether no master had a majority, so that this may be old
+  /// @param nextAfter with `nextAfterVersion`, the cursor for the next page; null on the last page
+  /// @param stale whether the result may be outdated because there is no quorum
   record Listing(
       List<FileVersion> files,
       List<String> directories,
@@ -42,8 +42,8 @@ public final class FileRoutes {
 
   /// A [FileVersion] with its [FileHealth].
   ///
-  /// @param health null if it is stale: only a leader knows it
-  /// @param stale whether no master had a majority, so that this may be old
+  /// @param health null if stale, since only the leader knows it
+  /// @param stale whether the result may be outdated because there is no quorum
   record Description(
       long id,
       String path,
@@ -66,48 +66,48 @@ public final class FileRoutes {
     var routes = new ArrayList<>(FileBodyRoutes.routes(_ -> this::redirect));
     routes.add(
         ApiJson.route(
-                "GET", "/api/v1/files", "A page of files, by path.", Listing.class, this::list)
-            .withQuery("prefix", "How their paths begin.")
+                "GET", "/api/v1/files", "List files in path order.", Listing.class, this::list)
+            .withQuery("prefix", "List only paths with this prefix.")
             .withQuery(
-                "delimiter", "What ends a directory, as /; without it directories are entered.")
+                "delimiter", "The directory separator, such as /; omit it to list recursively.")
             .withQuery("scope", "current, versions or trash.")
-            .withQuery("after", "The next_after of the page before.")
-            .withQuery("after_version", "The next_after_version of the page before.")
-            .withQuery("limit", "1 to 1000."));
+            .withQuery("after", "The next_after value of the previous page.")
+            .withQuery("after_version", "The next_after_version value of the previous page.")
+            .withQuery("limit", "Page size, 1 to 1000."));
     routes.add(
         ApiJson.route(
             "GET",
             "/api/v1/files/{id}",
-            "A version of a file, and whether it can be read.",
+            "Get a file version and its health.",
             Description.class,
             this::describe));
     routes.add(
         ApiJson.route(
                 "DELETE",
                 "/api/v1/files/{id}",
-                "Deletes a file as its directory's rule says, if this is its latest version.",
+                "Delete a file by its latest version, following its directory rule.",
                 FileVersion.class,
                 this::delete)
-            .withQuery("purge", "1 removes this version for good, whichever it is."));
+            .withQuery("purge", "Set to 1 to delete this version permanently, even if it is not the latest."));
     routes.add(
         ApiJson.route(
             "POST",
             "/api/v1/files/{id}/restore",
-            "Brings the file of this version back from the trash.",
+            "Restore a file from the trash.",
             FileVersion.class,
             this::restore));
     routes.add(
         ApiJson.route(
             "GET",
             "/api/v1/stats/files",
-            "The files in figures.",
+            "Get file statistics.",
             FileTotals.class,
             _ -> calls.leader(new FileRequest.GetTotals())));
     routes.add(
         ApiJson.route(
             "POST",
             "/api/v1/gc/run",
-            "Collects garbage now. Gateways go on to compact the sparse segments.",
+            "Run garbage collection; gateways then compact sparse segments.",
             FileTotals.class,
             _ -> collect()));
     return routes;
@@ -120,7 +120,7 @@ public final class FileRoutes {
             .filter(each -> Records.word(each).equals(word))
             .findAny()
             .orElseThrow(
-                () -> new ClusterException(Code.INVALID, "'scope' is current, versions or trash"));
+                () -> new ClusterException(Code.INVALID, "'scope' must be current, versions or trash"));
     var query =
         new FileQuery(
             scope,
@@ -145,7 +145,8 @@ public final class FileRoutes {
       throw found.stale()
           ? new ClusterException(
               Code.NOT_LEADER,
-              "this master knows no file %d, but has no majority and may be behind; ask again when the others run"
+              ("file %d was not found, but this master has no quorum and may be out of"
+                  + " date; retry when the other masters are running")
                   .formatted(id))
           : FileVersion.notFound(id);
     }
@@ -183,7 +184,7 @@ public final class FileRoutes {
     } else {
       throw new ClusterException(
           Code.STALE,
-          "file %d is deleted or replaced already; purge=1 removes it for good"
+          "file %d is already deleted or replaced; use purge=1 to delete it permanently"
               .formatted(file.id()));
     }
     return file;
@@ -193,7 +194,7 @@ public final class FileRoutes {
     return version(calls.change(new FileChange.Restore(version(request).path())));
   }
 
-  /// The scan makes the datanodes delete the extents of the segments that have gone.
+  /// The scan makes the datanodes delete the extents of dropped segments.
   private FileTotals collect() throws IOException {
     var totals = calls.leader(new FileRequest.Collect());
     calls.leader(new AdminRequest.Scan());
@@ -206,7 +207,7 @@ public final class FileRoutes {
     if (gateways.isEmpty()) {
       throw new ClusterException(
           Code.FAILED,
-          "no gateway runs, and masters carry no bytes",
+          "cannot transfer file data: no gateway is running",
           RemedyAction.UPLOAD_FILE.of().withInstruction("start one, or use '{command}'"));
     }
     var gateway = gateways.get(ThreadLocalRandom.current().nextInt(gateways.size()));

@@ -9,9 +9,9 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// A node as the API shows it.
+/// The REST representation of a node.
 ///
-/// @param datanode null for the other roles
+/// @param datanode null for other roles
 record NodeBody(
     String nodeId,
     Peer.Role role,
@@ -19,16 +19,16 @@ record NodeBody(
     State status,
     boolean leader,
     @Nullable Storage datanode) {
-  /// Whether a node answers. Only a leader knows.
+  /// Whether a node is reachable. Only the leader knows this.
   enum State {
     UP,
     DOWN,
     UNKNOWN
   }
 
-  /// What only a datanode has.
+  /// Datanode-specific fields.
   ///
-  /// @param safeToStop whether every chunk has a current replica on another datanode that is up
+  /// @param safeToStop whether every chunk has a current replica on another live datanode
   record Storage(
       NodeMode mode,
       boolean safeToStop,
@@ -64,7 +64,7 @@ record NodeBody(
         .orElseThrow(() ->
             new ClusterException(
                 ClusterException.Code.NOT_FOUND,
-                "there is no node %s; /api/v1/nodes lists them".formatted(node)));
+                "node %s does not exist; see /api/v1/nodes".formatted(node)));
   }
 
   private static NodeBody of(ClusterStatus cluster, ClusterStatus.Datanode datanode) {

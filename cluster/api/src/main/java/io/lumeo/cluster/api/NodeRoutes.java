@@ -10,19 +10,19 @@ import io.lumeo.http.Route;
 import java.io.IOException;
 import java.util.List;
 
-/// The routes of a master that list nodes, and take them out of service and out of the cluster.
+/// Master REST routes for listing, maintaining, decommissioning and removing nodes.
 public record NodeRoutes(ClusterCalls calls) {
   private static final String NODE = "/api/v1/nodes/{id}";
 
   /// All nodes.
   ///
-  /// @param stale whether no master had a majority, so that this may be old
+  /// @param stale whether the list may be outdated because there is no quorum
   record Nodes(boolean stale, List<NodeBody> nodes) {}
 
-  /// How far a decommission is.
+  /// The progress of a decommission.
   ///
-  /// @param done whether the datanode holds nothing any more, and can be stopped and removed
-  /// @param waiting why copies wait, in the whole cluster
+  /// @param done whether the datanode is empty and can be stopped and removed
+  /// @param waiting the reasons why replica moves are blocked, cluster-wide
   record Decommission(
       String nodeId,
       boolean stale,
@@ -36,52 +36,53 @@ public record NodeRoutes(ClusterCalls calls) {
         ApiJson.route(
                 "GET",
                 "/api/v1/nodes",
-                "All masters, datanodes and gateways.",
+                "List all masters, datanodes and gateways.",
                 Nodes.class,
                 _ -> nodes())
             .open(),
         ApiJson.route(
                 "GET",
                 NODE + "/status",
-                "One node.",
+                "Get the status of a node.",
                 NodeBody.class,
                 request -> NodeBody.named(calls.status(), request.segment("id")))
             .open(),
         ApiJson.route(
             "POST",
             NODE + "/maintenance",
-            "Lets a datanode be stopped for a while, once it is safe_to_stop.",
+            "Put a datanode into maintenance; stop it once safe_to_stop is true.",
             NodeBody.class,
             request -> setMode(request.segment("id"), NodeMode.MAINTENANCE)),
         ApiJson.route(
             "DELETE",
             NODE + "/maintenance",
-            "Ends the maintenance.",
+            "Take a datanode out of maintenance.",
             NodeBody.class,
             request -> endMode(request.segment("id"), NodeMode.MAINTENANCE)),
         ApiJson.route(
             "POST",
             NODE + "/decommission",
-            "Begins to move all replicas of a datanode to others.",
+            "Start moving all replicas off a datanode.",
             NodeBody.class,
             request -> setMode(request.segment("id"), NodeMode.DECOMMISSIONING)),
         ApiJson.route(
             "DELETE",
             NODE + "/decommission",
-            "Stops the decommission; what has been moved stays moved.",
+            "Cancel a decommission; completed moves are kept.",
             NodeBody.class,
             request -> endMode(request.segment("id"), NodeMode.DECOMMISSIONING)),
         ApiJson.route(
                 "GET",
                 NODE + "/decommission-status",
-                "What is left on a datanode, and why it waits.",
+                "Get the progress of a decommission.",
                 Decommission.class,
                 request -> decommission(request.segment("id")))
             .open(),
         ApiJson.route(
             "DELETE",
             NODE,
-            "Removes a node. Refused for a datanode that runs or has the only copy of anything, and for a master while another is away.",
+            "Remove a node. Fails for a datanode that is running or holds the only replica"
+                + " of a chunk, and for a master while another master is down.",
             NodeBody.class,
             request -> remove(request.segment("id"))));
   }
@@ -97,7 +98,7 @@ public record NodeRoutes(ClusterCalls calls) {
     return NodeBody.named(calls.status(), node);
   }
 
-  /// To end a maintenance must not end a decommission.
+  /// Ending maintenance must not cancel a decommission.
   private NodeBody endMode(String node, NodeMode mode) throws IOException {
     var now = datanode(calls.leader(new AdminRequest.Status(false)), node);
     return now.mode() == mode
@@ -123,7 +124,7 @@ public record NodeRoutes(ClusterCalls calls) {
     if (calls.isSelf(known.address())) {
       throw new ClusterException(
           Code.REFUSED,
-          "%s cannot revoke its own certificate; ask another master to remove it".formatted(node));
+          "%s cannot revoke its own certificate; send the request to another master".formatted(node));
     }
     calls.leader(
         known.role() == Peer.Role.MASTER
@@ -141,6 +142,6 @@ public record NodeRoutes(ClusterCalls calls) {
         .orElseThrow(() ->
             new ClusterException(
                 Code.NOT_FOUND,
-                "there is no datanode %s; /api/v1/nodes lists them".formatted(node)));
+                "datanode %s does not exist; see /api/v1/nodes".formatted(node)));
   }
 }

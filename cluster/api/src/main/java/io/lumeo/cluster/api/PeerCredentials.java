@@ -11,9 +11,9 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
-/// The credentials of the node API: an administrator's client certificate, or a trusted address.
+/// Authenticates node API clients by administrator certificate or trusted address.
 ///
-/// @param peer the client, as the TLS handshake has identified it
+/// @param peer the client identity from the TLS handshake
 record PeerCredentials(Peer peer, List<String> trustedAddresses) {
   Authenticator authenticator() {
     return new Authenticator(
@@ -34,8 +34,9 @@ record PeerCredentials(Peer peer, List<String> trustedAddresses) {
     return isTrusted ? administrator(Caller.Via.ADDRESS, request) : Optional.empty();
   }
 
-  /// A browser lends its address and certificate to any page. `Origin` marks a page's changes, and
-  /// `Sec-Fetch-Site` its reads, which matter too: a heap profile pauses the node.
+  /// Rejects requests from web pages, which inherit the browser's address and certificate. `Origin`
+  /// identifies their writes and `Sec-Fetch-Site` their reads, which matter too: a heap profile
+  /// pauses the node.
   private Optional<Caller> administrator(Caller.Via via, Request request) {
     var headers = request.headers();
     boolean isFromPage =
@@ -49,6 +50,7 @@ record PeerCredentials(Peer peer, List<String> trustedAddresses) {
   private static HttpProblem refusal() {
     return new HttpProblem(
         ProblemCode.DENIED,
-        "only an administrator may ask this; use HTTPS with an administrator's certificate, or an address in 'api_trusted_addresses'");
+        "administrator access required; use HTTPS with an administrator's certificate, or"
+            + " an address in 'api_trusted_addresses'");
   }
 }

@@ -9,8 +9,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.zip.GZIPOutputStream;
 
-/// A profile with two values for each stack, in the format of `pprof`: a gzipped protocol buffer.
-/// The numbers of the fields are those of `profile.proto` in github.com/google/pprof.
+/// Writes a profile with two values per stack in `pprof` format, a gzipped protocol buffer. Field
+/// numbers follow `profile.proto` in github.com/google/pprof.
 final class Pprof {
   private static final int SAMPLE_TYPE = 1;
   private static final int SAMPLE = 2;
@@ -19,7 +19,7 @@ final class Pprof {
   private static final int STRING_TABLE = 6;
   private static final int DURATION_NANOS = 10;
 
-  /// A place in a stack; `line` is 0 if it is not known.
+  /// A stack frame; `line` is 0 if unknown.
   record Frame(String function, int line) {}
 
   private record Values(long count, long amount) {}

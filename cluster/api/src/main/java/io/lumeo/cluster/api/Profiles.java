@@ -14,8 +14,8 @@ import jdk.jfr.consumer.RecordedEvent;
 import jdk.jfr.consumer.RecordedFrame;
 import jdk.jfr.consumer.RecordingStream;
 
-/// Profiles of this process for `pprof`, taken by the JDK's flight recorder. They hold the names of
-/// methods and classes, and no data.
+/// REST routes that return `pprof` profiles recorded with JDK Flight Recorder. Profiles contain
+/// method and class names, but no user data.
 final class Profiles {
   private static final String MEDIA_TYPE = "application/octet-stream";
   private static final String SAMPLE = "jdk.ExecutionSample";
@@ -23,7 +23,7 @@ final class Profiles {
   private static final Duration PERIOD = Duration.ofMillis(10);
   private static final int MAX_SECONDS = 300;
 
-  /// The recorder is one for the whole process.
+  /// There is one recorder per process.
   private static final Semaphore TURN = new Semaphore(1);
 
   private Profiles() {}
@@ -33,15 +33,15 @@ final class Profiles {
         Route.of(
                 "GET",
                 "/debug/pprof/profile",
-                "Where this process spends processor time in Java code, for pprof.",
+                "Record a CPU profile of Java code in pprof format.",
                 request ->
                     processor(Duration.ofSeconds(request.number("seconds", 1, MAX_SECONDS, 30))))
             .giving(Shape.other(MEDIA_TYPE))
-            .withQuery("seconds", "How long to sample: 1 to 300, by default 30."),
+            .withQuery("seconds", "Sampling time in seconds, 1 to 300 (default: 30)."),
         Route.of(
                 "GET",
                 "/debug/pprof/heap",
-                "The live objects of this process by class, for pprof. It pauses for one full garbage collection.",
+                "Get a heap profile in pprof format; triggers a full garbage collection.",
                 _ -> heap())
             .giving(Shape.other(MEDIA_TYPE)));
   }
@@ -88,7 +88,7 @@ final class Profiles {
       throws IOException {
     if (!TURN.tryAcquire()) {
       throw new ClusterException(
-          ClusterException.Code.BUSY, "a profile is being taken; ask again when it is done");
+          ClusterException.Code.BUSY, "another profile is being recorded; try again later");
     }
     try (var recording = new RecordingStream()) {
       recording.enable(kind).with("period", period);

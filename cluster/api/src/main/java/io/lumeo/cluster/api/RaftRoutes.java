@@ -10,13 +10,13 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/// The routes of a master about its own Raft log. These are not passed on to the leader.
+/// REST routes for a master's own Raft log. Requests are not forwarded to the leader.
 public record RaftRoutes(EventLoop loop, Consensus.Log log) {
   private static final Duration PATIENCE = Duration.ofMinutes(2);
 
-  /// The group as one master sees it.
+  /// One master's view of the Raft group.
   ///
-  /// @param silent the members that do not answer; only the leader knows
+  /// @param silent the members that do not respond; known only to the leader
   record Status(
       String nodeId,
       @Nullable String leaderId,
@@ -26,7 +26,7 @@ public record RaftRoutes(EventLoop loop, Consensus.Log log) {
       List<ReplicatedLog.Member> members,
       List<String> silent) {}
 
-  /// What a compaction has done.
+  /// The result of a log compaction.
   ///
   /// @param snapshotIndex the last entry that the snapshot covers
   record Compacted(long snapshotIndex) {}
@@ -36,14 +36,14 @@ public record RaftRoutes(EventLoop loop, Consensus.Log log) {
         ApiJson.route(
                 "GET",
                 "/api/v1/raft/status",
-                "The masters as this one sees them.",
+                "Get this master's view of the Raft group.",
                 Status.class,
                 _ -> status())
             .open(),
         ApiJson.route(
             "POST",
             "/api/v1/raft/compact",
-            "Has this master take a snapshot now, and drop the segments of its log that it covers.",
+            "Take a Raft snapshot on this master and truncate its log.",
             Compacted.class,
             _ -> new Compacted(ClusterCalls.await(loop, PATIENCE, log::compact))));
   }

@@ -14,14 +14,14 @@ import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// The routes of a master that show and change the rules of directories.
+/// Master REST routes for directory rules.
 public record RuleRoutes(ClusterCalls calls) {
   private static final String PATH = "/api/v1/rules";
   private static final String FOREVER = "forever";
-  private static final String PREFIX = "How paths begin, as logs/; empty for all files. Required.";
-  private static final String CONFIRM = "1 allows that versions or deleted files are lost sooner.";
+  private static final String PREFIX = "The path prefix, such as logs/; empty for all files. Required.";
+  private static final String CONFIRM = "Set to 1 to allow shorter retention of versions or deleted files.";
 
-  /// A [DirectoryRule], in the words in which it is set.
+  /// A [DirectoryRule] in the syntax of the request parameters.
   record Rule(
       String prefix,
       String keepVersions,
@@ -50,27 +50,27 @@ public record RuleRoutes(ClusterCalls calls) {
         ApiJson.route(
             "GET",
             PATH,
-            "The rules of directories. For a file, that with the longest prefix holds.",
+            "List directory rules; the longest matching prefix applies to a file.",
             Rules.class,
             _ -> new Rules(rules().stream().map(Rule::of).toList())),
         ApiJson.route(
                 "PUT",
                 PATH,
-                "Sets the rule of a directory. What is not given stays as it has held there.",
+                "Set a directory rule; omitted settings keep their current values.",
                 Rule.class,
                 this::set)
             .withQuery("prefix", PREFIX)
             .withQuery("keep_versions", "How long a replaced version is kept: 0s, 30d, forever.")
-            .withQuery("keep_trash", "How long a deleted file can be restored.")
-            .withQuery("replicas", "1 to 3.")
-            .withQuery("coding", "Data and parity fragments that replace them, as 6+3; or none.")
-            .withQuery("coding_after", "How long a full segment stays replicated.")
-            .withQuery("coding_min_bytes", "Smaller files stay replicated.")
+            .withQuery("keep_trash", "Retention of deleted files.")
+            .withQuery("replicas", "The number of replicas, 1 to 3.")
+            .withQuery("erasure_coding", "Erasure coding as data+parity fragments, such as 6+3, or none.")
+            .withQuery("erasure_coding_after", "How long a full segment stays replicated.")
+            .withQuery("erasure_coding_min_bytes", "Smaller files stay replicated.")
             .withQuery("confirm", CONFIRM),
         ApiJson.route(
                 "DELETE",
                 PATH,
-                "Removes the rule of a directory, and answers with the one that holds there now.",
+                "Remove a directory rule and return the inherited rule.",
                 Rule.class,
                 this::remove)
             .withQuery("prefix", PREFIX)
@@ -80,15 +80,15 @@ public record RuleRoutes(ClusterCalls calls) {
   private Rule set(Call request) throws IOException {
     var prefix = prefix(request);
     long replicas = request.number("replicas", 1, 3, -1);
-    long minBytes = request.number("coding_min_bytes", 0, Long.MAX_VALUE, -1);
+    long minBytes = request.number("erasure_coding_min_bytes", 0, Long.MAX_VALUE, -1);
     var edit =
         new RuleEdit(
             time(request, "keep_versions"),
             time(request, "keep_trash"),
             replicas < 0 ? null : (int) replicas,
             // A plus that was not encoded arrives as a space.
-            request.query("coding").map(it -> it.replace(' ', '+')).orElse(null),
-            time(request, "coding_after"),
+            request.query("erasure_coding").map(it -> it.replace(' ', '+')).orElse(null),
+            time(request, "erasure_coding_after"),
             minBytes < 0 ? null : minBytes);
     var old = DirectoryRule.of(prefix, rules());
     var rule = edit.applyTo(prefix, old);
@@ -115,7 +115,8 @@ public record RuleRoutes(ClusterCalls calls) {
     if (request.number("confirm", 0, 1, 0) == 0 && rule.keepsLessThan(old)) {
       throw new ClusterException(
           Code.REFUSED,
-          "old versions and deleted files would be lost sooner; if that is meant, add confirm=1");
+          "this change shortens the retention of old versions or deleted files; add"
+              + " confirm=1 to proceed");
     }
   }
 
@@ -125,7 +126,7 @@ public record RuleRoutes(ClusterCalls calls) {
         .map(it -> it.replaceFirst("^/+", ""))
         .orElseThrow(() ->
             new ClusterException(
-                Code.INVALID, "name the directory in 'prefix', empty for all files"));
+                Code.INVALID, "the 'prefix' parameter is required; leave it empty for all files"));
   }
 
   private static @Nullable Duration time(Call request, String name) throws ClusterException {
@@ -135,7 +136,7 @@ public record RuleRoutes(ClusterCalls calls) {
     }
     if (!text.matches(FOREVER + "|(\\d{1,9}(ms|[smhdw])){1,6}")) {
       throw new ClusterException(
-          Code.INVALID, "'%s' must be a time, as 0s, 90m, 30d or forever".formatted(name));
+          Code.INVALID, "'%s' must be a duration such as 0s, 90m, 30d or forever".formatted(name));
     }
     return text.equals(FOREVER) ? DirectoryRule.FOREVER : Units.duration(text);
   }

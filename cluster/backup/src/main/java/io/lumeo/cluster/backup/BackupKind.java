@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.regex.Pattern;
 
-/// What a backup is of, and how such backups are named: by the time in UTC, so that they ascend.
+/// The kind of a cluster backup. Backup names contain the UTC time, so they sort chronologically.
 public enum BackupKind {
   METADATA("metadata_backup_", ".tar.gz"),
   DATA("data_backup_", "");
@@ -37,7 +37,7 @@ public enum BackupKind {
     return name.matches(prefix + "\\d{8}_\\d{6}" + Pattern.quote(suffix));
   }
 
-  /// The name of this time, or of the first later second that is free.
+  /// Returns the name for this time, advancing by seconds until it is unused.
   String next(BackupStore store, Instant time) throws IOException {
     var taken = store.names(this);
     var free = time;
@@ -47,7 +47,7 @@ public enum BackupKind {
     return nameAt(free);
   }
 
-  /// The names of the finished ones.
+  /// Lists the names of completed backups.
   List<String> latestFirst(BackupStore store) throws IOException {
     return store.names(this).stream()
         .filter(this::isName)

@@ -15,7 +15,7 @@ import java.util.Optional;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/// A directory or `s3://BUCKET/PREFIX` with backups, or one backup there. For one thread.
+/// A directory or `s3://BUCKET/PREFIX` that holds backups, or one backup in it. Not thread-safe.
 public final class BackupPlace implements Closeable {
   private record Named(BackupKind kind, String name) {}
 
@@ -27,10 +27,10 @@ public final class BackupPlace implements Closeable {
     this.named = named;
   }
 
-  /// The place that a user has named; nothing is sent yet.
+  /// Parses a location without any network access.
   ///
-  /// @param environment has the `AWS_*` variables
-  /// @throws StorageException if it is a malformed URL, or a variable is missing
+  /// @param environment provides the `AWS_*` variables
+  /// @throws StorageException if the URL is malformed or a variable is missing
   public static BackupPlace of(String text, Function<String, Optional<String>> environment)
       throws IOException {
     if (!BucketUrl.isMeant(text)) {
@@ -44,7 +44,7 @@ public final class BackupPlace implements Closeable {
         kind.map(it -> new Named(it, name)).orElse(null));
   }
 
-  /// On a disk a backup may have been given another name.
+  /// A local backup is recognized by its content, since it may have been renamed.
   private static BackupPlace of(Path path) {
     boolean isData = Files.exists(path.resolve(DataBackup.SUMS));
     if (!isData && !Files.isRegularFile(path)) {
@@ -56,12 +56,12 @@ public final class BackupPlace implements Closeable {
             isData ? BackupKind.DATA : BackupKind.METADATA, String.valueOf(path.getFileName())));
   }
 
-  /// Takes a backup. It appears whole and durable, or not at all.
+  /// Creates a backup atomically and durably.
   ///
-  /// @throws io.lumeo.cluster.protocol.ClusterException `REFUSED` while another of the data is
-  ///   taken, `BUSY` if a volume cannot be flushed
-  /// @throws StorageException.Failed if no datanode can give an extent, unless it is a fragment and
-  ///   enough others of its stripe are there
+  /// @throws io.lumeo.cluster.protocol.ClusterException `REFUSED` while another data backup is
+  ///     running, `BUSY` if a volume cannot be flushed
+  /// @throws StorageException.Failed if an extent is unreadable, unless it is a fragment that the
+  ///     rest of its stripe can rebuild
   public BackupSummary take(BackupKind kind, AdminClient admin, Progress progress)
       throws IOException {
     requireNotABackup();
@@ -71,7 +71,9 @@ public final class BackupPlace implements Closeable {
     };
   }
 
-  /// Writes a state as an archive, as [#take] does with the leader's.
+  /// Writes the given state as a metadata archive.
+  ///
+  /// @throws StorageException.InvalidArgument if this location is a single backup or file
   public BackupSummary write(SavedMetadata saved) throws IOException {
     requireNotABackup();
     return MetadataArchive.write(saved, store);
@@ -80,11 +82,13 @@ public final class BackupPlace implements Closeable {
   private void requireNotABackup() throws StorageException {
     if (named != null) {
       throw new StorageException.InvalidArgument(
-          "%s is a backup or another file; name the place of the backups".formatted(this));
+          "%s is a single backup or file; specify the directory that holds the backups".formatted(this));
     }
   }
 
-  /// Deletes the backups of a kind whose names have an earlier time, but never the latest.
+  /// Deletes the backups of a kind that are dated before `before`, except the latest.
+  ///
+  /// @throws IOException if they cannot be listed or deleted
   public void expire(BackupKind kind, Instant before, Progress progress) throws IOException {
     var oldest = kind.nameAt(before.isBefore(Instant.EPOCH) ? Instant.EPOCH : before);
     var expired =
@@ -92,11 +96,11 @@ public final class BackupPlace implements Closeable {
     store.delete(kind, expired.toList(), progress);
   }
 
-  /// Opens the backup of the data that is named, or the latest. It can be read until this is
+  /// Opens the selected data backup, or else the latest. It is readable until this location is
   /// closed.
   ///
   /// @throws StorageException.NotFound if there is none
-  /// @throws StorageException.Damaged if its manifest is
+  /// @throws StorageException.Damaged if its manifest is damaged
   public DataBackup data() throws IOException {
     var backup = named != null ? Optional.of(named) : latest(BackupKind.DATA);
     return new DataBackup(
@@ -105,10 +109,10 @@ public final class BackupPlace implements Closeable {
             .filter(it -> it.kind() == BackupKind.DATA)
             .orElseThrow(() ->
                 new StorageException.NotFound(
-                    "%s has no backup of the data".formatted(this),
+                    "%s has no data backup".formatted(this),
                     RemedyAction.BACK_UP_CLUSTER_DATA
                         .of()
-                        .withInstruction("take one with '{command}'")))
+                        .withInstruction("create one with '{command}'")))
             .name());
   }
 
@@ -128,7 +132,7 @@ public final class BackupPlace implements Closeable {
                 "%s has no backup".formatted(this),
                 RemedyAction.BACK_UP_MASTERS
                     .of()
-                    .withInstruction("name the place that '{command}' was given")));
+                    .withInstruction("specify the location that was used with '{command}'")));
     return switch (found.kind()) {
       case METADATA ->
           MetadataArchive.unpack(store.archive(found.name()), store.placeOf(found.name()));
@@ -141,7 +145,7 @@ public final class BackupPlace implements Closeable {
     store.close();
   }
 
-  /// What people call it. It has no secret.
+  /// Returns the path or URL, without secrets.
   @Override
   public String toString() {
     return named == null ? store.place() : store.placeOf(named.name());

@@ -7,17 +7,17 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.util.List;
 
-/// Keeps backups by name: an archive is one file, a backup of the data a directory. Each appears
-/// whole and durable, or not at all. For one thread.
+/// Stores cluster backups by name: a metadata archive as one file, a data backup as a directory.
+/// Backups are published atomically and durably. Not thread-safe.
 sealed interface BackupStore extends Closeable permits DirectoryStore, BucketStore {
-  /// The files of a backup of the data, by their paths in it.
+  /// The files of a data backup, by relative path.
   interface Contents {
     /// Fails with a `NoSuchFileException` if there is none.
     InputStream open(String file) throws IOException;
 
     long sizeBytes(String file) throws IOException;
 
-    /// Whether reading a file will give the bytes that have this SHA-256, or else fail.
+    /// Whether a read of the file will either return data with this SHA-256 or fail.
     boolean holds(String file, String sha256) throws IOException;
   }
 
@@ -26,24 +26,24 @@ sealed interface BackupStore extends Closeable permits DirectoryStore, BucketSto
     void into(OutputStream out) throws IOException;
   }
 
-  /// A backup of the data that is being written. Closing drops it, unless it is published.
+  /// A data backup that is being written. Closing discards it unless it was published.
   interface Draft extends Closeable {
     /// Adds a file; nothing if `writer` throws.
     void write(String file, Writer writer) throws IOException;
 
-    /// Adds a file of an earlier backup without copying it, and tells whether it could.
+    /// Reuses a file of an earlier backup without copying it; returns false if that is impossible.
     boolean share(String backup, String file) throws IOException;
 
     void publish(String name) throws IOException;
   }
 
-  /// What people call the store, and the commands take.
+  /// Returns the path or URL of the store.
   String place();
 
-  /// The same of a backup.
+  /// Returns the path or URL of a backup.
   String placeOf(String name);
 
-  /// Of all that may be a backup of this kind.
+  /// Lists the names of all entries that may be backups of this kind.
   List<String> names(BackupKind kind) throws IOException;
 
   void putArchive(String name, byte[] content) throws IOException;

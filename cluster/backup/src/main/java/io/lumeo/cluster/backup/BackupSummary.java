@@ -2,12 +2,12 @@ package io.lumeo.cluster.backup;
 
 import java.time.Instant;
 
-/// A backup that has been taken.
+/// The summary of a completed cluster backup.
 ///
-/// @param path of its archive or directory, or its URL
-/// @param volumes with the snapshots, and the segments of files
-/// @param copiedExtents those whose data was read from the cluster
-/// @param linkedExtents those that it shares with the backup before it
+/// @param path the archive, directory or URL
+/// @param volumes the number of volumes, including snapshots and file segments
+/// @param copiedExtents extents read from the cluster
+/// @param linkedExtents extents shared with the previous backup
 public record BackupSummary(
     String path,
     Instant takenAt,

@@ -27,8 +27,8 @@ import java.util.function.Function;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/// Backups in a bucket of any S3. An archive is one object, which any tool can fetch; a backup of
-/// the data is one of the [BucketDirectories].
+/// A [BackupStore] in an S3 bucket. A metadata archive is one object that any tool can download;
+/// data backups use [BucketDirectories].
 final class BucketStore implements BackupStore {
   private static final int MAX_ARCHIVE_BYTES = 1 << 30;
 
@@ -82,7 +82,7 @@ final class BucketStore implements BackupStore {
   @Override
   public byte[] archive(String name) throws IOException {
     return call(() -> objects.get(name, MAX_ARCHIVE_BYTES))
-        .orElseThrow(() -> new StorageException.NotFound("%s has no %s".formatted(place(), name)));
+        .orElseThrow(() -> new StorageException.NotFound("%s does not contain %s".formatted(place(), name)));
   }
 
   @Override
@@ -165,7 +165,7 @@ final class BucketStore implements BackupStore {
       return pieces(file).stream().mapToLong(Piece::sizeBytes).sum();
     }
 
-    /// The listing is enough: each piece is proved when it is read.
+    /// The listing suffices, because each chunk is verified when it is read.
     @Override
     public boolean holds(String file, String sha256) throws IOException {
       if (stored == null) {

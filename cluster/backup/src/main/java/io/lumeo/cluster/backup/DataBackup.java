@@ -18,19 +18,20 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
 
-/// A finished backup of the data: a directory with the masters' state, a file for each extent that
-/// it names, a manifest of those, and `SHA256SUMS` over all of it. For use by one thread.
+/// Reads a completed data backup: a directory with the masters' state, one file per extent, a
+/// manifest and `SHA256SUMS`. Not thread-safe.
 public final class DataBackup {
   static final String MANIFEST = "manifest.json";
   static final String SUMS = "SHA256SUMS";
 
   private static final Pattern SUM = Pattern.compile("([0-9a-f]{64})  (.+)");
 
-  /// Takes the blocks of an extent.
+  /// Receives the blocks of an extent.
   public interface Blocks {
-    /// Takes one.
+    /// Receives one block.
     ///
     /// @param bytes empty for a hole
+    /// @throws IOException if the block cannot be processed
     void accept(int block, byte[] bytes) throws IOException;
   }
 
@@ -67,6 +68,8 @@ public final class DataBackup {
   }
 
   /// Reads the masters' state.
+  ///
+  /// @throws StorageException.Damaged if it is missing or damaged
   public SavedMetadata metadata() throws IOException {
     return SavedMetadata.of(this::bytes, place);
   }
@@ -76,12 +79,14 @@ public final class DataBackup {
     return List.copyOf(extents.values());
   }
 
-  /// The one that an extent has as its parent, if any.
+  /// Returns the parent of an extent, if any.
   public Optional<SavedExtent> parent(SavedExtent extent) {
     return Optional.ofNullable(extents.get(extent.parent()));
   }
 
-  /// Of the files of all extents.
+  /// Returns the total size of all extent files.
+  ///
+  /// @throws IOException if a file is missing or inaccessible
   public long sizeBytes() throws IOException {
     long bytes = 0;
     for (var extent : extents.values()) {
@@ -90,24 +95,28 @@ public final class DataBackup {
     return bytes;
   }
 
-  /// Proves the checksums of all extents; in a bucket only that they are there, since what is read
-  /// from one is proved then.
+  /// Verifies the checksums of all extents. In S3 it only checks that they exist, since data is
+  /// verified as it is read.
   ///
-  /// @throws StorageException.Damaged naming the first file that is missing or differs
+  /// @throws StorageException.Damaged for the first file that is missing or damaged
   public void prove(Progress progress) throws IOException {
     int done = 0;
     for (var extent : extents.values()) {
-      progress.report("prove the backup", done++, extents.size());
+      progress.report("verify the backup", done++, extents.size());
       prove(extent.file());
     }
   }
 
-  /// Gives the blocks in which an extent differs from its parent. Proves no checksum.
+  /// Reads the blocks in which an extent differs from its parent, without verifying checksums.
+  ///
+  /// @throws StorageException.Damaged if the extent file is malformed
   public void readOwn(SavedExtent extent, Blocks blocks) throws IOException {
     read(extent, new BitSet(), blocks);
   }
 
-  /// Gives each block of an extent that holds data, once and in any order. Proves no checksum.
+  /// Reads each data block of an extent once, in any order, without verifying checksums.
+  ///
+  /// @throws StorageException.Damaged if an extent file is malformed
   public void readAll(SavedExtent extent, Blocks blocks) throws IOException {
     var seen = new BitSet();
     for (var next = extent; next != null; next = extents.get(next.parent())) {
@@ -130,12 +139,12 @@ public final class DataBackup {
     return name;
   }
 
-  /// The uuid of the cluster that it is of.
+  /// Returns the UUID of the source cluster.
   String cluster() throws IOException {
     return SavedMetadata.describe(this::bytes, place).cluster();
   }
 
-  /// The checksum of a file, if it is there and has it.
+  /// Returns a file's checksum if the file exists and matches it.
   Optional<String> provenSum(String file) throws IOException {
     var sum = sums.get(file);
     return sum != null && contents.holds(file, sum) ? Optional.of(sum) : Optional.empty();

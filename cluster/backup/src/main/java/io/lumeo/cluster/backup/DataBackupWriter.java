@@ -30,8 +30,8 @@ import java.util.TreeMap;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/// Takes a [DataBackup]: has the masters freeze all volumes at one instant, and copies one replica
-/// of each extent. What the backup before it has already is shared with that.
+/// Writes a data backup: the masters freeze all volumes atomically, and one replica of each extent
+/// is copied. Unchanged extents are shared with the previous backup.
 final class DataBackupWriter {
   private static final System.Logger LOG = System.getLogger(DataBackupWriter.class.getName());
 
@@ -59,7 +59,7 @@ final class DataBackupWriter {
     this.progress = progress;
   }
 
-  /// The masters allow one at a time, which also keeps two out of the draft.
+  /// The masters allow one backup at a time, which also protects the staging area.
   static BackupSummary take(AdminClient admin, BackupStore store, Progress progress)
       throws IOException {
     var id = UUID.randomUUID().toString();
@@ -94,7 +94,7 @@ final class DataBackupWriter {
           return backup;
         }
       } catch (IOException e) {
-        LOG.log(Level.WARNING, "{0} is not built upon: {1}", store.placeOf(name), e.getMessage());
+        LOG.log(Level.WARNING, "cannot use {0} as the base of an incremental backup: {1}", store.placeOf(name), e.getMessage());
       }
     }
     return null;
@@ -115,7 +115,7 @@ final class DataBackupWriter {
     datanodes = admin.call(new AdminRequest.Status(false)).datanodes();
   }
 
-  /// The file is proved first, or damage would pass from backup to backup.
+  /// Verifies the file first, so that damage does not propagate to later backups.
   private boolean link(DataBackup previous, Extent extent) throws IOException {
     var before =
         previous
@@ -145,8 +145,8 @@ final class DataBackupWriter {
     return ancestor.map(it -> extents.get(it.pid())).orElse(null);
   }
 
-  /// Repair may have moved it since, so after its datanodes all others are asked. One that is
-  /// behind refuses.
+  /// Repair may have moved the extent, so all other datanodes are tried after its own. Stale
+  /// replicas reject the read.
   private void download(ClusterState state, Extent extent) throws IOException {
     var parent = savedAncestor(state, extent);
     var sources =
@@ -172,12 +172,12 @@ final class DataBackupWriter {
     leftOut.add(extent.pid());
     if (state.stripes().ofFragment(extent.pid()).filter(this::decodes).isEmpty()) {
       throw new StorageException.Failed(
-          "no backup was taken, as extent %d cannot be read (%s)".formatted(extent.pid(), why),
+          "backup failed: extent %d cannot be read (%s)".formatted(extent.pid(), why),
           RemedyAction.SHOW_CLUSTER.of().withInstruction("see '{command}'"));
     }
     LOG.log(
         Level.WARNING,
-        "the backup goes on without fragment %d, which the others of its stripe stand for (%s)"
+        "skipping unreadable fragment %d, which can be rebuilt from the rest of its stripe (%s)"
             .formatted(extent.pid(), why));
   }
 

@@ -7,18 +7,20 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Comparator;
 
-/// The directories that backups and drills work in.
+/// Creates and deletes the working directories of backups and restore drills.
 public final class Directories {
   private Directories() {}
 
-  /// Makes a directory, for its owner alone, if it is not there.
+  /// Creates an owner-only directory unless it exists.
   static void makePrivate(Path directory) throws IOException {
     Files.createDirectories(
         directory,
         PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
   }
 
-  /// Deletes a directory with all that is in it, if it is there. Follows no link.
+  /// Deletes a directory recursively if it exists, without following links.
+  ///
+  /// @throws IOException if an entry cannot be deleted
   public static void delete(Path directory) throws IOException {
     if (Files.exists(directory, LinkOption.NOFOLLOW_LINKS)) {
       try (var all = Files.walk(directory)) {

@@ -18,9 +18,9 @@ import java.security.DigestInputStream;
 import java.util.HexFormat;
 import java.util.List;
 
-/// Backups in a directory, readable by its owner alone. They share files by hard links.
+/// A [BackupStore] in an owner-only local directory. Backups share files through hard links.
 record DirectoryStore(Path directory) implements BackupStore {
-  /// Where a backup grows. What an interrupted one has left there is deleted.
+  /// The staging directory. Leftovers of an interrupted backup are deleted.
   private static final String UNFINISHED = "unfinished";
 
   private static final List<String> SUBDIRECTORIES =
@@ -78,7 +78,7 @@ record DirectoryStore(Path directory) implements BackupStore {
     return new Unfinished(directory, draft);
   }
 
-  /// Each loses its name first, so that half of one never looks whole.
+  /// Renames each backup first, so that a partially deleted one never appears complete.
   @Override
   public void delete(BackupKind kind, List<String> names, Progress progress) throws IOException {
     var expired = directory.resolve("expired_" + kind.prefix());

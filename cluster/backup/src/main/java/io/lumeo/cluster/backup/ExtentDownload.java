@@ -17,11 +17,12 @@ import java.util.HexFormat;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// Reads a frozen extent from one datanode into a file of a backup.
+/// Downloads a frozen extent from one datanode into a backup file.
 record ExtentDownload(AdminClient admin, String address, Extent extent, Pulse pulse) {
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
-  /// Is told before each block: over a slow line one extent takes longer than the masters wait.
+  /// Called before each block: on a slow link, one extent can take longer than the masters' backup
+  /// timeout.
   interface Pulse {
     void beat() throws IOException;
   }
@@ -29,9 +30,9 @@ record ExtentDownload(AdminClient admin, String address, Extent extent, Pulse pu
   /// An extent whose file is written.
   record Written(SavedExtent extent, String sha256, long sizeBytes) {}
 
-  /// Writes only what differs from `parent`, if the datanode has that too.
+  /// Writes only the difference from `parent` if the datanode also holds that.
   ///
-  /// @throws ClusterException if the datanode cannot give all of it; no file is left then
+  /// @throws ClusterException if the download fails; no file is left behind
   Written into(BackupStore.Draft backup, @Nullable SavedExtent parent) throws IOException {
     long pid = extent.pid();
     var mapped =

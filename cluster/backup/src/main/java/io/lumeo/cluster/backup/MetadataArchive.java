@@ -15,21 +15,21 @@ import java.util.UUID;
 import java.util.zip.GZIPInputStream;
 import java.util.zip.GZIPOutputStream;
 
-/// A backup of the masters' state as a `tar.gz` file, which restores them when it is unpacked in
-/// their `data_dir`. It holds no key of the cluster's certificates.
+/// Reads and writes `tar.gz` backups of the masters' state. Unpacking one in a master's `data_dir`
+/// restores it. The archive contains no certificate keys.
 final class MetadataArchive {
   private static final int RECORD_BYTES = 512;
 
-  /// Its two, and the empty records after them: reading past those proves the checksum of gzip.
+  /// Two files plus the end-of-archive records; reading past those verifies the gzip checksum.
   private static final int MAX_FILES = 5;
 
-  /// The most bytes of each: what fits the heap of a master.
+  /// The maximum size of each file, bounded by a master's heap.
   private static final Map<String, Integer> LIMITS =
       Map.of(
           SavedMetadata.DIRECTORY + "/" + SavedMetadata.DESCRIPTION, 1 << 20,
           SavedMetadata.DIRECTORY + "/" + SavedMetadata.STATE, 1 << 30);
 
-  // Fields of a header of POSIX ustar, by their offsets.
+  // Field offsets in a POSIX ustar header.
   private static final int MODE = 100;
   private static final int OWNER = 108;
   private static final int GROUP = 116;
@@ -52,9 +52,9 @@ final class MetadataArchive {
     return new BackupSummary(store.placeOf(name), takenAt, saved.state().volumeCount(), 0, 0, 0);
   }
 
-  /// No name in it is taken for a path.
+  /// Entry names are never used as file system paths.
   static SavedMetadata unpack(byte[] archive, String place) throws IOException {
-    var damaged = "%s is damaged, or no archive of the masters; use another".formatted(place);
+    var damaged = "%s is damaged or is not a metadata backup; use another backup".formatted(place);
     var files = new HashMap<String, byte[]>();
     try (var tar = new GZIPInputStream(new ByteArrayInputStream(archive))) {
       for (int left = MAX_FILES; left > 0; left--) {
@@ -63,7 +63,7 @@ final class MetadataArchive {
           int length = Integer.parseInt(text(header, SIZE, TIME), 8);
           var name = text(header, 0, MODE);
           if (length > LIMITS.getOrDefault(name, -1) || files.containsKey(name)) {
-            throw new IOException("it has a file that no archive has");
+            throw new IOException("unexpected archive entry");
           }
           files.put(name, tar.readNBytes(length));
           tar.skipNBytes(Math.floorMod(-length, RECORD_BYTES));

@@ -25,7 +25,7 @@ import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/// The masters' state at one moment, and the directory `restore` in which a backup has it.
+/// A point-in-time image of the masters' state, stored in a backup's `restore` directory.
 /// Immutable.
 public final class SavedMetadata {
   /// The directory, in a backup and in the `data_dir` of a master.
@@ -40,12 +40,12 @@ public final class SavedMetadata {
   /// Long enough for all volumes to be drained.
   private static final Duration ATTEMPT = Duration.ofSeconds(30);
 
-  /// What an operator may read, and edit if the masters are to begin as other members.
+  /// Describes a backup. Operators may edit it to restore with different masters.
   ///
-  /// @param cluster its uuid
+  /// @param cluster the cluster UUID
   public record Description(String cluster, Instant takenAt, List<ReplicatedLog.Member> masters) {}
 
-  /// Gives the files of a backup by their paths in it.
+  /// Reads the files of a backup by relative path.
   interface Source {
     byte[] read(String file) throws IOException;
   }
@@ -66,9 +66,9 @@ public final class SavedMetadata {
     }
   }
 
-  /// Reads and proves the [#DIRECTORY] of a backup.
+  /// Reads and verifies the [#DIRECTORY] of a backup.
   ///
-  /// @param stateName what its [#STATE] is called now
+  /// @param stateName the current name of its [#STATE] file
   /// @throws StorageException.Damaged if the state fails its checksums
   public static SavedMetadata read(Path directory, String stateName) throws IOException {
     var file = directory.resolve(stateName);
@@ -80,6 +80,8 @@ public final class SavedMetadata {
   }
 
   /// Saves a state that was read without a leader.
+  ///
+  /// @throws IOException if the state cannot be serialized
   public static SavedMetadata ofState(Description description, ClusterState state)
       throws IOException {
     var image = new ByteArrayOutputStream();
@@ -99,7 +101,7 @@ public final class SavedMetadata {
     return Records.fromTree(Json.read(place, json), Description.class);
   }
 
-  /// Asks the leader; see [AdminRequest.Backup].
+  /// Fetches the state from the leader; see [AdminRequest.Backup].
   static SavedMetadata fetch(AdminClient admin, String id, boolean freeze) throws IOException {
     var status = admin.call(new AdminRequest.Status(false));
     var description =
@@ -114,7 +116,7 @@ public final class SavedMetadata {
       part = admin.call(request, ATTEMPT, ATTEMPT.multipliedBy(2));
       image.writeBytes(part.bytes().toArray(ValueLayout.JAVA_BYTE));
     } while (image.size() < part.totalBytes());
-    return new SavedMetadata(description, image.toByteArray(), "what the leader has sent");
+    return new SavedMetadata(description, image.toByteArray(), "the state received from the leader");
   }
 
   public Description description() {
@@ -131,7 +133,9 @@ public final class SavedMetadata {
     return state;
   }
 
-  /// Writes the [#DIRECTORY] into `parent`, durably and for its owner alone.
+  /// Writes the [#DIRECTORY] into `parent`, durably and with owner-only access.
+  ///
+  /// @throws IOException if a file cannot be written
   public void writeInto(Path parent) throws IOException {
     Directories.makePrivate(parent.resolve(DIRECTORY));
     for (var file : files().entrySet()) {

@@ -8,12 +8,13 @@ import org.apache.ratis.thirdparty.io.grpc.ServerCall;
 import org.apache.ratis.thirdparty.io.grpc.ServerCallHandler;
 import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
 
-/// Keeps the leader's entries from a follower whose log is at its [LogBound].
+/// A gRPC interceptor that withholds the leader's entries from a follower while its [LogBound]
+/// rejects them.
 ///
-/// Ratis has no way to say "later", and a follower that stayed silent would cause elections. So the
-/// message goes on without its entries, and names as the one before them an entry that nobody has.
-/// Raft's own check then fails: the follower has heard its leader, changes nothing, and answers
-/// from where the leader is to try again, which that does after a pause.
+/// Ratis has no backpressure signal, and an unresponsive follower would cause elections. The
+/// request is therefore passed on without entries and with a nonexistent previous entry. Raft's
+/// consistency check then fails: the follower registers the heartbeat, changes nothing, and replies
+/// with the index to resume from, and the leader retries after a delay.
 record BoundedAppends(LogBound bound) implements ServerInterceptor {
   private static final long NO_SUCH_TERM = Long.MAX_VALUE;
 
@@ -22,7 +23,7 @@ record BoundedAppends(LogBound bound) implements ServerInterceptor {
       ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
     return new SimpleForwardingServerCallListener<>(next.startCall(call, headers)) {
       @Override
-      @SuppressWarnings("unchecked") // it is replaced by one of its own class
+      @SuppressWarnings("unchecked") // the replacement has the same class
       public void onMessage(Q message) {
         super.onMessage(
             message instanceof AppendEntriesRequestProto append ? (Q) bounded(append) : message);

@@ -9,14 +9,14 @@ import java.util.stream.Stream;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.server.RaftServer;
 
-/// Says whether this master's log may take more, so that it stays within its size however long a
-/// snapshot takes. Thread-safe.
+/// Admission control that keeps the Raft log within its size limit, however long a snapshot takes.
+/// Thread-safe.
 ///
-/// Entries wait only for what ends without a further entry: a write that is under way, or a
-/// snapshot that frees a segment. Otherwise they are let in, since they may be what commits the
-/// others. So it cannot deadlock.
+/// Entries wait only for events that need no further entry: a write in progress, or a snapshot that
+/// frees a segment. Otherwise they are admitted, because they may be needed to commit earlier
+/// entries. This prevents deadlock.
 final class LogBound {
-  /// More than Ratis adds to a command, with the entry in which it notes the commit.
+  /// An upper bound on Ratis's overhead per command, including its commit record.
   private static final int OVERHEAD_BYTES = 160;
 
   /// The open segment has no last index.
@@ -31,10 +31,10 @@ final class LogBound {
   /// The sizes of the leader's entries that may not be in the files yet, by index.
   private final TreeMap<Long, Integer> unwritten = new TreeMap<>();
 
-  /// The size of this master's own proposals that have not ended.
+  /// The total size of this master's in-flight proposals.
   private long proposedBytes;
 
-  /// What may come before the files are looked at again.
+  /// The bytes that may be admitted before the files are measured again.
   private long creditBytes;
 
   private volatile boolean snapshotsFail;
@@ -46,7 +46,7 @@ final class LogBound {
     this.askForSnapshot = askForSnapshot;
   }
 
-  /// For a follower.
+  /// Tries to admit entries on a follower.
   synchronized boolean admit(List<LogEntryProto> entries) {
     if (!take(entries.stream().mapToLong(LogBound::sizeBytes).sum())) {
       return false;
@@ -55,7 +55,7 @@ final class LogBound {
     return true;
   }
 
-  /// For the leader. If it is admitted, [#ended] must follow.
+  /// Tries to admit a command on the leader. On success, the caller must later call [#ended].
   synchronized boolean admit(byte[] command) {
     if (!take(command.length + OVERHEAD_BYTES)) {
       return false;
@@ -68,7 +68,7 @@ final class LogBound {
     proposedBytes -= command.length + OVERHEAD_BYTES;
   }
 
-  /// While no snapshot can be written there is no bound: a longer log is better than no master.
+  /// Lifts the limit while snapshots fail: an oversized log is better than an unavailable master.
   void snapshotsFail(boolean fail) {
     snapshotsFail = fail;
   }
@@ -78,7 +78,7 @@ final class LogBound {
     long flushed = log.getFlushIndex();
     unwritten.headMap(flushed, true).clear();
     if (creditBytes < bytes && !snapshotsFail) {
-      // Those before the start are deleted before anything more is written.
+      // Segments before the start index are deleted before anything more is written.
       long start = log.getStartIndex();
       var segments =
           segments().stream().filter(it -> start >= 0 && it.lastIndex() >= start).toList();
@@ -104,7 +104,7 @@ final class LogBound {
     return true;
   }
 
-  /// Looks again if a segment was closed meanwhile, which renames it.
+  /// Lists the segments. Retries if one was concurrently closed, which renames it.
   private List<Segment> segments() {
     var directory = division.get().getRaftStorage().getStorageDir().getCurrentDir();
     while (true) {
@@ -130,7 +130,7 @@ final class LogBound {
         new Segment(last == null ? Long.MAX_VALUE : Long.parseLong(last), file.length()));
   }
 
-  /// With its length and checksum.
+  /// Returns the entry's size on disk, including its length and checksum.
   private static int sizeBytes(LogEntryProto entry) {
     return entry.getSerializedSize() + 2 * Integer.BYTES;
   }

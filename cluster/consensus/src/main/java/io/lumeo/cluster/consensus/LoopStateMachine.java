@@ -29,17 +29,17 @@ import org.apache.ratis.statemachine.impl.BaseStateMachine;
 import org.apache.ratis.util.LifeCycle;
 import org.jspecify.annotations.Nullable;
 
-/// The state machine as Ratis wants it: passes entries and snapshots to the event loop, in the
-/// order of the log.
+/// Adapts the state machine to Ratis, passing entries and snapshots to the event loop in log order.
 final class LoopStateMachine extends BaseStateMachine {
-  /// What happens to the log.
+  /// A listener for events of the Raft server.
   interface Listener {
-    /// On the loop: an entry was applied. One without a command has the result `Done`.
+    /// Called on the loop after an entry is applied. An entry without a command has the result
+    /// [Done].
     void applied(ClientId client, long callId, Object result, int sizeBytes);
 
     void leaderChanged(String leader);
 
-    /// A snapshot was taken or loaded; or one could not be written.
+    /// Called after a snapshot was taken or loaded, or could not be written.
     void snapshotEnded(@Nullable IOException failure);
 
     /// The server has shut down.
@@ -91,14 +91,14 @@ final class LoopStateMachine extends BaseStateMachine {
     return applied;
   }
 
-  /// The entries of Ratis itself queue behind the commands before them.
+  /// Queues Ratis's internal entries behind the preceding commands.
   @Override
   public void notifyTermIndexUpdated(long term, long index) {
     loop.execute(() -> updateLastAppliedTermIndex(term, index));
   }
 
-  /// A failure is told by the index: after an exception Ratis would leave the request unanswered,
-  /// and take no other until that has timed out.
+  /// Signals failure with an invalid index: after an exception, Ratis would not reply to the
+  /// request, and would accept no other until it timed out.
   @Override
   public long takeSnapshot() {
     try {
@@ -111,7 +111,7 @@ final class LoopStateMachine extends BaseStateMachine {
     }
   }
 
-  /// The loop only writes to the page cache; the wait for the disk is on the caller's thread.
+  /// The loop only writes to the page cache; the calling thread waits for the disk.
   private long writeSnapshot() throws IOException {
     TermIndex last;
     try (var out = new BufferedOutputStream(Files.newOutputStream(snapshots.draft()), 1 << 16)) {
@@ -163,7 +163,7 @@ final class LoopStateMachine extends BaseStateMachine {
     listener.leaderChanged(leader.toString());
   }
 
-  /// Ratis refuses all writes from here on. Only a new start opens the log again.
+  /// Ratis rejects all further writes. Only a restart reopens the log.
   @Override
   public void notifyLogFailed(Throwable cause, @Nullable LogEntryProto entry) {
     listener.failed(cause);

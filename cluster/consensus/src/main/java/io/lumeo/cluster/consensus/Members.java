@@ -15,10 +15,10 @@ import java.util.List;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.util.AtomicFileOutputStream;
 
-/// Converts members to and from the peers of Ratis, and stores the first ones of a cluster.
+/// Converts between members and Ratis peers, and stores a cluster's initial membership.
 final class Members {
-  /// Lies beside the log and is lost with it: a master that has forgotten its votes must not take
-  /// itself for a member.
+  /// Stored with the log so that both are lost together: a master that has lost its votes must not
+  /// consider itself a member.
   private static final String INITIAL = "initial-members.json";
 
   private Members() {}
@@ -30,7 +30,8 @@ final class Members {
     }
   }
 
-  /// Empty for a master that joins later. Any configuration in the log supersedes them.
+  /// Reads the initial members; empty for a master that joined later. Any configuration in the log
+  /// supersedes them.
   static List<Member> readInitial(Path directory) throws IOException {
     var file = directory.resolve(INITIAL);
     return Files.exists(file)
@@ -38,18 +39,19 @@ final class Members {
         : List.of();
   }
 
-  /// Refuses what Ratis would take for a bug, which ends the leader. May block, to look a host up.
+  /// Rejects values that Ratis would treat as a bug, which stops the leader. May block on a DNS
+  /// lookup.
   static void check(Member member) throws ClusterException {
     if (member.node().isBlank()) {
       throw new ClusterException(
-          ClusterException.Code.INVALID, "a master needs a name; give its node_id");
+          ClusterException.Code.INVALID, "a master needs a name; specify its node_id");
     }
     try {
       var _ = Addresses.resolve(member.raftAddress());
     } catch (UnknownHostException e) {
       throw new ClusterException(
           ClusterException.Code.INVALID,
-          "the Raft address of master %s cannot be used: %s"
+          "invalid Raft address of master %s: %s"
               .formatted(member.node(), e.getMessage()));
     }
   }

@@ -45,7 +45,7 @@ final class OfflineLogReader {
     var configuration = group.resolve("current/raft-meta.conf");
     if (Files.notExists(configuration)) {
       throw new StorageException.NotFound(
-          "%s has no Raft log; use a master that has kept its directory, or a backup"
+          "%s has no Raft log; use another master with an intact directory, or a backup"
               .formatted(directory));
     }
     new Seal(directory).verify();
@@ -117,7 +117,7 @@ final class OfflineLogReader {
       appliedIndex++;
       if (entry == null || entry.getIndex() != appliedIndex) {
         throw new StorageException.Damaged(
-            "the log in %s lacks entry %d; use another master, or a backup"
+            "the log in %s is missing entry %d; use another master, or a backup"
                 .formatted(directory, appliedIndex));
       }
       var command = entry.getStateMachineLogEntry().getLogData();

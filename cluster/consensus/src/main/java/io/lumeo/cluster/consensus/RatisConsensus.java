@@ -10,9 +10,9 @@ import java.nio.file.Path;
 import java.util.List;
 import org.apache.ratis.server.RaftServerConfigKeys.Log;
 
-/// Provides [RatisLog] as a service.
+/// The [Consensus] provider based on [RatisLog].
 public final class RatisConsensus implements Consensus {
-  /// Made by the service loader.
+  /// Called by the service loader.
   public RatisConsensus() {}
 
   @Override

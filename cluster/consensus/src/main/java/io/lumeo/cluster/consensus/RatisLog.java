@@ -46,21 +46,21 @@ import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
 import org.apache.ratis.util.ExitUtils;
 import org.jspecify.annotations.Nullable;
 
-/// The masters' replicated log on an Apache Ratis server in this process. For use on the event
+/// The masters' replicated log, backed by an embedded Apache Ratis server. Confined to the event
 /// loop, except for opening and closing.
 final class RatisLog implements Consensus.Log {
   private static final System.Logger LOG = System.getLogger(RatisLog.class.getName());
   private static final byte[] NO_COMMAND = {};
   private static final Duration SNAPSHOT_TIMEOUT = Duration.ofMinutes(1);
 
-  /// A member is silent after this many election timeouts.
+  /// A member counts as unresponsive after this many election timeouts.
   private static final int SILENT_TIMEOUTS = 4;
 
-  /// How often proposals that the [LogBound] holds back are tried again.
+  /// The retry interval for proposals that the [LogBound] defers.
   private static final Duration RETRY = Duration.ofMillis(10);
 
   static {
-    ExitUtils.disableSystemExit(); // or Ratis ends the process when its port is taken
+    ExitUtils.disableSystemExit(); // otherwise Ratis exits if its port is in use
   }
 
   private final EventLoop loop;
@@ -130,7 +130,7 @@ final class RatisLog implements Consensus.Log {
     var log = new RatisLog(loop, credentials, settings, state);
     try {
       log.server.start();
-      seal.open(credentials.clusterUuid()); // a first start has only now made the files
+      seal.open(credentials.clusterUuid()); // on the first start, the files exist only now
     } catch (IOException | RuntimeException e) {
       log.close();
       throw cannotStart(settings, e);
@@ -143,7 +143,7 @@ final class RatisLog implements Consensus.Log {
   public CompletableFuture<Object> propose(byte[] command) {
     if (command.length > MAX_COMMAND_BYTES) {
       throw new IllegalArgumentException(
-          "a command of %d bytes is larger than %d".formatted(command.length, MAX_COMMAND_BYTES));
+          "command of %d bytes exceeds the limit of %d bytes".formatted(command.length, MAX_COMMAND_BYTES));
     }
     var proposal = new Proposal(command, new CompletableFuture<>());
     heldBack.add(proposal);
@@ -153,9 +153,9 @@ final class RatisLog implements Consensus.Log {
     return proposal.result();
   }
 
-  /// Commits an empty entry; all who ask while one is under way share the next. The linearizable
-  /// reads of Ratis would not do: they skip the round of heartbeats if one has succeeded before at
-  /// the same commit index, so an idle leader that is cut off would go on confirming.
+  /// Commits an empty entry; callers that arrive while one is in flight share the next. Ratis's
+  /// linearizable reads are not sufficient: they skip the heartbeat round if one has already
+  /// succeeded at the same commit index, so an idle, partitioned leader would keep confirming.
   @Override
   public CompletableFuture<Done> confirmLeadership() {
     var result = new CompletableFuture<Done>();
@@ -166,7 +166,7 @@ final class RatisLog implements Consensus.Log {
 
   @Override
   public long leadingTerm() {
-    // In this order: the term can only have risen since the role was read.
+    // Order matters: the term can only have increased since the role was read.
     boolean leads = running && division.getInfo().isLeaderReady();
     long term = division.getInfo().getCurrentTerm();
     return leads && machine.getLastAppliedTermIndex().getTerm() == term ? term : 0;
@@ -213,11 +213,12 @@ final class RatisLog implements Consensus.Log {
         throw reply.getException();
       } catch (ReconfigurationInProgressException _) {
         throw new ClusterException(
-            Code.BUSY, "another change of the masters is under way; try again when it has ended");
+            Code.BUSY, "another master membership change is in progress; try again when it has finished");
       } catch (ReconfigurationTimeoutException _) {
         throw new ClusterException(
             Code.REFUSED,
-            "the new master has not caught up with the leader; see that it runs, and that its Raft port can be reached");
+            "the new master has not caught up with the leader; check that it is running"
+                + " and that its Raft port is reachable");
       } catch (IOException e) {
         throw notLeader(e);
       }
@@ -243,8 +244,8 @@ final class RatisLog implements Consensus.Log {
     }
   }
 
-  /// The loop may run a task on the thread that submits it, and the threads of Ratis hold its locks
-  /// and get interrupted. So they submit through a thread of ours, which keeps their order.
+  /// The loop may run a task on the submitting thread, but Ratis threads hold locks and get
+  /// interrupted. They therefore submit through a dedicated thread, which preserves the order.
   private void toLoop(Runnable task) {
     courier.execute(() -> loop.execute(task));
   }
@@ -268,7 +269,7 @@ final class RatisLog implements Consensus.Log {
     }
   }
 
-  /// Success is told when the entry is applied.
+  /// The proposal succeeds when its entry is applied.
   private void submit(Proposal proposal) {
     long callId = callIds.incrementAndGet();
     proposals.put(callId, proposal.result());
@@ -340,21 +341,22 @@ final class RatisLog implements Consensus.Log {
   }
 
   private ClusterException notLeader(@Nullable Throwable why) {
-    LOG.log(Level.DEBUG, "Ratis has refused a request", why);
+    LOG.log(Level.DEBUG, "Ratis rejected a request", why);
     var leader = division.getInfo().getLeaderId();
     var peer =
         leader == null || leader.equals(self) ? null : division.getRaftConf().getPeer(leader);
     return peer == null
         ? new ClusterException(
             Code.NOT_LEADER,
-            "%s does not lead and knows of no leader; see that most masters run".formatted(self))
+            ("%s is not the leader and cannot find one; check that a majority of the"
+                + " masters is running").formatted(self))
         : new ClusterException(
             Code.NOT_LEADER,
-            "%s does not lead; %s does".formatted(self, leader),
+            "%s is not the leader; the leader is %s".formatted(self, leader),
             peer.getClientAddress());
   }
 
-  /// Spares the others an election timeout. If it fails, they elect a leader all the same.
+  /// Saves the followers an election timeout. If the transfer fails, they hold a normal election.
   private void handOver() {
     if (!division.getInfo().isLeader()) {
       return;
@@ -380,9 +382,9 @@ final class RatisLog implements Consensus.Log {
       if (!reply.isSuccess()) {
         throw reply.getException();
       }
-      LOG.log(Level.INFO, "leadership is handed over to {0}", successor.get());
+      LOG.log(Level.INFO, "transferred leadership to {0}", successor.get());
     } catch (IOException e) {
-      LOG.log(Level.INFO, "leadership could not be handed over: {0}", e.getMessage());
+      LOG.log(Level.INFO, "cannot transfer leadership: {0}", e.getMessage());
     }
   }
 
@@ -397,12 +399,12 @@ final class RatisLog implements Consensus.Log {
       if (!reply.isSuccess()) {
         throw new ClusterException(
             ClusterException.Code.BUSY,
-            "no snapshot was taken (%s); ask again later".formatted(reply.getException()));
+            "cannot take a snapshot (%s); try again later".formatted(reply.getException()));
       }
       if (reply.getLogIndex() < 0) {
         throw new ClusterException(
             ClusterException.Code.FAILED,
-            "the snapshot cannot be written; the master's log says why");
+            "cannot write the snapshot; see the master's log for details");
       }
       return reply.getLogIndex();
     });
@@ -413,11 +415,11 @@ final class RatisLog implements Consensus.Log {
       loop.when(
           compact(),
           _ -> {},
-          failure -> LOG.log(Level.WARNING, "the log is not compacted: {0}", failure.getMessage()));
+          failure -> LOG.log(Level.WARNING, "cannot compact the Raft log: {0}", failure.getMessage()));
     }
   }
 
-  /// Ratis cuts the log only after a new snapshot, but the last may cover enough by now.
+  /// Ratis purges the log only after a new snapshot, but the previous one may already cover enough.
   private void makeRoom() {
     if (running && !makingRoom) {
       makingRoom = true;
@@ -428,7 +430,7 @@ final class RatisLog implements Consensus.Log {
             makingRoom = false;
             LOG.log(
                 Level.WARNING,
-                "the log is full and waits for a snapshot: {0}",
+                "the Raft log is full and is waiting for a snapshot: {0}",
                 failure.getMessage());
           });
     }
@@ -454,7 +456,7 @@ final class RatisLog implements Consensus.Log {
     return cause instanceof StorageException known
         ? known
         : new IOException(
-            "Raft cannot start in %s on port %d: %s"
+            "cannot start Raft in %s on port %d: %s"
                 .formatted(settings.directory(), settings.listen().getPort(), cause.getMessage()),
             failure);
   }
@@ -470,7 +472,7 @@ final class RatisLog implements Consensus.Log {
       snapshotIfDue();
     }
 
-    /// Operators search the log for the Chinese words too.
+    /// Operators also search the log for the Chinese phrase.
     @Override
     public void leaderChanged(String leader) {
       if (!leader.equals(self.toString())) {
@@ -484,7 +486,7 @@ final class RatisLog implements Consensus.Log {
       if (failure != null) {
         LOG.log(
             Level.ERROR,
-            "no snapshot can be written, and the log grows until one can: {0}",
+            "cannot write a snapshot, so the Raft log will keep growing: {0}",
             failure.toString());
       }
     }
@@ -495,11 +497,11 @@ final class RatisLog implements Consensus.Log {
         settings
             .onFailure()
             .accept(
-                new IOException("the Raft log cannot be written: " + cause.getMessage(), cause));
+                new IOException("cannot write the Raft log: " + cause.getMessage(), cause));
       }
     }
 
-    /// Ratis shuts down by itself when it learns, as a candidate or leader, that it is no member.
+    /// Ratis shuts down when it learns, as a candidate or leader, that it is no longer a member.
     @Override
     public void stopped() {
       if (!running) {

@@ -23,15 +23,15 @@ import org.apache.ratis.thirdparty.io.netty.handler.ssl.util.BouncyCastleUtil;
 import org.apache.ratis.util.SizeInBytes;
 import org.apache.ratis.util.TimeDuration;
 
-/// Where the defaults of Ratis do not suit a master, and why.
+/// The Ratis configuration of a master, with the reasons for overriding the defaults.
 final class RatisSettings {
-  /// The most that one message to a follower carries.
+  /// The maximum size of one append request to a follower.
   private static final int BATCH_BYTES = 4 * ReplicatedLog.MAX_COMMAND_BYTES;
 
-  /// Bounds the time of a restart when entries are small.
+  /// Bounds the restart time when entries are small.
   private static final int MAX_ENTRIES_BETWEEN_SNAPSHOTS = 20_000;
 
-  /// About so long a follower that comes back waits for the leader, at most.
+  /// Roughly the longest time that a returning follower waits for the leader.
   private static final long MAX_PAUSE_MILLIS = 250;
 
   static {
@@ -49,12 +49,12 @@ final class RatisSettings {
     return properties;
   }
 
-  /// So many entries stay in the log though a snapshot has them: a quarter of it at most.
+  /// Returns how many entries to retain after a snapshot; they fill at most a quarter of the log.
   static long keptEntries(long maxLogBytes) {
     return maxLogBytes / 4 / ReplicatedLog.MAX_COMMAND_BYTES;
   }
 
-  /// Both sides show a certificate, and accept only a master's.
+  /// Configures mutual TLS that accepts only master certificates.
   static Parameters parameters(Credentials credentials, LogBound bound) {
     var parameters = new Parameters();
     GrpcConfigKeys.Server.setServicesCustomizer(
@@ -65,14 +65,15 @@ final class RatisSettings {
             .setKeyManager(credentials.keyManager())
             .setTrustManager(credentials.trustManager(Peer.Role.MASTER))
             .setMutualTls(true)
-            .setSslProvider(SslProvider.JDK) // the other unpacks a native library at each start
+            .setSslProvider(SslProvider.JDK) // OpenSSL unpacks a native library on every start
             .setProtocols("TLSv1.3")
             .build());
     return parameters;
   }
 
-  /// Netty builds Bouncy Castle's provider if it finds the class, for reading key files, which we
-  /// never ask of it. That takes a third of a master's start, unless one of that name is installed.
+  /// Netty instantiates the Bouncy Castle provider if it finds the class, to read key files, which
+  /// Lumeo never needs. That takes a third of a master's startup time, unless a provider of that
+  /// name is already installed.
   private static void keepNettyFromBouncyCastle() {
     var placeholder = new EmptyProvider();
     if (Security.addProvider(placeholder) > 0) {
@@ -85,7 +86,7 @@ final class RatisSettings {
     private static final long serialVersionUID = 1;
 
     EmptyProvider() {
-      super("BC", "0", "A provider of nothing");
+      super("BC", "0", "Empty placeholder provider");
     }
   }
 
@@ -106,14 +107,14 @@ final class RatisSettings {
     Rpc.setFirstElectionTimeoutMax(properties, time(first.multipliedBy(2)));
     Rpc.setTimeoutMin(properties, time(timeout));
     Rpc.setTimeoutMax(properties, time(timeout.multipliedBy(2)));
-    // After a refusal the leader pauses, by default for up to 5 s, and sends no heartbeat either.
+    // After a rejection the leader backs off, by default for up to 5 s, and sends no heartbeats.
     long pauseMillis = Math.min(MAX_PAUSE_MILLIS, timeout.toMillis() / 4);
     Log.Appender.setRetryPolicy(
         properties, "10ms,5, " + pauseMillis + "ms," + Integer.MAX_VALUE / 2);
     // By default a leader that lost its majority stays out of elections for 10 s,
     RaftServerConfigKeys.LeaderElection.setLeaderStepDownWaitTime(
         properties, time(timeout.multipliedBy(4)));
-    // and a process that was paused for a minute shuts its server down for good.
+    // and a process that was paused for a minute shuts its server down permanently.
     RaftServerConfigKeys.setCloseThreshold(properties, time(Duration.ofDays(3650)));
   }
 
@@ -127,7 +128,7 @@ final class RatisSettings {
     Log.Appender.setBufferByteLimit(properties, SizeInBytes.valueOf(BATCH_BYTES));
     Log.Appender.setSnapshotChunkSizeMax(properties, SizeInBytes.valueOf(4L * BATCH_BYTES));
 
-    // A follower that is away must not keep the log growing; one that is a little behind needs no
+    // An offline follower must not make the log grow, but a slightly lagging one should not need a
     // snapshot.
     Log.setPurgeUptoSnapshotIndex(properties, true);
     Log.setPurgeGap(properties, 1);

@@ -16,23 +16,23 @@ import java.util.zip.CheckedInputStream;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.thirdparty.com.google.protobuf.InvalidProtocolBufferException;
 
-/// A file beside a master's Raft directory that says what must be in it.
+/// A manifest of the files that a master's Raft directory must contain, stored next to it.
 ///
-/// Ratis keeps no checksum of its term and vote, and takes a missing file for one that was never
-/// written: a master would vote with a past that it has forgotten. After a clean stop the seal has
-/// the checksum of every file. While Ratis runs, and so after a crash, it can only name the files
-/// that never go away.
+/// Ratis has no checksum for its term and vote, and treats a missing file as never written, so a
+/// master could vote after losing its history. After a clean shutdown, the manifest has a checksum
+/// for every file. While Ratis runs, and therefore after a crash, it lists only the files that are
+/// never deleted.
 final class Seal {
   private static final String ANY_CONTENT = "-";
 
-  /// Holds no state, and Ratis deletes it when the process ends, after the seal is written.
+  /// Holds no state, and Ratis deletes it on exit, after the manifest is written.
   private static final String LOCK = "in_use.lock";
 
   private static final String MEMBERS = "raft-meta.conf";
   private static final List<String> PERMANENT = List.of("raft-meta", MEMBERS);
   private static final Pattern LINE = Pattern.compile("(-|[0-9a-f]+) ([\\w./-]+)");
 
-  /// A finished segment of the log, or a snapshot: the name ends in the last index.
+  /// Matches a closed log segment or a snapshot, whose name ends in its last index.
   private static final Pattern FINISHED = Pattern.compile("(?:log_\\d+-|snapshot\\.\\d+_)(\\d+)");
 
   private final Path directory;
@@ -43,7 +43,7 @@ final class Seal {
     this.file = directory.resolveSibling(directory.getFileName() + ".seal");
   }
 
-  /// Proves the directory, before Ratis looks at it.
+  /// Verifies the directory before Ratis opens it.
   ///
   /// @throws StorageException.Damaged if a file is missing or has changed
   void verify() throws IOException {
@@ -61,7 +61,8 @@ final class Seal {
     }
   }
 
-  /// Lets Ratis change the files of a group. May be called while it does.
+  /// Records only the permanent files, so that Ratis may modify the directory. May be called while
+  /// Ratis runs.
   void open(String group) throws IOException {
     var current = directory.resolve(group).resolve("current");
     var text = new StringBuilder();
@@ -73,24 +74,24 @@ final class Seal {
     write(text);
   }
 
-  /// Records the files as Ratis has left them.
+  /// Records the checksums of all files after Ratis has stopped.
   void close() throws IOException {
     var text = new StringBuilder();
     for (var each : files()) {
       var line = line(checksum(each), each);
-      if (LINE.matcher(line.strip()).matches()) { // or it is not a file of Ratis
+      if (LINE.matcher(line.strip()).matches()) { // otherwise it is not a Ratis file
         text.append(line);
       }
     }
     write(text);
   }
 
-  /// Forgets what was in a directory that has been emptied on purpose.
+  /// Deletes the manifest of a directory that was emptied on purpose.
   void clear() throws IOException {
     Files.deleteIfExists(file);
   }
 
-  /// Moves the directory to a free name beside it, and returns that.
+  /// Renames the directory to an unused sibling path, and returns that path.
   Path setAside() throws IOException {
     Path aside;
     int number = 0;
@@ -106,11 +107,11 @@ final class Seal {
   private void verify(String line) throws IOException {
     var words = LINE.matcher(line);
     if (!words.matches()) {
-      throw new StorageException.Damaged("%s is no list of checksums".formatted(file));
+      throw new StorageException.Damaged("%s is not a valid checksum list".formatted(file));
     }
     var sealed = directory.resolve(words.group(2));
     if (Files.notExists(sealed)) {
-      throw new StorageException.Damaged("%s is missing, says %s".formatted(sealed, file));
+      throw new StorageException.Damaged("%s is missing but is listed in %s".formatted(sealed, file));
     }
     if (!words.group(1).equals(ANY_CONTENT) && !words.group(1).equals(checksum(sealed))) {
       throw new StorageException.Damaged(
@@ -118,13 +119,14 @@ final class Seal {
     }
   }
 
-  /// The index of the last change of members. Each term begins with one, in a new segment.
+  /// Returns the index of the last configuration entry. Each term begins with one, in a new
+  /// segment.
   private static long lastChange(Path members) throws IOException {
     try {
       return LogEntryProto.parseFrom(Files.readAllBytes(members)).getIndex();
     } catch (InvalidProtocolBufferException e) {
       throw new StorageException.Damaged(
-          "%s cannot be read: %s".formatted(members, e.getMessage()));
+          "cannot read %s: %s".formatted(members, e.getMessage()));
     }
   }
 
@@ -161,7 +163,7 @@ final class Seal {
     }
   }
 
-  /// A full disk must leave the old seal: half of a new one would look like damage.
+  /// Writes atomically: on a full disk, a partial manifest would look like corruption.
   private void write(CharSequence text) throws IOException {
     var draft = file.resolveSibling(file.getFileName() + ".next");
     Snapshots.force(Files.writeString(draft, text, StandardCharsets.ISO_8859_1));

@@ -14,23 +14,24 @@ import org.apache.ratis.statemachine.impl.SingleFileSnapshotInfo;
 import org.apache.ratis.util.MD5FileUtil;
 import org.jspecify.annotations.Nullable;
 
-/// The snapshot files of a master, each with the digest that Ratis checks when it sends one.
+/// The storage for a master's snapshot files, each with the digest that Ratis checks when sending
+/// it.
 final class Snapshots extends SimpleStateMachineStorage {
   private volatile boolean hasOne;
 
-  /// Ratis asks before each message to a follower, and would list the directory each time while
-  /// there is none. A snapshot that it installs is followed by [#verifiedLatest].
+  /// Ratis calls this before each message to a follower, and would list the directory every time
+  /// while no snapshot exists. [#verifiedLatest] is called after Ratis installs a snapshot.
   @Override
   public @Nullable SingleFileSnapshotInfo getLatestSnapshot() {
     return hasOne ? super.getLatestSnapshot() : null;
   }
 
-  /// Where a snapshot is written before it is published.
+  /// Returns the file to which a snapshot is written before it is published.
   Path draft() {
     return getSnapshotFile(0, 0).toPath().resolveSibling("draft");
   }
 
-  /// Makes the draft durable, and then the latest snapshot.
+  /// Syncs the temporary file and makes it the latest snapshot.
   void publish(TermIndex last) throws IOException {
     var file = getSnapshotFile(last.getTerm(), last.getIndex());
     force(draft());

@@ -1,5 +1,5 @@
-/// The masters' replicated log, on Apache Ratis. Not a Java module: Ratis splits its packages among
-/// its archives.
+/// The masters' replicated log, based on Apache Ratis. Not a Java module, because Ratis splits
+/// packages across JARs.
 @NullMarked
 package io.lumeo.cluster.consensus;
 

@@ -43,12 +43,12 @@ final class RatisGroup implements AutoCloseable {
   private final Map<String, Server> servers = new TreeMap<>();
   private final Queue<Throwable> failures = new ConcurrentLinkedQueue<>();
 
-  /// Keeps each command without its padding, and answers how many it has.
+  /// Records each command without its padding, and returns the command count.
   static final class Words implements ReplicatedLog.StateMachine {
     final List<String> words = new CopyOnWriteArrayList<>();
     volatile int loads;
 
-    /// No snapshot is saved before this completes, and none if it gives false.
+    /// Snapshots wait for this future, and fail if it completes with false.
     volatile CompletableFuture<Boolean> saving = CompletableFuture.completedFuture(true);
 
     @Override
@@ -79,7 +79,7 @@ final class RatisGroup implements AutoCloseable {
     }
   }
 
-  /// Starts the first members.
+  /// Starts the initial members.
   RatisGroup(Path directory, String... names) throws IOException {
     this.directory = directory;
     authority = CertificateAuthority.create(directory.resolve("authority"));
@@ -143,7 +143,7 @@ final class RatisGroup implements AutoCloseable {
     return List.copyOf(servers.values());
   }
 
-  /// One whose snapshot is held up cannot be asked.
+  /// Returns the leader. A server with a blocked snapshot cannot be queried.
   Server leader() {
     return until(() ->
         running().stream()
@@ -152,19 +152,21 @@ final class RatisGroup implements AutoCloseable {
             .findFirst());
   }
 
-  /// Asks whoever leads until it succeeds: on a busy machine there may be an election at any time.
+  /// Retries on the current leader until it succeeds: on a busy machine an election may happen at
+  /// any time.
   <T> T atLeader(Function<ReplicatedLog, CompletableFuture<T>> request) {
     return until(
         () -> leader().ask(request).handle((value, _) -> Optional.ofNullable(value)).join());
   }
 
-  /// Commits a word, at least once, padded to a size.
+  /// Commits a command at least once, padded to the given size.
   Object commit(String word, int sizeBytes) {
     var command = (word + " ".repeat(sizeBytes - word.length())).getBytes(StandardCharsets.UTF_8);
     return atLeader(log -> log.propose(command));
   }
 
-  /// Waits until all that run have the same words, the last of which is given, and returns them.
+  /// Waits until all running servers have the same commands, ending with the given one, and returns
+  /// them.
   List<String> agreed(String last) {
     return until(() -> {
       var states = running().stream().map(it -> List.copyOf(it.state().words)).distinct().toList();

@@ -104,8 +104,9 @@ class RatisLogTest {
     }
   }
 
-  /// Reads are confirmed by whom followers name, so a new Ratis must keep to this. Nobody really
-  /// stands in the term of this vote, so whoever is named afterwards must be of a later one.
+  /// Reads are confirmed by the leader that followers name, so new Ratis versions must keep this
+  /// behavior. The term of this vote has no real candidate, so any leader named afterwards must be
+  /// from a later term.
   @Test
   void aFollowerThatHasVotedInALaterTermNamesItsLeaderNoMore() throws Exception {
     try (var group = new RatisGroup(directory, "a", "b")) {
@@ -126,7 +127,7 @@ class RatisLogTest {
     }
   }
 
-  /// The follower's snapshot never ends meanwhile, and it would not stand for election.
+  /// The follower's snapshot stays blocked throughout, and it does not start an election.
   @Test
   void noLogOutgrowsItsBoundByMoreThanASegmentAndASlowSnapshotHoldsUpNobodyElse()
       throws IOException {
@@ -149,7 +150,7 @@ class RatisLogTest {
         assertBounded(group);
       } finally {
         saving.complete(true);
-        group.stop("c"); // first: as the leader it would take its long timeout to hand over
+        group.stop("c"); // first: as the leader, it would wait its long timeout to transfer leadership
       }
     }
   }
@@ -258,7 +259,7 @@ class RatisLogTest {
     }
   }
 
-  /// A server of HTTP/2 speaks first, once it has accepted the client's certificate.
+  /// An HTTP/2 server sends first once it has accepted the client's certificate.
   private static boolean isGreeted(RatisGroup group, Peer client) throws Exception {
     var credentials = group.credentials(client);
     var tls = SSLContext.getInstance("TLSv1.3");
@@ -279,7 +280,7 @@ class RatisLogTest {
     }
   }
 
-  /// Asks for its vote, as a candidate with the newest log would.
+  /// Requests a vote as a candidate with the newest log would.
   private static boolean votes(RatisGroup.Server voter, String candidate, long term)
       throws Exception {
     var field = RatisLog.class.getDeclaredField("server");
@@ -316,7 +317,7 @@ class RatisLogTest {
     return files(directory, "log_.*").stream().mapToLong(file -> file.toFile().length()).sum();
   }
 
-  /// Not by [Files#walk], which fails when a file is deleted meanwhile.
+  /// Avoids [Files#walk], which fails if a file is deleted concurrently.
   private static List<Path> files(Path directory, String name) {
     return Stream.ofNullable(directory.toFile().listFiles())
         .flatMap(Stream::of)

@@ -17,22 +17,23 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// One disk as the event loop uses it: calls run beside the loop, flushes are shared, and the first
-/// failure takes it out until the next start.
+/// An asynchronous interface to one disk for the event loop. Calls run on worker threads, flushes
+/// are shared, and the first failure takes the disk offline until the next start.
 final class ActiveDisk {
-  /// Blocking work with the store.
+  /// A blocking store operation.
   interface Call<T> {
     T on(ExtentStore store) throws IOException;
   }
 
-  /// The same without a result.
+  /// A blocking store operation without a result.
   interface Action {
     void on(ExtentStore store) throws IOException;
   }
 
   private static final System.Logger LOG = System.getLogger(ActiveDisk.class.getName());
 
-  /// A call may take so many heartbeats. They are counted, not timed: a paused process has none.
+  /// The call timeout. It counts heartbeats rather than time, so a paused process does not time
+  /// out.
   private static final int PATIENCE_BEATS = 240;
 
   private final EventLoop loop;
@@ -113,7 +114,7 @@ final class ActiveDisk {
     return readers.take(() -> run(call));
   }
 
-  /// What it has changed is covered by any [#flush()] that is called after it has completed.
+  /// Runs a change. Any [#flush()] called after it completes makes it durable.
   <T> CompletableFuture<T> change(Call<T> call) {
     return writers.take(() -> run(call).whenComplete((_, _) -> changes++));
   }
@@ -138,8 +139,8 @@ final class ActiveDisk {
     return flush(changes);
   }
 
-  /// Makes the first so many changes durable. Joins the flush that is under way if that covers
-  /// them; all others share the next.
+  /// Makes the first `upTo` changes durable. Joins the running flush if that covers them; other
+  /// callers share the next flush.
   CompletableFuture<Done> flush(long upTo) {
     if (failure != null) {
       return failedFuture(takenOut());
@@ -156,8 +157,8 @@ final class ActiveDisk {
     return nextFlush;
   }
 
-  /// Flushes within a [Call]. Whatever goes wrong takes the disk out: nobody knows what it has
-  /// kept.
+  /// Flushes within a [Call]. Any failure takes the disk offline, because its content is then
+  /// unknown.
   void flushNow(ExtentStore store) throws IOException {
     try {
       store.flush();
@@ -178,13 +179,13 @@ final class ActiveDisk {
         _ -> works() ? loop.blocking(() -> flushed(disk.store())) : Steps.done());
   }
 
-  /// Takes the disk out if a call hangs, and fails all that wait for it. Called at each heartbeat.
+  /// Takes the disk offline and fails all pending calls if one hangs. Called on each heartbeat.
   void watch() {
     long oldest = calls.isEmpty() ? 0 : calls.firstKey();
     stalledBeats = oldest != 0 && oldest == oldestCall ? stalledBeats + 1 : 0;
     oldestCall = oldest;
     if (stalledBeats > PATIENCE_BEATS) {
-      takeOut("it does not answer");
+      takeOut("I/O timed out");
       while (!calls.isEmpty()) {
         calls.pollFirstEntry().getValue().completeExceptionally(takenOut());
       }
@@ -230,7 +231,8 @@ final class ActiveDisk {
     return Done.DONE;
   }
 
-  /// Nothing succeeds once the disk is out, so whoever goes on after a call still has its replica.
+  /// No call succeeds once the disk is offline, so success implies that the caller's replica still
+  /// exists.
   private <T> CompletableFuture<T> run(Call<T> call) throws ClusterException {
     if (failure != null) {
       throw takenOut();
@@ -250,7 +252,7 @@ final class ActiveDisk {
         .thenCompose(value -> works() ? completedFuture(value) : failedFuture(takenOut()));
   }
 
-  /// Runs beside the loop, where the cause of a failure is still known.
+  /// Runs on a worker thread, where the cause of a failure is still available.
   private <T> T invoke(Call<T> call) throws IOException {
     try {
       return call.on(disk.store());
@@ -287,7 +289,8 @@ final class ActiveDisk {
         outOfSpace
             ? "disk %s is offline because its file system is full; free space there, and restart the datanode"
                 .formatted(name())
-            : "disk %s is taken out after an error: %s; repair or replace it, then restart the datanode"
+            : ("disk %s is offline after an error: %s; repair or replace it, then restart"
+                + " the datanode")
                 .formatted(name(), failure));
   }
 }

@@ -7,7 +7,7 @@ import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import org.jspecify.annotations.Nullable;
 
-/// Reads whole blocks where damage is an answer and not a failure. Blocks the caller.
+/// Reads whole blocks, reporting damage as a result rather than an exception. Calls block.
 final class BlockContent {
   private BlockContent() {}
 
@@ -19,7 +19,7 @@ final class BlockContent {
       store.read(pid, (long) block * bytes.length, MemorySegment.ofArray(bytes));
       return bytes;
     } catch (StorageException.Damaged _) {
-      return null; // which tells the caller
+      return null; 
     }
   }
 }

@@ -13,17 +13,17 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 
-/// Counts the blocks that each replica holds and no older one shares. Writes only note that a count
-/// is due; it is made for the next heartbeat or report, from mappings, without reading data.
+/// Counts the blocks that each replica holds and shares with no older replica. Writes only mark a
+/// count as stale; it is recomputed from the mappings for the next heartbeat or report.
 final class BlockCounts {
   private static final System.Logger LOG = System.getLogger(BlockCounts.class.getName());
 
-  /// How many replicas are counted before a report that waits for them is given.
+  /// The number of replicas counted before a waiting report is sent.
   private static final int BATCH = 1024;
 
-  /// An orphan is compared with so many of the oldest of its family, and as many of its nearest
-  /// elders. Comparing all with all would take minutes for thousands of clones; what this misses is
-  /// counted twice.
+  /// A replica without a parent is compared with this many of the oldest and of the nearest older
+  /// members of its family. Comparing all pairs would take minutes for thousands of clones; missed
+  /// sharing is counted twice.
   static final int ELDERS = 32;
 
   private final EventLoop loop;
@@ -36,7 +36,7 @@ final class BlockCounts {
     this.batches = new Turns(loop, 1);
   }
 
-  /// Makes the counts that are due, or one batch of them.
+  /// Recomputes one batch of stale counts.
   CompletableFuture<Done> refresh() {
     return batches.take(() -> {
       var due = table.takeUncounted(BATCH);
@@ -44,7 +44,7 @@ final class BlockCounts {
     });
   }
 
-  /// Makes all counts that are due, unless that is under way.
+  /// Recomputes all stale counts, unless that is already in progress.
   void catchUp() {
     if (batches.isIdle() && table.uncountedReplicas() > 0) {
       boolean many = table.uncountedReplicas() > BATCH;
@@ -59,12 +59,12 @@ final class BlockCounts {
     }
   }
 
-  /// The blocks that `pid` maps and shares with none of `elders`. Blocks the caller.
+  /// The blocks that `pid` maps and shares with none of the given replicas. Blocking.
   static BitSet ownBlocks(ExtentStore store, long pid, List<Long> elders) throws IOException {
     return keepUnshared(store, pid, store.mappedBlocks(pid), elders);
   }
 
-  /// The blocks of a replica, as its report has them.
+  /// The block counts in a replica's report.
   record Counted(int held, int shared, int mapped) {}
 
   private record Count(LocalReplica replica, List<Long> elders, List<Long> heirs) {}
@@ -102,10 +102,10 @@ final class BlockCounts {
           }
           return Done.DONE;
         }),
-        _ -> Steps.done()); // the disk is out or stopped, and its replicas are not reported
+        _ -> Steps.done()); // the disk is offline or stopped, so its replicas are not reported
   }
 
-  /// Empty if the last count has to do.
+  /// Empty if the previous count must be kept.
   private static Optional<Counted> count(ExtentStore store, Count count) throws IOException {
     long pid = count.replica().pid;
     try {
@@ -115,7 +115,7 @@ final class BlockCounts {
       int exclusive = keepUnshared(store, pid, blocks, count.heirs()).cardinality();
       return Optional.of(new Counted(held, held - exclusive, mapped));
     } catch (StorageException.NotFound _) {
-      return Optional.empty(); // it or a relative has just gone, which makes another count due
+      return Optional.empty(); // it or a relative was just deleted, which triggers a recount
     } catch (StorageException.Damaged e) {
       LOG.log(Level.ERROR, "error in the mappings of extent " + pid + ": " + e.getMessage());
       return Optional.empty();
@@ -126,7 +126,7 @@ final class BlockCounts {
     return table.heirs(replica).limit(ELDERS).map(heir -> heir.pid).toList();
   }
 
-  /// What a child shares with any elder it shares with its parent, as long as that is here.
+  /// If the parent still exists, it has every block that the child shares with any older relative.
   private List<Long> elders(LocalReplica replica) {
     var parent = table.parent(replica);
     if (parent != null) {

@@ -7,7 +7,8 @@ import java.util.Arrays;
 import java.util.BitSet;
 import org.jspecify.annotations.Nullable;
 
-/// When each block of a replica was last changed, so that a sync's next round can skip the others.
+/// Tracks when each block of a replica last changed, so that the next resync round can skip
+/// unchanged blocks.
 final class ChangeLog {
   private final long id;
   private final long[] changedAt;
@@ -19,7 +20,8 @@ final class ChangeLog {
     this.changedAt = new long[geometry.extentBlocks()];
   }
 
-  /// Called after a change has completed, so one that is under way at a mark counts as later.
+  /// Called after a change completes, so a change in progress when a cursor is taken counts as
+  /// later.
   void note(int firstBlock, int endBlock) {
     Arrays.fill(changedAt, firstBlock, endBlock, ++tick);
   }
@@ -33,7 +35,7 @@ final class ChangeLog {
     return usedNanos;
   }
 
-  /// Null if the mark is of another log.
+  /// Null if the cursor belongs to another tracker.
   @Nullable Blocks since(@Nullable Mark mark) {
     if (mark == null || mark.log() != id) {
       return null;

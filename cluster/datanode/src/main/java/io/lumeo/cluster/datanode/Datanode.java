@@ -40,21 +40,22 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.LongAdder;
 
-/// Keeps replicas on the disks of one machine, and answers every [DatanodeRequest].
+/// A storage node that keeps replicas on the disks of one machine and handles every
+/// [DatanodeRequest].
 ///
-/// It lives on its [EventLoop], and calls the stores beside it. Unless a method says otherwise it
-/// is for use on that loop.
+/// Confined to its [EventLoop] unless a method states otherwise. Store calls run on worker threads.
 public final class Datanode implements Service {
-  /// The scrub begins within an hour of this local time, so that not all datanodes do at once.
+  /// The nightly scrub starts at a random time in the hour after this local time, to stagger
+  /// datanodes.
   private static final LocalTime NIGHT = LocalTime.of(2, 0);
 
-  /// Who a datanode is, and where its masters are.
+  /// The configuration of a datanode.
   ///
-  /// @param address where others reach it, as `host:port`
+  /// @param address the advertised `host:port`
   /// @param host the machine it runs on
-  /// @param masters the addresses of one or more
-  /// @param maxConcurrentWrites how many calls may change one disk at once
-  /// @param readThreads how many calls may read one disk at once
+  /// @param masters at least one master address
+  /// @param maxConcurrentWrites the maximum number of concurrent changes per disk
+  /// @param readThreads the maximum number of concurrent reads per disk
   public record Settings(
       String node,
       String address,
@@ -65,7 +66,7 @@ public final class Datanode implements Service {
       Timings timings,
       int maxConcurrentWrites,
       int readThreads) {
-    /// What both limits are unless they are set.
+    /// The default for both concurrency limits.
     public static final int DEFAULT_LIMIT = 16;
 
     public Settings {
@@ -97,14 +98,14 @@ public final class Datanode implements Service {
   /// @param performance whether it belongs to the performance tier
   public record Disk(String name, boolean performance, ExtentStore store) {}
 
-  /// What there is to watch. All but the first two count from the start.
+  /// Datanode metrics. All but the first two are cumulative since the start.
   ///
-  /// @param readBytes what gateways have read
-  /// @param writtenBytes what gateways have written
-  /// @param syncedBytes what was copied here from other datanodes
-  /// @param requests the reads, writes, zeroes and flushes of gateways that have succeeded
-  /// @param requestNanos what those took together, from arrival to answer
-  /// @param heartbeats those that were answered or have failed
+  /// @param readBytes bytes read by gateways
+  /// @param writtenBytes bytes written by gateways
+  /// @param syncedBytes bytes copied from other datanodes
+  /// @param requests successful read, write, zero and flush requests
+  /// @param requestNanos the total latency of those requests
+  /// @param heartbeats heartbeats that succeeded or failed
   public record Counters(
       long replicas,
       long damagedReplicas,
@@ -116,11 +117,11 @@ public final class Datanode implements Service {
       long heartbeats,
       long failedHeartbeats) {}
 
-  /// Where the time of one disk has gone, from the start.
+  /// Cumulative timings of one disk.
   ///
   /// @param calls reads, changes and flushes
-  /// @param readWaitNanos what reads have waited because of [Settings#readThreads]
-  /// @param writeWaitNanos what changes have waited because of [Settings#maxConcurrentWrites]
+  /// @param readWaitNanos queueing time caused by [Settings#readThreads]
+  /// @param writeWaitNanos queueing time caused by [Settings#maxConcurrentWrites]
   public record DiskTimes(
       long calls,
       long callNanos,
@@ -155,7 +156,7 @@ public final class Datanode implements Service {
     this(loop, network, settings, markers, disks, List.of());
   }
 
-  /// The same for one that has disks that could not be opened, and reports them as failed.
+  /// Creates a datanode that also reports the `unopened` disks as failed.
   public Datanode(
       EventLoop loop,
       Network network,
@@ -192,8 +193,8 @@ public final class Datanode implements Service {
         new Reporter(loop, network, settings, table, placement, counts, reservations, unopened);
   }
 
-  /// Reads what the disks hold, and then begins to answer and to send heartbeats. Requests that
-  /// come earlier wait. May be called from any thread, once.
+  /// Loads the replicas, then starts serving requests and sending heartbeats. Earlier requests
+  /// wait. May be called once, from any thread.
   public void start() {
     loop.execute(() -> {
       reporter.reincarnate();
@@ -238,7 +239,7 @@ public final class Datanode implements Service {
     }
   }
 
-  /// Uses one more disk, whose store is empty. The masters learn of it with the next heartbeat.
+  /// Adds a disk with an empty store. The next heartbeat reports it to the masters.
   public CompletableFuture<Done> add(Disk disk) {
     return loaded.thenApply(done -> {
       boolean wasTiered = isTiered();
@@ -250,7 +251,7 @@ public final class Datanode implements Service {
     });
   }
 
-  /// What its next heartbeat would tell, with the use of each disk.
+  /// The status that the next heartbeat would report, including disk usage.
   public DatanodeStatus status() {
     return reporter.status();
   }
@@ -271,7 +272,7 @@ public final class Datanode implements Service {
         reporter.failedHeartbeats());
   }
 
-  /// Those of the disk of that name.
+  /// The timings of the named disk.
   public DiskTimes times(String disk) {
     return table.disks().stream()
         .filter(it -> it.name().equals(disk))
@@ -280,7 +281,7 @@ public final class Datanode implements Service {
         .times();
   }
 
-  /// Empties the write-ahead log of each disk that works, and has it give freed space back.
+  /// Empties the write-ahead log of each online disk and releases freed space.
   public CompletableFuture<DatanodeStatus> checkpoint() {
     var working = table.disks().stream().filter(ActiveDisk::works).toList();
     return Steps.forAll(working, disk -> disk.apply(ExtentStore::checkpoint))
@@ -393,13 +394,13 @@ public final class Datanode implements Service {
             status().incarnation(), markers.marker(), table.highest().decision()));
   }
 
-  /// A store would take a wrong range for a failure of its disk.
+  /// An invalid range would otherwise be treated as a disk failure.
   private void checkRange(long offset, long lengthBytes) throws ClusterException {
     long extentBytes = settings.geometry().extentBytes();
     if (offset < 0 || lengthBytes < 0 || offset > extentBytes - lengthBytes) {
       throw new ClusterException(
           Code.INVALID,
-          "range %d+%d is outside an extent of %d bytes; ask for a range inside it"
+          "range %d+%d is outside an extent of %d bytes"
               .formatted(offset, lengthBytes, extentBytes));
     }
   }

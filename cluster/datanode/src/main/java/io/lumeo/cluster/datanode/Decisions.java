@@ -16,8 +16,8 @@ import java.lang.System.Logger.Level;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/// Obeys the masters' decisions to prepare, delete and provision replicas, unless a later one has
-/// come first. The replicas of one request go their ways at once, and so share flushes.
+/// Executes the masters' commands to prepare, delete and provision replicas, ignoring superseded
+/// commands. The replicas of one request are processed concurrently and share flushes.
 final class Decisions {
   private static final System.Logger LOG = System.getLogger(Decisions.class.getName());
 
@@ -80,13 +80,13 @@ final class Decisions {
         failure -> {
           LOG.log(
               Level.DEBUG,
-              () -> "extent " + replica.pid + " is not prepared: " + failure.getMessage());
+              () -> "cannot prepare extent " + replica.pid + ": " + failure.getMessage());
           return completedFuture(new PrepareResult(replica.pid, failure.code(), null));
         });
   }
 
-  /// A repeat begins no session, even if a restart has ended the first: that would take the same
-  /// numbers again.
+  /// A repeated request starts no session, even after a restart, because that would reuse sequence
+  /// numbers.
   private CompletableFuture<Done> prepare(LocalReplica replica, Preparation wanted)
       throws ClusterException {
     long generation = wanted.generation();
@@ -106,7 +106,7 @@ final class Decisions {
     });
   }
 
-  /// Two flushes: the generation must not reach the disk before the content that it vouches for.
+  /// Flushes twice: the generation must not reach the disk before its content.
   private CompletableFuture<Done> fence(LocalReplica replica, Preparation wanted)
       throws ClusterException {
     var _ = table.holding(replica.pid, wanted.base());
@@ -125,7 +125,7 @@ final class Decisions {
     var header =
         prepared(ReplicaHeader.unfinished(wanted.thin(), wanted.pinned()), wanted)
             .withState(ReplicaState.COMPLETE);
-    // What a crash has left of an earlier try goes first.
+    // First delete any remains of an attempt that crashed.
     return Steps.then(
         table.delete(replica, 0),
         _ ->

@@ -28,8 +28,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/// Makes, mends and proves the fragments of erasure-coded extents. A fragment is synced as any
-/// replica is, from a source that computes its blocks instead of reading them.
+/// Creates, repairs and verifies the fragments of erasure-coded extents. A fragment is resynced
+/// like any replica, from a source that computes its blocks.
 final class Fragments {
   private final SyncRound.Context context;
   private final StripeReader reader;
@@ -48,7 +48,7 @@ final class Fragments {
         stripe.fragments().stream()
             .filter(extent -> extent.pid() == order.sync().pid())
             .findFirst()
-            .orElseThrow(() -> invalid("the extent is none of its fragments"))
+            .orElseThrow(() -> invalid("the extent is not one of its fragments"))
             .index();
     var computing =
         new SyncRound.Context(
@@ -95,16 +95,16 @@ final class Fragments {
         || stripe.blocks() < 1
         || stripe.blocks() > context.settings().geometry().extentBlocks()
         || IntStream.range(0, fragments.size()).anyMatch(at -> fragments.get(at).index() != at)) {
-      throw invalid("it is %s of %d blocks".formatted(stripe.code(), stripe.blocks()));
+      throw invalid("scheme %s with %d blocks".formatted(stripe.code(), stripe.blocks()));
     }
     return stripe;
   }
 
   private static ClusterException invalid(String why) {
-    return new ClusterException(Code.INVALID, "the stripe is refused: " + why);
+    return new ClusterException(Code.INVALID, "invalid stripe: " + why);
   }
 
-  /// The network, with one more address that answers as a datanode with the fragment would.
+  /// A transport with one virtual address that acts as a datanode holding the fragment.
   private final class ComputedSource implements Network {
     private final Stripe stripe;
     private final int fragment;
@@ -128,7 +128,7 @@ final class Fragments {
           switch (request) {
             case Survey _ -> completedFuture(survey());
             case Fetch fetch -> fetch(fetch);
-            default -> throw new AssertionError("a sync has asked for " + request);
+            default -> throw new AssertionError("unexpected resync request: " + request);
           };
     }
 

@@ -13,19 +13,19 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 
-/// Finds out at the start which replicas the disks hold.
+/// Loads the replica headers from the disks at startup.
 final class Inventory {
   private record Found(long pid, ActiveDisk disk, ReplicaHeader header) {}
 
   private Inventory() {}
 
-  /// Fills the table. A disk that cannot tell is taken out.
+  /// Fills the table. An unreadable disk is taken offline.
   static CompletableFuture<Done> load(ReplicaTable table, Geometry geometry) {
     return Steps.forAll(table.disks(), Inventory::list)
         .thenCompose(lists -> keepNewest(table, geometry, lists.stream().flatMap(List::stream)));
   }
 
-  /// Flushes first: what a killed process left in the cache must not be promised as durable.
+  /// Flushes first: data that a killed process left in the cache must not be reported as durable.
   private static CompletableFuture<List<Found>> list(ActiveDisk disk) {
     CompletableFuture<List<Found>> listed =
         disk.read(store -> {
@@ -49,7 +49,7 @@ final class Inventory {
       if (replica.isPresent()) {
         outdated.add(found);
       } else {
-        replica.heldBlocks = geometry.extentBlocks(); // until it is counted: never too little
+        replica.heldBlocks = geometry.extentBlocks(); // an upper bound until it is counted
         table.put(replica, found.disk(), found.header());
       }
     }

@@ -15,10 +15,10 @@ import java.util.BitSet;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/// What this datanode has of one extent: a replica, or the tombstone of one.
+/// A datanode's state for one extent: a replica or its tombstone.
 ///
-/// Whatever changes its bytes, header, disk or session does so in one of its [#turns]. Reads take
-/// no turn; they check afterwards that nothing came between.
+/// All changes to its data, header, disk or session are serialized by [#turns]. Reads bypass the
+/// queue and check afterwards for conflicting changes.
 final class LocalReplica {
   final long pid;
   final Turns turns;
@@ -26,10 +26,10 @@ final class LocalReplica {
   /// Null unless a gateway may write.
   @Nullable WriteSession session;
 
-  /// How far the last session came, as long as that says what the content is.
+  /// The position of the last session, while it still identifies the content.
   @Nullable Position position;
 
-  /// The last sync, running or ended.
+  /// The latest resync, running or finished.
   @Nullable SyncRound sync;
 
   @Nullable Baseline baseline;
@@ -37,16 +37,16 @@ final class LocalReplica {
   /// Kept only while another datanode copies from here.
   @Nullable ChangeLog changeLog;
 
-  /// When it was last made, changed or removed, by the loop's clock.
+  /// When the replica was last created, changed or removed, by the loop's clock.
   long touchedNanos;
 
-  // These are changed by the table, which keeps its sums and versions in step.
+  // Updated only by the table, which keeps its totals and versions consistent.
   int heldBlocks;
   int sharedBlocks;
   int mappedBlocks;
   long reportVersion;
 
-  /// What it holds at least: 0 from when it may have lost blocks until it is counted again.
+  /// A lower bound of the held blocks: 0 after blocks may have been freed, until the next count.
   int leastBlocks;
 
   /// Whether it may have lost blocks since its last count began.
@@ -60,7 +60,7 @@ final class LocalReplica {
   private long resets;
   private long unflushedChange;
 
-  /// The content equals that of `source` at `mark`, except in the blocks of `doubtful`.
+  /// The content equals that of `source` at `cursor`, except in the `unverified` blocks.
   record Baseline(String source, Mark mark, BitSet doubtful) {}
 
   LocalReplica(EventLoop loop, long pid) {
@@ -73,22 +73,22 @@ final class LocalReplica {
     return present;
   }
 
-  /// Where it is, or was last.
+  /// The current or last disk.
   ActiveDisk disk() {
     return requireNonNull(disk);
   }
 
-  /// What it is, or was last.
+  /// The current or last header.
   ReplicaHeader header() {
     return requireNonNull(header);
   }
 
-  /// The highest decision that it has obeyed.
+  /// The index of the latest applied command.
   long decision() {
     return present ? header().decision() : tombstone;
   }
 
-  /// Rises when it stops being complete.
+  /// Incremented whenever the replica stops being complete.
   long resets() {
     return resets;
   }
@@ -115,7 +115,7 @@ final class LocalReplica {
         now.label());
   }
 
-  /// Reads, again if the replica has moved to another disk meanwhile.
+  /// Reads, and retries if the replica moved to another disk meanwhile.
   <T> CompletableFuture<T> read(ActiveDisk.Call<T> call) {
     var from = disk();
     return Steps.recover(
@@ -126,7 +126,7 @@ final class LocalReplica {
     return read(store -> store.mappedBlocks(pid));
   }
 
-  /// Notes that a change of its bytes has completed.
+  /// Records a completed data change.
   void changed(boolean durable) {
     unflushedChange = durable ? 0 : disk().changes();
   }
@@ -136,7 +136,7 @@ final class LocalReplica {
     return disk().flush(unflushedChange);
   }
 
-  /// Ends its session and its sync.
+  /// Ends the write session and the resync.
   void fence(ClusterException why) {
     var oldSession = session;
     var oldSync = sync;
@@ -151,7 +151,7 @@ final class LocalReplica {
     }
   }
 
-  /// Whatever it holds must be durable on `newDisk`, unless it is there already.
+  /// If the disk changes, the content must already be durable on `newDisk`.
   void place(ActiveDisk newDisk, ReplicaHeader newHeader) {
     if (!newDisk.equals(disk)) {
       unflushedChange = 0;
@@ -177,7 +177,8 @@ final class LocalReplica {
   ClusterException superseded(long by) {
     return new ClusterException(
         Code.STALE,
-        "decision %d about extent %d has superseded this request; ask the masters again"
+        ("this request was superseded by command %d for extent %d; get the current state"
+            + " from the masters")
             .formatted(by, pid));
   }
 }

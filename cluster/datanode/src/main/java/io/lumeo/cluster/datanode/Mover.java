@@ -17,9 +17,9 @@ import java.util.BitSet;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/// Puts replicas on disks: makes them, and moves them from one to another. Every method is called
-/// in the replica's turn; a parent's turn is taken after that, and a parent has the lower pid, so
-/// nobody waits in a circle.
+/// Creates replicas on disks and moves them between disks. Every method runs in the replica's
+/// queue. The parent's queue is entered second, and a parent has the lower pid, so there is no
+/// deadlock.
 final class Mover {
   private static final System.Logger LOG = System.getLogger(Mover.class.getName());
 
@@ -45,7 +45,7 @@ final class Mover {
   CompletableFuture<Done> makeEmpty(LocalReplica replica, ReplicaHeader header)
       throws ClusterException {
     var disk = placement.forNew(header);
-    table.usage(disk).replicas++; // so that those of one batch do not all choose this disk
+    table.usage(disk).replicas++; // spreads the replicas of one batch over the disks
     int thick = header.thin() ? 0 : 1;
     table.usage(disk).thickReplicas += thick;
     return create(replica.pid, disk, null, header)
@@ -54,8 +54,8 @@ final class Mover {
         .whenComplete((_, _) -> table.usage(disk).thickReplicas -= thick);
   }
 
-  /// Makes a replica with the content of `origin`: beside it, sharing all blocks, or as a copy if
-  /// that disk is full or of the wrong tier.
+  /// Creates a replica with the content of `origin`. It shares all blocks on the same disk, or is
+  /// copied if that disk is full or in the wrong tier.
   CompletableFuture<Done> makeChild(
       LocalReplica replica, ReplicaHeader header, long origin, long originGeneration)
       throws ClusterException {
@@ -75,8 +75,8 @@ final class Mover {
     return made.thenCompose(copy -> adopt(replica, copy.disk(), copy.header()));
   }
 
-  /// Moves a replica whose disk is full to one with room for it and `bytes` more. False if it
-  /// stays.
+  /// Moves a replica from a full disk to one with space for it plus `bytes`. Returns whether it
+  /// moved.
   CompletableFuture<Boolean> makeRoom(LocalReplica replica, long bytes) {
     var from = replica.disk();
     var moved =
@@ -116,7 +116,7 @@ final class Mover {
   static CompletableFuture<Done> notMoved(LocalReplica replica, ClusterException why) {
     LOG.log(
         Level.WARNING,
-        "extent %d could not be moved to another disk: %s"
+        "cannot move extent %d to another disk: %s"
             .formatted(replica.pid, why.getMessage()));
     return Steps.done();
   }

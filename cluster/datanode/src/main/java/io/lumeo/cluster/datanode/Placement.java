@@ -10,8 +10,8 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// Chooses among the disks of a datanode. Room that is reserved for others is not room. It changes
-/// nothing.
+/// Selects a disk of a datanode for a replica. Space reserved for other replicas counts as
+/// unavailable. Has no side effects.
 final class Placement {
   private final Geometry geometry;
   private final ReplicaTable table;
@@ -23,8 +23,9 @@ final class Placement {
     this.table = table;
   }
 
-  /// For a replica that shares nothing: a disk with room for all of it, in the performance tier if
-  /// possible, and there the one with the fewest replicas for its size. Else the emptiest.
+  /// Selects a disk for a replica that shares no blocks. Among the disks with space for a full
+  /// extent, prefers the performance tier, then the fewest replicas per capacity. Falls back to the
+  /// emptiest disk.
   ActiveDisk forNew(ReplicaHeader header) throws ClusterException {
     boolean performance = header.pinned() || !isThinShareFull();
     return working()
@@ -40,9 +41,9 @@ final class Placement {
                 "all disks of this datanode have failed; replace them and restart it"));
   }
 
-  /// Where a child is better off than beside its parent, although it must be copied there.
+  /// Selects a disk to copy a child to, if the parent's disk is unsuitable.
   ///
-  /// @param bytes what the parent maps
+  /// @param bytes the parent's mapped size
   Optional<ActiveDisk> forCopy(ActiveDisk parents, ReplicaHeader header, long bytes) {
     if (header.pinned() && !parents.isPerformance()) {
       var fast = emptiest(ActiveDisk::isPerformance, header, geometry.extentBytes());
@@ -55,7 +56,8 @@ final class Placement {
         : other(parents, header, bytes + geometry.blockBytes());
   }
 
-  /// Another disk with so much room; for a pinned replica of the performance tier if possible.
+  /// Selects another disk with `bytes` available, preferring the performance tier for a pinned
+  /// replica.
   Optional<ActiveDisk> other(ActiveDisk than, ReplicaHeader header, long bytes) {
     return emptiest(
             disk -> !disk.equals(than) && disk.isPerformance() == header.pinned(), header, bytes)
@@ -71,7 +73,7 @@ final class Placement {
                 .thenComparingLong(ActiveDisk::freeBytes));
   }
 
-  /// The performance tier, or null if the datanode has none. Pinned replicas reserve their room in
+  /// The usage of the performance tier, or null if there is none. Pinned replicas reserve space in
   /// it wherever they are.
   DatanodeStatus.@Nullable Tier tier() {
     if (table.disks().stream().noneMatch(ActiveDisk::isPerformance)) {
@@ -97,7 +99,7 @@ final class Placement {
         pinnedReplicas * geometry.extentBytes());
   }
 
-  /// Whether one more extent that is not pinned could take room that pinned ones have reserved.
+  /// Whether another unpinned extent could use space reserved for pinned extents.
   private boolean isThinShareFull() {
     var tier = tier();
     return tier != null

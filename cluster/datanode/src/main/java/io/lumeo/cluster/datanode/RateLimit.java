@@ -7,9 +7,9 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
-/// Paces work to so many bytes a second.
+/// A non-blocking limiter of bytes per second.
 final class RateLimit {
-  /// So much unused time is credited, or timers that fire late would lower the rate.
+  /// The maximum credit for unused time. Without it, late timers would lower the rate.
   private static final long BURST_NANOS = 20_000_000;
 
   private record Wait(CompletableFuture<Done> paid) {}
@@ -37,7 +37,7 @@ final class RateLimit {
     }
   }
 
-  /// Completes when these bytes, and all before, have had their time.
+  /// Completes when the rate permits these and all earlier bytes.
   CompletableFuture<Done> take(long bytes) {
     if (bytesPerSecond <= 0) {
       return Steps.done();

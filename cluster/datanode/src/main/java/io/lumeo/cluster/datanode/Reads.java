@@ -23,8 +23,7 @@ import java.util.HexFormat;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/// Answers the requests that change nothing: those of gateways, and those of datanodes that copy
-/// from here.
+/// Handles read-only requests from gateways and from resyncing datanodes.
 final class Reads {
   static final Data NO_BYTES = new Data(MemorySegment.ofArray(new byte[0]));
 
@@ -64,7 +63,7 @@ final class Reads {
         .thenApply(Blocks::of);
   }
 
-  /// The mark is taken first: what changes while the source is read is seen again next time.
+  /// Takes the cursor first, so that concurrent changes are reported again next time.
   CompletableFuture<Surveyed> survey(Survey asked) throws ClusterException {
     return closed(
         asked.pid(),
@@ -98,7 +97,7 @@ final class Reads {
     }
   }
 
-  /// Checks before and after `read` that the replica is what the request takes it for.
+  /// Checks before and after `read` that the replica matches the request.
   private <T> CompletableFuture<T> guarded(
       long pid, long generation, long sequence, Steps.Next<LocalReplica, T> read)
       throws ClusterException {

@@ -11,13 +11,13 @@ import java.nio.ByteOrder;
 import java.util.Comparator;
 import org.jspecify.annotations.Nullable;
 
-/// What a replica keeps durably beside its bytes.
+/// The durable metadata of a replica.
 ///
-/// @param decision the highest that it has obeyed, except for provisioning
-/// @param round of the last sync of that decision, or [#NO_ROUND]
-/// @param provisioned the decision that last made it thin or thick, or 0
-/// @param lineage with whom it may share blocks
-/// @param label null until a master or the source of a resync supplies it
+/// @param decision the index of the latest applied command, excluding provisioning
+/// @param round the last resync round of that command, or [#NO_ROUND]
+/// @param provisioned the index of the command that last set it to thin or thick, or 0
+/// @param lineage identifies the replicas that it may share blocks with
+/// @param label null until a master or a resync source supplies it
 record ReplicaHeader(
     ReplicaState state,
     long generation,
@@ -45,7 +45,7 @@ record ReplicaHeader(
   private static final ValueLayout.OfLong LONG =
       ValueLayout.JAVA_LONG_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
 
-  /// The store keeps it whole, and proves its checksum.
+  /// The store writes the header atomically and verifies its checksum.
   private static final StructLayout LAYOUT =
       MemoryLayout.structLayout(
           ValueLayout.JAVA_BYTE.withName("format"),
@@ -63,17 +63,17 @@ record ReplicaHeader(
           LONG.withName("slot"),
           LONG.withName("size"));
 
-  /// Where a replica's blocks came from.
+  /// The origin of a replica's blocks.
   ///
-  /// @param family replicas share blocks only within one
-  /// @param parent the replica that it was made a child of on this disk, or 0
-  /// @param moves how often it has gone from one disk to another
+  /// @param family only replicas of one family share blocks
+  /// @param parent the replica on this disk that it was cloned from, or 0
+  /// @param moves the number of moves between disks
   record Lineage(long family, long parent, long moves) {
-    /// Of a replica that has none yet.
+    /// A placeholder until the replica is placed.
     static final Lineage NONE = new Lineage(0, 0, 0);
   }
 
-  /// Of a replica that is being made, and has obeyed nothing.
+  /// The header of a replica that is being created and has applied no command.
   static ReplicaHeader unfinished(boolean thin, boolean pinned) {
     return new ReplicaHeader(
         ReplicaState.SYNCING, 0, 0, NO_ROUND, thin, pinned, 0, Lineage.NONE, null);

@@ -22,9 +22,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// The replicas and tombstones of a datanode, their disks, and what they add up to.
+/// The in-memory index of a datanode's replicas and tombstones, with usage totals per disk.
 final class ReplicaTable {
-  /// How long tombstones and unused change logs are kept.
+  /// How long tombstones and unused change trackers are kept.
   static final Duration MEMORY = Duration.ofMinutes(10);
 
   private final EventLoop loop;
@@ -39,7 +39,7 @@ final class ReplicaTable {
   private long forgottenVersion;
   private long forgottenDecision;
 
-  /// What the replicas on one disk add up to.
+  /// The totals of the replicas on one disk.
   static final class Usage {
     long replicas;
     long pinnedReplicas;
@@ -48,10 +48,10 @@ final class ReplicaTable {
     long pinnedBlocks;
     long thickReplicas;
 
-    /// What the thick replicas hold at least.
+    /// A lower bound of the blocks held by thick replicas.
     long thickBlocks;
 
-    /// What thin changes that are under way may take.
+    /// Blocks claimed by in-flight changes to thin replicas.
     long claimedBlocks;
   }
 
@@ -85,7 +85,7 @@ final class ReplicaTable {
     return forgottenVersion;
   }
 
-  /// The highest decision of a tombstone that is forgotten. It stands in for all of them.
+  /// The highest command index of any expired tombstone. It substitutes for all of them.
   long forgottenDecision() {
     return forgottenDecision;
   }
@@ -99,7 +99,6 @@ final class ReplicaTable {
     return new DatanodeRequest.Highest(decision, replicas.isEmpty() ? 0 : replicas.lastKey());
   }
 
-  /// The entry of an extent, made if there is none.
   LocalReplica entry(long pid) {
     return replicas.computeIfAbsent(pid, _ -> new LocalReplica(loop, pid));
   }
@@ -149,12 +148,12 @@ final class ReplicaTable {
     return family(replica).headMap(replica.pid, false);
   }
 
-  /// The replica that it was made a child of, if that is still beside it.
+  /// The replica's parent, if it is still on the same disk.
   @Nullable LocalReplica parent(LocalReplica replica) {
     return elders(replica).get(replica.header().lineage().parent());
   }
 
-  /// Takes note of what is durable on a disk.
+  /// Records a replica whose header is durable on `disk`.
   void put(LocalReplica replica, ActiveDisk disk, ReplicaHeader header) {
     boolean arrives = !replica.isPresent() || !replica.disk().equals(disk);
     if (replica.isPresent()) {
@@ -179,7 +178,7 @@ final class ReplicaTable {
     }
   }
 
-  /// Changes a header durably. In the replica's turn.
+  /// Replaces a header durably. Must run in the replica's queue.
   CompletableFuture<Done> store(LocalReplica replica, ReplicaHeader header) {
     var disk = replica.disk();
     return disk.applyDurably(store -> store.setHeader(replica.pid, header.encode()))
@@ -189,7 +188,8 @@ final class ReplicaTable {
         });
   }
 
-  /// Deletes a replica durably, if it is here, and leaves a tombstone. In the replica's turn.
+  /// Durably deletes a replica, if present, and leaves a tombstone. Must run in the replica's
+  /// queue.
   CompletableFuture<Done> delete(LocalReplica replica, long decision) {
     replica.fence(replica.superseded(decision));
     var deleted =
@@ -202,7 +202,7 @@ final class ReplicaTable {
     });
   }
 
-  /// Takes note that a range of a replica may have changed.
+  /// Records that a range of a replica may have changed.
   void changed(LocalReplica replica, long offset, long lengthBytes) {
     replica.touchedNanos = loop.nanos();
     recount(replica);
@@ -213,13 +213,13 @@ final class ReplicaTable {
     }
   }
 
-  /// Takes note that a replica may have given blocks back, which stay reserved if it is thick.
+  /// Records that a replica may have freed blocks, which stay reserved if it is thick.
   void punched(LocalReplica replica) {
     replica.shrunk = true;
     setLeastBlocks(replica, 0);
   }
 
-  /// Has those counted again that may have shared blocks with this replica.
+  /// Schedules a recount of the replicas that may have shared blocks with this one.
   void recountHeirs(LocalReplica replica) {
     heirs(replica).forEach(uncounted::add);
   }
@@ -233,7 +233,7 @@ final class ReplicaTable {
         });
   }
 
-  /// Hands out replicas whose blocks have to be counted, those first that have waited longest.
+  /// Dequeues replicas that need a recount, in FIFO order.
   List<LocalReplica> takeUncounted(int limit) {
     var taken = uncounted.stream().limit(limit).toList();
     taken.forEach(uncounted::remove);
@@ -259,7 +259,7 @@ final class ReplicaTable {
     }
   }
 
-  /// Drops what is older than [#MEMORY].
+  /// Drops tombstones and change trackers older than [#MEMORY].
   void forget() {
     long before = loop.nanos() - MEMORY.toNanos();
     for (var replica : List.copyOf(replicas.values())) {
@@ -303,7 +303,7 @@ final class ReplicaTable {
     replica.bury(decision);
   }
 
-  /// What it shares is part of its parent's count; if that has gone, of its nearest elder's.
+  /// Shared blocks count toward the parent or, if that was deleted, the nearest older relative.
   private void recount(LocalReplica replica) {
     uncounted.add(replica);
     var parent = parent(replica);

@@ -18,7 +18,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 
-/// Tells the masters what is here: by heartbeats, and by reports when they ask.
+/// Sends heartbeats to the masters and serves their requests for replica reports.
 final class Reporter {
   private static final System.Logger LOG = System.getLogger(Reporter.class.getName());
 
@@ -106,7 +106,7 @@ final class Reporter {
               || (since != 0 && since < table.forgottenVersion())) {
             throw new ClusterException(
                 Code.STALE,
-                "datanode %s does not know its changes since version %d; list all its replicas"
+                "datanode %s has no record of changes since version %d; list all its replicas"
                     .formatted(settings.node(), since));
           }
           var page =
@@ -138,7 +138,7 @@ final class Reporter {
     heartbeats++;
     masters.update(members.masters());
     if (!heard) {
-      LOG.log(Level.INFO, "the leader answers the heartbeat of datanode " + settings.node());
+      LOG.log(Level.INFO, "the leader acknowledged the heartbeat of datanode " + settings.node());
     }
     heard = true;
     warned = false;
@@ -153,7 +153,7 @@ final class Reporter {
       warned = true;
       LOG.log(
           Level.WARNING,
-          "no leader answers the heartbeat of datanode %s: %s; check the masters at %s"
+          "the heartbeat of datanode %s reached no leader: %s; check the masters at %s"
               .formatted(
                   settings.node(), why.getMessage(), String.join(", ", masters.addresses())));
     }

@@ -7,10 +7,10 @@ import io.lumeo.cluster.store.ExtentStore;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 
-/// Keeps thin replicas out of the room that thick extents have yet to fill.
+/// Prevents thin replicas from using space that is reserved for thick extents.
 ///
-/// A thick replica has its room on its own disk. One that is not here yet, of which only the
-/// masters know, needs a whole extent on any disk.
+/// A thick replica reserves space on its own disk. One that the masters have placed here but not
+/// yet created needs a full extent on any disk.
 final class Reservations {
   private static final long UNLIMITED = Long.MAX_VALUE;
 
@@ -25,17 +25,17 @@ final class Reservations {
     this.counts = counts;
   }
 
-  /// Takes what the masters have reserved here, for thick extents that are here or to come.
+  /// Sets the space that the masters have reserved here for existing and future thick extents.
   void told(long reservedBytes) {
     toldBytes = reservedBytes;
   }
 
-  /// What a replica may take of a disk that it has no reservation on.
+  /// The space available to a replica on a disk where it has no reservation.
   long roomBytes(ActiveDisk disk, boolean thin) {
     return Math.max(0, spareBytes(disk) - (thin ? awaitedBytes(disk) : 0));
   }
 
-  /// Sets room aside for changes that need at most so many new blocks, or as much as there is.
+  /// Claims space for up to `blocks` new blocks, or as much as is available.
   Claim claim(ActiveDisk disk, boolean thin, long blocks) {
     if (!thin) {
       return new Claim(disk, 0, UNLIMITED);
@@ -47,7 +47,7 @@ final class Reservations {
         : new Claim(disk, roomBlocks, roomBlocks);
   }
 
-  /// Makes a change to one block, if there is room for it.
+  /// Changes one block if space is available.
   CompletableFuture<Done> changeBlock(
       ActiveDisk disk, boolean thin, long pid, long offset, ActiveDisk.Action action) {
     var claim = claim(disk, thin, 1);
@@ -58,8 +58,7 @@ final class Reservations {
     });
   }
 
-  /// What thick replicas have written since they were last counted seems both used and reserved.
-  /// This ends that.
+  /// Recounts blocks. Until then, new data of thick replicas counts as both used and reserved.
   CompletableFuture<Done> recount() {
     return counts.refresh();
   }
@@ -70,7 +69,7 @@ final class Reservations {
         - offset / geometry.blockBytes();
   }
 
-  /// Room on a disk for one call of its store.
+  /// Disk space claimed for one store call.
   final class Claim {
     private final ActiveDisk disk;
     private final long blocks;
@@ -84,12 +83,12 @@ final class Reservations {
       table.usage(disk).claimedBlocks += blocks;
     }
 
-    /// Makes the call, and gives the claim back. Called once.
+    /// Runs the call and releases the claim. Called once.
     <T> CompletableFuture<T> change(ActiveDisk.Call<T> call) {
       return disk.change(call).whenComplete((_, _) -> table.usage(disk).claimedBlocks -= blocks);
     }
 
-    /// Called within the call, before each change. Looks at mappings only when room is short.
+    /// Called within the store call before each change. Reads mappings only when space is low.
     void spend(ExtentStore store, long pid, long offset, long lengthBytes, boolean punch)
         throws IOException {
       if (leftBlocks == UNLIMITED) {
@@ -103,7 +102,8 @@ final class Reservations {
       if (needed > leftBlocks) {
         exceeded = true;
         throw new StorageException.OutOfSpace(
-            "disk %s is full but for what thick volumes have reserved; delete what is not needed, or add a disk"
+            ("disk %s is full except for space reserved for thick volumes; delete unneeded"
+                + " data or add a disk")
                 .formatted(disk.name()));
       }
       leftBlocks -= needed;
@@ -115,7 +115,7 @@ final class Reservations {
     }
   }
 
-  /// What the thick replicas on a disk may still take.
+  /// The reserved but unused space of the thick replicas on a disk.
   private long unfilledBytes(ActiveDisk disk) {
     var usage = table.usage(disk);
     return usage.thickReplicas * geometry.extentBytes() - usage.thickBlocks * geometry.blockBytes();
@@ -128,7 +128,7 @@ final class Reservations {
         - table.usage(disk).claimedBlocks * geometry.blockBytes();
   }
 
-  /// What a disk must keep for the thick extents to come that the other disks cannot take.
+  /// The space that a disk must keep for future thick extents that do not fit on other disks.
   private long awaitedBytes(ActiveDisk disk) {
     long extentBytes = geometry.extentBytes();
     long absentBytes = toldBytes;

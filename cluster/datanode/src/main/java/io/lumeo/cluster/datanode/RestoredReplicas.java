@@ -11,19 +11,20 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/// Puts replicas from a backup on the disks of a datanode that does not run. For use by one thread.
+/// Restores replicas from a backup to the disks of a stopped datanode. Not thread-safe.
 public final class RestoredReplicas {
   /// Writes the blocks of a replica.
   public interface Content {
-    /// Writes them.
+    /// Writes the blocks to `store`.
     ///
-    /// @param besideParent whether it has begun with the content of its parent; else it is empty
+    /// @param besideParent whether the replica starts with its parent's content rather than empty
+    /// @throws IOException if the backup cannot be read or the store cannot be written
     void writeTo(ExtentStore store, boolean besideParent) throws IOException;
   }
 
-  /// A replica to be made.
+  /// A replica to restore.
   ///
-  /// @param parent 0, or an extent with which it may share blocks
+  /// @param parent an extent that it may share blocks with, or 0
   public record Wanted(
       long pid,
       long generation,
@@ -36,7 +37,9 @@ public final class RestoredReplicas {
   private final List<ExtentStore> stores;
   private final Map<Long, Found> replicas = new HashMap<>();
 
-  /// Reads what the disks hold.
+  /// Loads the existing replica headers.
+  ///
+  /// @throws IOException if a store fails or a header has an unknown format
   public RestoredReplicas(List<ExtentStore> stores) throws IOException {
     this.stores = List.copyOf(stores);
     for (var store : stores) {
@@ -48,10 +51,11 @@ public final class RestoredReplicas {
     }
   }
 
-  /// Makes a replica durably, unless a complete one of this or a later generation is here. It
-  /// counts as complete only when all of it is on the disk.
+  /// Durably creates a replica, unless a complete one of this or a later generation exists. It is
+  /// marked complete only after all its data is on disk.
   ///
-  /// @return whether it was made
+  /// @return whether the replica was created
+  /// @throws IOException if the store or `content` fails
   public boolean restore(Wanted wanted, Content content) throws IOException {
     long pid = wanted.pid();
     var old = replicas.get(pid);

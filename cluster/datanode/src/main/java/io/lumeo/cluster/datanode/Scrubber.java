@@ -20,12 +20,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/// Proves checksums: of all blocks each night and on request, and of those that a read has stumbled
-/// over. A damaged replica says so in its report, and the masters have it mended.
+/// Verifies checksums: of all blocks nightly and on request, and of blocks that failed a read.
+/// Damaged replicas are reported to the masters, which repair them.
 final class Scrubber {
   private static final System.Logger LOG = System.getLogger(Scrubber.class.getName());
 
-  /// The pace of the nightly scrub: 5 TiB a day. One that is asked for goes as fast as it can.
+  /// The rate of the nightly scrub, 5 TiB per day. A requested scrub is not throttled.
   private static final long NIGHTLY_BYTES_PER_SECOND = 64 << 20;
 
   private static final Duration RECENT = Duration.ofHours(1);
@@ -60,7 +60,7 @@ final class Scrubber {
     return new ScrubProgress(running, checkedBytes, damagedBlocks, lastFinished);
   }
 
-  /// Not if one has just ended, as after the one that cron asks for at 02:00.
+  /// Skipped if a scrub has just finished, such as one started by cron at 02:00.
   void startNightly() {
     if (!running && (lastFinished == null || loop.nanos() - finishedNanos > RECENT.toNanos())) {
       limit.set(NIGHTLY_BYTES_PER_SECOND);
@@ -68,7 +68,7 @@ final class Scrubber {
     }
   }
 
-  /// Proves all blocks of one replica now, and marks it if one is damaged.
+  /// Verifies all blocks of one replica now, and marks it if any is damaged.
   CompletableFuture<Verified> verify(LocalReplica replica) {
     var damaged = new BitSet();
     return replica
@@ -128,7 +128,7 @@ final class Scrubber {
     finishedNanos = loop.nanos();
     LOG.log(
         Level.INFO,
-        "the scrub has checked %d bytes and found %d damaged blocks"
+        "the scrub checked %d bytes and found %d damaged blocks"
             .formatted(checkedBytes, damagedBlocks));
   }
 
@@ -157,7 +157,7 @@ final class Scrubber {
         });
   }
 
-  /// Parents come first, so what a sound parent shares has just been read.
+  /// Parents are scrubbed first, so blocks shared with an intact parent are already verified.
   private CompletableFuture<BitSet> unproved(LocalReplica replica) {
     var parent = table.parent(replica);
     boolean trusted = parent != null && parent.header().state() == ReplicaState.COMPLETE;
@@ -178,7 +178,7 @@ final class Scrubber {
         });
   }
 
-  /// Whether the block is sound, or is no longer of a complete replica.
+  /// Returns true if the block is intact or the replica is no longer complete.
   private CompletableFuture<Boolean> check(LocalReplica replica, int block) {
     return replica.turns.take(() -> {
       if (!replica.holds(0)) {
@@ -192,7 +192,8 @@ final class Scrubber {
             }
             LOG.log(
                 Level.ERROR,
-                "checksum error in block %d of extent %d on disk %s; it is mended if another replica has it"
+                ("checksum error in block %d of extent %d on disk %s; it will be repaired"
+                    + " if another replica is intact")
                     .formatted(block, replica.pid, replica.disk().name()));
             return mark(replica, ReplicaState.DAMAGED).thenApply(_ -> false);
           });
@@ -213,7 +214,7 @@ final class Scrubber {
     if (replica.isPresent()) {
       LOG.log(
           Level.WARNING,
-          "extent %d could not be checked: %s".formatted(replica.pid, why.getMessage()));
+          "cannot verify extent %d: %s".formatted(replica.pid, why.getMessage()));
     }
   }
 }

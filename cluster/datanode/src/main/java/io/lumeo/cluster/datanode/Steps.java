@@ -11,9 +11,9 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/// Ways to chain steps that complete later on the event loop.
+/// Combinators for asynchronous steps on the event loop.
 final class Steps {
-  /// Something that is refused at once, or begins and completes later.
+  /// A step that either throws immediately or completes later.
   interface Step<T> {
     CompletableFuture<T> begin() throws ClusterException;
   }
@@ -41,35 +41,35 @@ final class Steps {
     return first.thenCompose(value -> begin(() -> next.begin(value)));
   }
 
-  /// Goes on with `instead` if `first` fails. A bug stays a bug.
+  /// Continues with `fallback` if `first` fails. Programming errors propagate.
   static <T> CompletableFuture<T> recover(
       CompletableFuture<T> first, Next<ClusterException, T> instead) {
     return first.exceptionallyCompose(
         thrown -> begin(() -> instead.begin(ClusterException.of(thrown))));
   }
 
-  /// The same for one kind of failure.
+  /// Recovers only from failures with the given code.
   static <T> CompletableFuture<T> recover(
       CompletableFuture<T> first, Code code, Next<ClusterException, T> instead) {
     return recover(
         first, failure -> failure.code() == code ? instead.begin(failure) : failedFuture(failure));
   }
 
-  /// Takes one item after the other, until one fails. Several callers may share the iterator.
+  /// Processes items in order until one fails. Several callers may share the iterator.
   static <A> CompletableFuture<Done> forEach(Iterator<A> items, Next<A, Done> step) {
     var result = new CompletableFuture<Done>();
     goOn(items, step, result);
     return result;
   }
 
-  /// Takes all items at once, and waits for all.
+  /// Processes all items concurrently and waits for all of them.
   static <A, T> CompletableFuture<List<T>> forAll(Collection<A> items, Next<A, T> step) {
     var begun = items.stream().map(item -> begin(() -> step.begin(item))).toList();
     return CompletableFuture.allOf(begun.toArray(CompletableFuture<?>[]::new))
         .thenApply(_ -> begun.stream().map(CompletableFuture::join).toList());
   }
 
-  /// Steps that complete at once are taken in a loop: a thousand would overflow the stack.
+  /// Loops over steps that complete immediately, because recursion would overflow the stack.
   private static <A> void goOn(
       Iterator<A> items, Next<A, Done> step, CompletableFuture<Done> result) {
     while (items.hasNext()) {

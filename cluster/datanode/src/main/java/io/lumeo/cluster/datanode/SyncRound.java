@@ -29,12 +29,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
-/// One pass over a replica that makes it equal to its sources. Each block that may differ is asked
-/// for with the digest of what is here, and travels only if it does differ.
+/// One resync pass that makes a replica equal to its sources. Each candidate block is requested
+/// with its local hash and is transferred only if it differs.
 final class SyncRound {
   private static final System.Logger LOG = System.getLogger(SyncRound.class.getName());
 
-  /// How many blocks are under way at once.
+  /// The maximum number of blocks in flight.
   private static final int WINDOW = 8;
 
   private final Context context;
@@ -43,7 +43,7 @@ final class SyncRound {
   private final int blockBytes;
   private final List<String> sources;
 
-  /// Blocks that the next round must look at even if the first source has not changed them.
+  /// Blocks that the next round must compare even if they are unchanged on the first source.
   private final BitSet doubtful = new BitSet();
 
   private BitSet mappedHere = new BitSet();
@@ -59,7 +59,7 @@ final class SyncRound {
   private boolean toldItsEnd;
   private @Nullable ClusterException failure;
 
-  /// What all syncs of a datanode work with.
+  /// Dependencies shared by all resyncs of a datanode.
   record Context(
       EventLoop loop,
       Network network,
@@ -96,8 +96,8 @@ final class SyncRound {
     context.loop().when(Steps.then(survey(), this::copy), _ -> end(null), this::end);
   }
 
-  /// Answers at the end, or with the progress after two heartbeats. A failure is told once; the
-  /// next to ask begins the round again.
+  /// Replies on completion, or with the progress after two heartbeats. A failure is reported once;
+  /// the next poll restarts the round.
   CompletableFuture<SyncProgress> ask(Sync again) {
     askedNanos = context.loop().nanos();
     // A round that never had a limit must not lift that of the others.
@@ -120,7 +120,7 @@ final class SyncRound {
     return toldItsEnd;
   }
 
-  /// Ends it, with a failure or without.
+  /// Ends the round; a null cause means success.
   void end(@Nullable ClusterException why) {
     if (!ended) {
       ended = true;
@@ -150,7 +150,7 @@ final class SyncRound {
     told.completeExceptionally(failure);
   }
 
-  /// Asks the first source; one that does not answer is dropped, where that is allowed.
+  /// Queries the first source, dropping it on failure if the mode allows that.
   private CompletableFuture<Surveyed> survey() {
     var source = sources.getFirst();
     var baseline = replica.baseline;
@@ -278,7 +278,8 @@ final class SyncRound {
     if (order.mode() == SyncMode.FINAL || (order.mode() == SyncMode.RECONCILE && !damagedHere)) {
       throw new ClusterException(
           Code.DAMAGED,
-          "no source can read block %d of extent %d; bring a replica back, or overwrite the block"
+          ("no source can read block %d of extent %d; bring a replica back online or"
+              + " overwrite the block")
               .formatted(block, replica.pid));
     }
     doubtful.set(block);
@@ -286,7 +287,7 @@ final class SyncRound {
     return Steps.done();
   }
 
-  /// Replicas that are reconciled must all take the same source, so they may not pass one over.
+  /// Reconciled replicas must all use the same source, so they must not skip one.
   private void drop(String source, ClusterException why) throws ClusterException {
     sources.remove(source);
     if (order.mode() == SyncMode.RECONCILE || sources.isEmpty()) {
@@ -294,11 +295,11 @@ final class SyncRound {
     }
   }
 
-  /// Not the source's own code: the master would take that to be about this replica.
+  /// Hides the source's error code, which the master would attribute to this replica.
   private ClusterException cannotCopy(String source, ClusterException why) {
     return new ClusterException(
         Code.BUSY,
-        "extent %d cannot be copied from %s: %s".formatted(replica.pid, source, why.getMessage()));
+        "cannot copy extent %d from %s: %s".formatted(replica.pid, source, why.getMessage()));
   }
 
   private CompletableFuture<Done> write(int block, MemorySegment bytes) {
@@ -378,7 +379,7 @@ final class SyncRound {
             _ -> after.equals(before) ? Steps.done() : context.table().store(replica, after))
         .thenApply(done -> {
           if (before.state() == ReplicaState.DAMAGED && !stillDamaged) {
-            LOG.log(Level.INFO, "extent " + replica.pid + " is mended from another replica");
+            LOG.log(Level.INFO, "extent " + replica.pid + " was repaired from another replica");
           }
           return done;
         });
@@ -389,7 +390,7 @@ final class SyncRound {
     if (ended || silence > context.settings().timings().down().toNanos()) {
       throw new ClusterException(
           Code.BUSY,
-          "the sync of extent %d was stopped, as nobody asked after it; ask again"
+          "the resync of extent %d was canceled because the master stopped polling it; retry"
               .formatted(replica.pid));
     }
   }

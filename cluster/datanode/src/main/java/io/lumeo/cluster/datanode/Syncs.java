@@ -11,7 +11,7 @@ import io.lumeo.cluster.protocol.Done;
 import io.lumeo.cluster.protocol.ReplicaState;
 import java.util.concurrent.CompletableFuture;
 
-/// Begins the syncs that the masters ask for, and tells how far they are.
+/// Starts the resyncs that the masters request and reports their progress.
 final class Syncs {
   private final SyncRound.Context context;
   private final ReplicaTable table;
@@ -24,7 +24,7 @@ final class Syncs {
   CompletableFuture<SyncProgress> sync(Sync order) throws ClusterException {
     if (order.sources().isEmpty()) {
       throw new ClusterException(
-          Code.INVALID, "the sync of extent %d has no source; name one".formatted(order.pid()));
+          Code.INVALID, "the resync of extent %d needs at least one source".formatted(order.pid()));
     }
     var replica = table.entry(order.pid());
     return replica.turns.take(() -> admit(replica, order)).thenCompose(round -> round.ask(order));
@@ -56,7 +56,7 @@ final class Syncs {
         });
   }
 
-  /// That the replica is no longer complete is durable before a byte of it changes.
+  /// Durably marks the replica incomplete before any of its data changes.
   private CompletableFuture<Done> storeOrder(LocalReplica replica, Sync order)
       throws ClusterException {
     if (order.mode() == SyncMode.RECONCILE) {
@@ -75,7 +75,7 @@ final class Syncs {
     return header.equals(replica.header()) ? Steps.done() : table.store(replica, header);
   }
 
-  /// A parent is only a head start, so any generation of it will do, and so will none.
+  /// A parent only saves copying, so it is optional and may have any generation.
   private CompletableFuture<Done> make(LocalReplica replica, Sync order) throws ClusterException {
     var header =
         ReplicaHeader.unfinished(order.thin(), order.pinned())

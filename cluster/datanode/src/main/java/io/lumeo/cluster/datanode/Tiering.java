@@ -9,10 +9,10 @@ import java.time.Duration;
 import java.util.Comparator;
 import java.util.Optional;
 
-/// Keeps the performance tier for what is new or pinned: lifts pinned replicas into it, and lets
-/// the others sink to the capacity tier, one at a time and the coldest first.
+/// Migrates replicas between tiers, one at a time. It promotes pinned replicas to the performance
+/// tier and demotes the others to the capacity tier, coldest first.
 final class Tiering {
-  /// A replica sinks when it has not been written for so long, or at once if the tier is nearly
+  /// A replica is demoted after this time without writes, or immediately if the tier is nearly
   /// full.
   private static final Duration COLD = Duration.ofMinutes(10);
 

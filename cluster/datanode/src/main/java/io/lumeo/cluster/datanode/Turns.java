@@ -4,7 +4,7 @@ import io.lumeo.cluster.protocol.EventLoop;
 import java.util.ArrayDeque;
 import java.util.concurrent.CompletableFuture;
 
-/// Lets steps take turns, first come first served, with a limit on how many are under way.
+/// A FIFO queue of asynchronous steps with a concurrency limit.
 final class Turns {
   private final EventLoop loop;
   private final int limit;
@@ -20,7 +20,7 @@ final class Turns {
     this.limit = limit;
   }
 
-  /// Begins `step` in its turn, which lasts until it has completed.
+  /// Starts `step` when a slot is free. The step holds the slot until it completes.
   <T> CompletableFuture<T> take(Steps.Step<T> step) {
     var result = new CompletableFuture<T>();
     countWaiting();
@@ -48,7 +48,7 @@ final class Turns {
     return admitted;
   }
 
-  /// How long all steps together have waited for their turns.
+  /// The total queueing time of all steps.
   long waitedNanos() {
     return waitedNanos;
   }

@@ -21,13 +21,13 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/// The right of one gateway to write a replica in one generation: applies its changes in the order
-/// of their numbers, each once.
+/// A gateway's write session on one replica in one generation. It applies each change exactly once,
+/// in sequence order.
 final class WriteSession {
-  /// How many changes may wait for an earlier one that has not come.
+  /// The maximum number of changes that may wait for a missing earlier one.
   private static final int REORDER_LIMIT = 256;
 
-  /// A batch ends after so much, so that its first change does not wait long for its answer.
+  /// The batch size limit, which bounds the latency of the first change.
   private static final long BATCH_BYTES = 2 << 20;
 
   private final Context context;
@@ -36,7 +36,7 @@ final class WriteSession {
   private final TreeMap<Long, Mutation> unapplied = new TreeMap<>();
   private final TreeMap<Long, CompletableFuture<Done>> waiting = new TreeMap<>();
 
-  /// All changes up to this one have come.
+  /// All changes up to this sequence number have arrived.
   private long received;
 
   private long applied;
@@ -48,9 +48,9 @@ final class WriteSession {
   private boolean torn;
   private @Nullable ClusterException refusal;
 
-  /// What all sessions of a datanode work with.
+  /// Dependencies shared by all sessions of a datanode.
   ///
-  /// @param patience how long a request waits for an earlier change that has not come
+  /// @param patience how long a request waits for a missing earlier change
   record Context(
       EventLoop loop,
       ReplicaTable table,
@@ -59,7 +59,7 @@ final class WriteSession {
       Scrubber scrubber,
       Duration patience) {}
 
-  /// How far a batch came, and why no further.
+  /// The number of applied changes and the failure that stopped the batch, if any.
   private record Outcome(int count, @Nullable StorageException failure) {}
 
   WriteSession(Context context, LocalReplica replica, long generation, boolean replaying) {
@@ -77,7 +77,7 @@ final class WriteSession {
     return asked == generation;
   }
 
-  /// Null if replicas that came equally far may still differ.
+  /// Null if replicas at the same position may still differ.
   @Nullable Position position() {
     return replaying || torn ? null : new Position(generation, applied);
   }
@@ -117,7 +117,7 @@ final class WriteSession {
     return reached;
   }
 
-  /// Refuses all that is not applied, for good.
+  /// Permanently rejects all unapplied changes.
   void end(ClusterException why) {
     refusal = why;
     refuseAfter(applied, why);
@@ -147,8 +147,8 @@ final class WriteSession {
     end(why);
   }
 
-  /// One call beside the loop for all that is ready. If every change in it asks for a flush, that
-  /// is made in the same call, which saves two hand-offs between threads.
+  /// Applies all ready changes in one worker call. If all of them request a flush, the same call
+  /// flushes, which saves two thread handoffs.
   private CompletableFuture<Done> applyBatch() {
     if (refusal != null) {
       return Steps.done();
@@ -230,7 +230,7 @@ final class WriteSession {
     }
   }
 
-  /// A change that found no room gets one more try on another disk.
+  /// A change that ran out of space is retried once on another disk.
   private CompletableFuture<Done> refused(Mutation change, ClusterException why) {
     if (why.code() == Code.DAMAGED) {
       context.scrubber().suspect(replica, change.offset(), lengthBytes(change));
@@ -248,7 +248,7 @@ final class WriteSession {
     });
   }
 
-  /// Tells those who wait behind a gap to send again, if it does not close.
+  /// If a sequence gap persists, rejects the later requests so that they are resent.
   private void watchGap() {
     if (watching || waiting.higherKey(received) == null) {
       return;
@@ -286,7 +286,7 @@ final class WriteSession {
   private ClusterException outOfOrder() {
     return new ClusterException(
         Code.OUT_OF_ORDER,
-        "change %d of extent %d has not come; send it and the later ones again"
+        "change %d of extent %d is missing; resend it and all later changes"
             .formatted(received + 1, replica.pid));
   }
 }

@@ -33,7 +33,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
-/// What a master may rely on, however late its messages are.
+/// Tests the datanode's guarantees to masters, including for delayed commands.
 class DatanodeDecisionTest {
   private final DatanodeRig rig = new DatanodeRig();
   private final DatanodeRig.Node node = rig.node("a");

@@ -235,7 +235,7 @@ final class DatanodeRig {
           .toArray(ValueLayout.JAVA_BYTE);
     }
 
-    /// What each block is filled with, up to the last that is not zero; -1 if it is mixed.
+    /// The fill byte of each block, up to the last nonzero block; -1 if mixed.
     List<Integer> blocks(long pid) {
       var bytes = bytes(pid);
       var values = new ArrayList<Integer>();

@@ -34,7 +34,7 @@ import java.util.Random;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
-/// What a gateway may rely on.
+/// Tests the datanode's guarantees to gateways.
 class DatanodeSessionTest {
   private final DatanodeRig rig = new DatanodeRig();
   private final DatanodeRig.Node node = rig.node("a");

@@ -30,7 +30,7 @@ import java.util.Random;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/// How replicas are copied, reconciled and mended.
+/// Tests copying, reconciling and repairing replicas.
 class DatanodeSyncTest {
   private final DatanodeRig rig = new DatanodeRig();
   private final DatanodeRig.Node a = rig.node("a");

@@ -64,7 +64,7 @@ public final class MemoryExtentStore implements ExtentStore {
     }
   }
 
-  /// What waits in the cache.
+  /// An unflushed change.
   private interface Change {
     /// Puts it on the disk: whole, or torn by `tear`.
     void persist(@Nullable RandomGenerator tear);
@@ -120,8 +120,8 @@ public final class MemoryExtentStore implements ExtentStore {
     return !failed && !isPowerCut() && extents.containsKey(pid);
   }
 
-  /// What a byte of an extent is after a crash that loses all it may; empty if that leaves no such
-  /// extent, or the byte is damaged.
+  /// The value of a byte after a worst-case crash; empty if the extent is then missing or the byte
+  /// is damaged.
   public synchronized OptionalInt durableByte(long pid, long offset) {
     var extent = durable.get(pid);
     var block = extent == null ? null : extent.blocks.get((int) (offset / geometry.blockBytes()));

@@ -5,9 +5,10 @@ import java.lang.foreign.MemorySegment;
 import java.util.List;
 import java.util.Optional;
 
-/// What does the arithmetic of a [ReedSolomon] code. All give the same bytes, and are thread-safe.
+/// The matrix arithmetic of a [ReedSolomon] code. All implementations are thread-safe and produce
+/// identical output.
 public interface Engine {
-  /// Our own, which needs nothing installed.
+  /// The pure Java engine.
   static Engine java() {
     return WordEngine::multiply;
   }
@@ -17,7 +18,7 @@ public interface Engine {
     return IsaL.load().map(library -> library::multiply);
   }
 
-  /// ISA-L where it is installed, and our own elsewhere.
+  /// ISA-L if it is installed, otherwise the Java engine.
   static Engine fastest() {
     final class Chosen {
       static final Engine ENGINE = isaL().orElseGet(Engine::java);

@@ -3,7 +3,7 @@ package io.lumeo.cluster.erasure;
 /// Arithmetic in GF(2^8), modulo x^8 + x^4 + x^3 + x^2 + 1 as in ISA-L and Linux's RAID 6. Elements
 /// are 0 to 255, and their sum is XOR.
 final class GaloisField {
-  /// What x^8 is.
+  /// The value of x^8.
   static final int REDUCTION = 0x1d;
 
   private static final int ORDER = 255;
@@ -25,12 +25,12 @@ final class GaloisField {
     return a == 0 || b == 0 ? 0 : POWERS[(LOGARITHMS[a] + LOGARITHMS[b]) % ORDER];
   }
 
-  /// Of an element that is not 0.
+  /// The inverse of a nonzero element.
   static int inverse(int a) {
     return POWERS[(ORDER - LOGARITHMS[a]) % ORDER];
   }
 
-  /// Inverts a matrix that is not singular, by Gauss-Jordan elimination, which uses it up.
+  /// Inverts a nonsingular matrix by Gauss-Jordan elimination, overwriting the argument.
   static int[][] invert(int[][] matrix) {
     int size = matrix.length;
     var inverse = new int[size][size];
@@ -58,7 +58,7 @@ final class GaloisField {
     return inverse;
   }
 
-  /// Adds a multiple of `row` to `sum`.
+  /// Adds a multiple of `row` to `target`.
   static void add(int[] sum, int factor, int[] row) {
     for (int at = 0; at < sum.length; at++) {
       sum[at] ^= times(factor, row[at]);

@@ -16,8 +16,8 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/// Gets one range of one fragment, from itself or from any k others. It asks no more datanodes than
-/// it needs; those that fail or are slow are made up for by others.
+/// Reads a range of one fragment, directly or by decoding any k others. It contacts as few
+/// datanodes as possible, and falls back to others if they fail or are slow.
 final class Gathering {
   /// Bytes of a fragment, within one block.
   record Range(int fragment, long offset, int lengthBytes) {}
@@ -30,7 +30,7 @@ final class Gathering {
   private final List<Source> unasked = new ArrayList<>();
   private final Set<Source> asked = new HashSet<>();
 
-  /// Those of the asked that it still counts on.
+  /// The in-flight sources that are not yet considered slow.
   private final Set<Source> awaited = new HashSet<>();
 
   private final SortedMap<Integer, MemorySegment> known = new TreeMap<>();
@@ -58,7 +58,7 @@ final class Gathering {
     return result;
   }
 
-  /// Leaves the fragment itself alone.
+  /// Decodes the range without reading the fragment itself.
   CompletableFuture<MemorySegment> decode() {
     unasked.removeIf(this::isWanted);
     return readOrDecode();

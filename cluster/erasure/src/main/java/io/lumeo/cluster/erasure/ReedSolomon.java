@@ -22,7 +22,7 @@ public final class ReedSolomon {
   /// @throws IllegalArgumentException unless both are positive, and at most 256 together
   public ReedSolomon(int data, int parity, Engine engine) {
     if (data < 1 || parity < 1 || data > MAX_FRAGMENTS - parity) {
-      throw new IllegalArgumentException("there is no code %d+%d".formatted(data, parity));
+      throw new IllegalArgumentException("invalid erasure code %d+%d".formatted(data, parity));
     }
     this.data = data;
     this.parity = parity;
@@ -48,7 +48,7 @@ public final class ReedSolomon {
             .distinct()
             .toList();
     if (lengths.size() > 1) {
-      throw new IllegalArgumentException("fragments have the different lengths " + lengths);
+      throw new IllegalArgumentException("fragments have different lengths: " + lengths);
     }
     if (!wanted.isEmpty()) {
       engine.multiply(
@@ -63,7 +63,7 @@ public final class ReedSolomon {
     return data + "+" + parity;
   }
 
-  /// The inverse of the known rows leads back to the data, and a wanted row on from there.
+  /// Multiplies each wanted row by the inverse of the known rows.
   private byte[] matrix(List<Integer> known, List<Integer> wanted) {
     var toData = GaloisField.invert(known.stream().map(this::row).toArray(int[][]::new));
     var matrix = new byte[wanted.size() * data];
@@ -80,7 +80,7 @@ public final class ReedSolomon {
     return matrix;
   }
 
-  /// How a fragment is made of the data.
+  /// The generator matrix row of a fragment.
   private int[] row(int fragment) {
     if (fragment < 0 || fragment >= data + parity) {
       throw new IllegalArgumentException("%s has no fragment %d".formatted(this, fragment));

@@ -9,12 +9,12 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
-/// What was found in one row of a [Stripe].
+/// The result of verifying one row of a [Stripe].
 ///
-/// @param unread the replicas of fragments that could not be read
-/// @param consistent false if what was read has good checksums, but does not fit together
+/// @param unread the fragment replicas that could not be read
+/// @param consistent false if the blocks have valid checksums but do not match one another
 public record RowCheck(List<Unread> unread, boolean consistent) {
-  /// A replica of a fragment that has failed.
+  /// A failed read of a fragment replica.
   public record Unread(int fragment, String node, ClusterException failure) {}
 
   private record Block(int fragment, MemorySegment bytes) {}
@@ -71,7 +71,7 @@ public record RowCheck(List<Unread> unread, boolean consistent) {
     return known;
   }
 
-  /// By our own engine, so that where ISA-L has made the fragments a second opinion proves them.
+  /// Uses the Java engine, so that fragments encoded by ISA-L are verified independently.
   private static boolean fit(
       Stripe stripe, SortedMap<Integer, MemorySegment> known, List<Block> blocks) {
     var expected = new TreeMap<Integer, MemorySegment>();

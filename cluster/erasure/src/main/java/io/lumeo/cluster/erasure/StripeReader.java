@@ -27,17 +27,18 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 
-/// Reads a [Stripe] from the datanodes: its content, or what a fragment ought to hold.
+/// Reads the content of a [Stripe] from the datanodes, or reconstructs a fragment.
 ///
-/// Results fail with `DAMAGED` if too many checksums do, and otherwise with `UNREACHABLE` if too
-/// few fragments answer; a newer [Stripe] from the masters may then help. For use on the loop.
+/// Results fail with `DAMAGED` after too many checksum errors, and otherwise with `UNREACHABLE` if
+/// too few fragments are available; a newer [Stripe] from the masters may then help. Confined to
+/// the event loop.
 public final class StripeReader {
   private final EventLoop loop;
   private final Network network;
   private final int blockBytes;
   private final Timings timings;
 
-  /// When each datanode was last overtaken or gave no answer. It is asked last for a while.
+  /// When each datanode was last slow or unreachable. It is then tried last for a while.
   private final Map<String, Long> slowNanos = new HashMap<>();
 
   public StripeReader(EventLoop loop, Network network, Geometry geometry, Timings timings) {
@@ -67,8 +68,8 @@ public final class StripeReader {
     return all(parts).thenApply(_ -> whole);
   }
 
-  /// A block of a fragment, without a look at that fragment: made of the original while there is
-  /// one, and of k other fragments later.
+  /// Reconstructs a block of a fragment without reading it: from the original extent if that still
+  /// exists, otherwise from k other fragments.
   public CompletableFuture<MemorySegment> compute(Stripe stripe, int fragment, int row) {
     var original = stripe.original();
     if (original == null) {
@@ -81,8 +82,8 @@ public final class StripeReader {
     return originalRow(stripe, original, row).thenCompose(data -> derive(stripe, data, fragment));
   }
 
-  /// Reads a row of every replica of every fragment, and proves that they fit one another and, if
-  /// there is one, the replicas of the original. Fails only if those cannot be read.
+  /// Reads a row from every replica of every fragment, and verifies the blocks against one another
+  /// and the original extent, if any. Fails only if the original is unreadable.
   public CompletableFuture<RowCheck> check(Stripe stripe, int row) {
     return RowCheck.of(this, stripe, row);
   }
@@ -99,7 +100,7 @@ public final class StripeReader {
     slowNanos.put(replica.node(), loop.nanos());
   }
 
-  /// Lower for a replica that is more likely to answer at once.
+  /// Lower for a replica that is more likely to respond quickly.
   int rank(Replica replica) {
     var since = slowNanos.get(replica.node());
     boolean slow = since != null && loop.nanos() - since < timings.down().toNanos();
@@ -119,9 +120,9 @@ public final class StripeReader {
     return all(reads).thenApply(_ -> data);
   }
 
-  /// A block of the original from each replica that is up and has a good checksum; at least one.
-  /// Fails while one of them does not answer, or a second opinion is to be had only from one that
-  /// is down.
+  /// Reads a block of the original from every live replica with a valid checksum; at least one.
+  /// Fails if a live replica does not respond, or if the only second copy is on a datanode that is
+  /// down.
   CompletableFuture<List<MemorySegment>> originalCopies(Stripe stripe, Slot original, int block) {
     if (block >= stripe.blocks()) {
       return completedFuture(List.of(MemorySegment.ofArray(new byte[blockBytes])));
@@ -166,11 +167,11 @@ public final class StripeReader {
                 ? completedFuture(data.bytes())
                 : ClusterException.failure(
                     Code.INVALID,
-                    "datanode %s has sent %d bytes for %d"
+                    "datanode %s returned %d bytes instead of %d"
                         .formatted(replica.node(), data.bytes().byteSize(), lengthBytes)));
   }
 
-  /// Computes beside the loop; `known` must not change any more.
+  /// Computes a fragment on a worker thread; `known` must no longer change.
   CompletableFuture<MemorySegment> derive(
       Stripe stripe, SortedMap<Integer, MemorySegment> known, int fragment) {
     return loop.blocking(() -> {

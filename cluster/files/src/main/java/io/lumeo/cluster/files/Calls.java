@@ -40,7 +40,7 @@ final class Calls {
     return result;
   }
 
-  /// Fails all calls, now and later: the loop runs no more.
+  /// Fails all pending and future calls because the loop has stopped.
   void end(String reason) {
     var why = new ClusterException(Code.UNREACHABLE, reason);
     ended = why;

@@ -7,7 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.zip.CRC32C;
 
-/// The checksums of a [Span]: computed by who uploads it, proved by who reads it.
+/// Computes the checksums of a [Span], which the uploader stores and readers verify.
 final class Checksums {
   private Checksums() {}
 

@@ -9,14 +9,14 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// The bytes of a span that one checksum covers, and so the least that is read.
+/// The part of a span that one checksum covers, and therefore the unit of reading.
 ///
-/// @param position of its first byte in the file
-/// @param offset of its first byte in the segment
-/// @param checksum null for bytes of no span, which the datanodes alone prove
+/// @param position the byte offset in the file
+/// @param offset the byte offset in the segment
+/// @param checksum null for bytes outside any span, which only the datanodes verify
 record Chunk(
     long position, Segment segment, int offset, int lengthBytes, @Nullable Integer checksum) {
-  /// Those of all spans of a page, in their order.
+  /// The chunks of all spans of a page, in order.
   static List<Chunk> of(FileRequest.Located page, Geometry geometry) {
     var chunks = new ArrayList<Chunk>();
     long position = page.position();

@@ -44,19 +44,19 @@ import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// The [FileStore] of a real cluster: a [FileClient] for threads that wait. An upload holds up to
-/// 24 MiB of memory, a download 12.
+/// The [FileStore] of a cluster: a blocking wrapper around [FileClient]. An upload uses up to 24
+/// MiB of memory and a download up to 12 MiB. Thread-safe.
 public final class ClusterFiles implements FileStore, Closeable {
   private static final System.Logger LOG = System.getLogger(ClusterFiles.class.getName());
 
-  /// How long tidying up may hold up a caller. What is left undone, the masters do later.
+  /// The maximum time that cleanup blocks a caller. The masters clean up the rest later.
   private static final Duration TIDYING = Duration.ofSeconds(5);
 
   private final FileClient client;
   private final Calls calls;
   private final Runnable atClose;
 
-  /// On the loop of a gateway that runs. Closing this leaves the loop alone.
+  /// Creates a store on the loop of a running gateway. Closing the store does not stop the loop.
   public ClusterFiles(FileClient client) {
     this(client, () -> {});
   }
@@ -67,9 +67,10 @@ public final class ClusterFiles implements FileStore, Closeable {
     this.atClose = atClose;
   }
 
-  /// With a gateway of its own that does not listen, for commands and tests.
+  /// Opens a store with an embedded gateway that does not listen, for commands and tests.
   ///
-  /// @param admin whose credentials and masters are used; it stays the caller's
+  /// @param admin supplies the credentials and masters; the caller closes it
+  /// @throws IOException if the cluster status cannot be fetched
   public static ClusterFiles open(AdminClient admin) throws IOException {
     var status = admin.call(new AdminRequest.Status(false));
     var node = "admin-" + UUID.randomUUID().toString().substring(0, 8);
@@ -90,8 +91,8 @@ public final class ClusterFiles implements FileStore, Closeable {
             });
     var _ =
         bug.thenAccept(thrown -> {
-          LOG.log(System.Logger.Level.ERROR, "the client of the files has failed", thrown);
-          files.calls.end("the client of the files has failed: " + thrown);
+          LOG.log(System.Logger.Level.ERROR, "the file client failed", thrown);
+          files.calls.end("the file client failed: " + thrown);
         });
     return files;
   }
@@ -134,29 +135,31 @@ public final class ClusterFiles implements FileStore, Closeable {
     if (offset < 0 || lengthBytes < 0 || offset > file.sizeBytes() - lengthBytes) {
       throw new ClusterException(
           Code.INVALID,
-          "range %d+%d is outside file %s of %d bytes; ask for a range inside it"
+          "range %d+%d is outside file %s of %d bytes"
               .formatted(offset, lengthBytes, file.path(), file.sizeBytes()));
     }
     return new Download(calls, reader(file), windowBytes(), offset, lengthBytes);
   }
 
-  /// Reads every replica of all of a file. Flaws that continue one another are told as one.
+  /// Verifies every replica of a file. Adjacent defects are merged.
   ///
-  /// @param progress is told how many bytes of the file are done
+  /// @param progress receives the number of bytes verified
+  /// @throws IOException if the file's data cannot be located or the thread is interrupted
   public List<Flaw> verify(FileVersion file, LongConsumer progress) throws IOException {
     return verify(reader(file), 0, file.sizeBytes(), progress);
   }
 
-  /// What [#mend] has achieved.
+  /// The result of [#mend].
   ///
-  /// @param gone the flaws that are gone, as reading them again has shown
-  /// @param failures why, for each segment that the cluster could not write anew or read again
+  /// @param gone the defects that a second read confirmed as repaired
+  /// @param failures the error for each segment that could not be rewritten or reread
   public record Mending(List<Flaw> gone, SortedMap<Long, String> failures) {}
 
-  /// Mends the [silent][Flaw#silent] among the flaws that [#verify] has found; the masters mend the
-  /// others. A segment that fails does not hold up the rest.
+  /// Repairs the [silent][Flaw#silent] defects found by [#verify]; the masters repair the others. A
+  /// failed segment does not stop the rest.
   ///
-  /// @param progress is told how many segments are written anew, and of how many
+  /// @param progress receives the rewritten and total numbers of segments
+  /// @throws IOException if the thread is interrupted
   public Mending mend(FileVersion file, List<Flaw> flaws, BiConsumer<Long, Long> progress)
       throws IOException {
     var silent = flaws.stream().filter(Flaw::silent).toList();
@@ -221,7 +224,7 @@ public final class ClusterFiles implements FileStore, Closeable {
     return version == null ? existing(changed.id()) : version;
   }
 
-  // Uploads in parts
+  // Multipart uploads
 
   @Override
   public Upload beginUpload(String path, Map<String, String> metadata) throws IOException {
@@ -354,13 +357,17 @@ public final class ClusterFiles implements FileStore, Closeable {
 
   // Space
 
+  /// Returns the usage totals of all files.
+  ///
+  /// @throws IOException if no leader responds
   public FileTotals totals() throws IOException {
     return ask(new FileRequest.GetTotals());
   }
 
   /// Collects garbage now, and compacts the segments that no gateway is compacting.
   ///
-  /// @param progress is told how many segments are compacted, and of how many
+  /// @param progress receives the compacted and total numbers of segments
+  /// @throws IOException if no leader responds or compaction fails
   public FileTotals collect(BiConsumer<Long, Long> progress) throws IOException {
     calls.call(client::release);
     long sparse = ask(new FileRequest.Collect()).sparseSegments();
@@ -370,14 +377,14 @@ public final class ClusterFiles implements FileStore, Closeable {
     return ask(new FileRequest.Collect());
   }
 
-  /// Gives its segments back. Calls that wait fail.
+  /// Releases the segments and fails pending calls.
   @Override
   public void close() {
     tidyUp(() -> {
       client.stop();
       return client.release();
     });
-    calls.end("the client of the files was closed");
+    calls.end("the file client is closed");
     atClose.run();
   }
 
@@ -406,8 +413,8 @@ public final class ClusterFiles implements FileStore, Closeable {
 
   private record Stored(FileRequest.Changed changed, long sizeBytes, String etag) {}
 
-  /// Reads a span while the one before it is written, and the one before that is flushed. It looks
-  /// one byte ahead, so that the last span is not empty and can have the name noted.
+  /// Pipelines reading, writing and flushing of spans. Reads one byte ahead, so that the last span
+  /// is never empty and its header can hold the file name.
   private Stored store(
       FileName name,
       InputStream body,
@@ -447,8 +454,8 @@ public final class ClusterFiles implements FileStore, Closeable {
     }
   }
 
-  /// Up to `spanBytes`. A small file does not get a whole span of memory, and a large one is not
-  /// gathered in small buffers first.
+  /// Reads up to `spanBytes`, without allocating a full span for a small file or intermediate
+  /// buffers for a large one.
   private static MemorySegment read(InputStream body, int spanBytes, boolean large)
       throws IOException {
     if (!large) {
@@ -467,7 +474,7 @@ public final class ClusterFiles implements FileStore, Closeable {
         .join();
   }
 
-  /// A version that was replaced at once is known to the masters no more.
+  /// The masters no longer know a version that was replaced immediately.
   private static FileVersion made(
       FileRequest.Changed changed,
       String path,

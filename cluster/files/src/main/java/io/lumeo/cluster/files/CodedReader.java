@@ -15,14 +15,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
-/// What [SegmentReader] does, for segments that are erasure-coded.
+/// Reads erasure-coded segments for [SegmentReader].
 final class CodedReader {
   private record Row(Stripe stripe, int number) {}
 
   private final StripeReader stripes;
   private final int blockBytes;
 
-  /// Neighboring chunks are checked at once, and share rows.
+  /// Neighboring chunks are checked concurrently and share rows.
   private final Map<Row, CompletableFuture<RowCheck>> checking = new HashMap<>();
 
   CodedReader(Surroundings around) {
@@ -63,15 +63,15 @@ final class CodedReader {
             failure -> {
               boolean damaged = failure.code() == Code.DAMAGED;
               return completedFuture(
-                  flaws.add(Flaw.of(chunk, "", damaged, "too few fragments give these bytes")));
+                  flaws.add(Flaw.of(chunk, "", damaged, "too few intact fragments to read this range")));
             }));
     return Surroundings.all(checks).thenApply(_ -> List.copyOf(flaws));
   }
 
-  /// A fragment has wrong bytes under a good checksum. The uploader's checksum tells which.
+  /// Excludes each fragment in turn, using the upload checksum to find the silently corrupted one.
   private CompletableFuture<MemorySegment> readWithout(Chunk chunk, Stripe stripe, int suspect) {
     if (suspect == stripe.fragments().size()) {
-      return unreadable(chunk, true, "its fragments do not give the bytes that were uploaded");
+      return unreadable(chunk, true, "its fragments do not match the uploaded data");
     }
     var read = stripes.read(stripe.without(suspect), chunk.offset(), chunk.lengthBytes());
     return Surroundings.recover(read.thenApply(chunk::matches), _ -> completedFuture(false))
@@ -91,7 +91,7 @@ final class CodedReader {
       flaws.add(Flaw.of(chunk, unread.node(), damaged, problem));
     }
     if (!found.consistent()) {
-      flaws.add(Flaw.ofSilentDamage(chunk, "", "the fragments do not fit one another"));
+      flaws.add(Flaw.ofSilentDamage(chunk, "", "the fragments are inconsistent"));
     }
     return flaws;
   }
@@ -105,7 +105,7 @@ final class CodedReader {
       Chunk chunk, boolean damaged, String why) {
     return ClusterException.failure(
         damaged ? Code.DAMAGED : Code.FAILED,
-        "segment %d does not give the bytes from %d on: %s; %s"
+        "cannot read segment %d at file offset %d: %s; %s"
             .formatted(
                 chunk.segment().id(),
                 chunk.position(),

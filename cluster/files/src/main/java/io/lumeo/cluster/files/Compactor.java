@@ -21,8 +21,8 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
-/// Copies what is still referred to out of sparse segments, so that the masters can delete them. It
-/// is a writer like any other: a span moves in one command, after its copy is flushed.
+/// Copies live spans out of sparse segments so that the masters can delete the segments. It is an
+/// ordinary writer: each span moves in one command after its copy is flushed.
 final class Compactor {
   private static final Logger LOG = System.getLogger(Compactor.class.getName());
 
@@ -37,7 +37,7 @@ final class Compactor {
     this.writers = writers;
   }
 
-  /// Compacts one segment, and tells whether there was one.
+  /// Compacts one sparse segment. Returns false if there is none.
   CompletableFuture<Boolean> compactOne() {
     return around
         .ask(new FileRequest.TakeSparse())
@@ -52,8 +52,8 @@ final class Compactor {
         });
   }
 
-  /// Moves all spans out of a segment, sparse or not. Each is proved by its uploader's checksums on
-  /// the way; one that nobody has right stays.
+  /// Moves all spans out of a segment, sparse or not, verifying their upload checksums. A span with
+  /// no intact copy stays.
   CompletableFuture<Done> evacuate(long segment) {
     var result = new CompletableFuture<Boolean>();
     compact(segment, 0, result);
@@ -77,7 +77,8 @@ final class Compactor {
             result::completeExceptionally);
   }
 
-  /// As many at once as one large span has bytes. Gives the offset after them, or 0 for none.
+  /// Moves about one full span's worth of bytes concurrently. Returns the next offset, or 0 if
+  /// there were no spans.
   private CompletableFuture<Integer> moveSome(FileRequest.Located page) {
     var moves = new ArrayList<CompletableFuture<Done>>();
     int bytes = 0;
@@ -116,7 +117,7 @@ final class Compactor {
     return Surroundings.recover(moved.thenApply(_ -> Done.DONE), why -> skip(span, why));
   }
 
-  /// Its name goes with a span, unless that would make the next segment sparse at once.
+  /// A span keeps its named header, unless that would immediately make the next segment sparse.
   private CompletableFuture<Optional<Note>> noteBefore(Span span, Segment segment) {
     var geometry = around.geometry();
     int end = span.offset();
@@ -144,7 +145,7 @@ final class Compactor {
   /// A span that has been deleted needs no copy, and a damaged one must not hold up the others.
   private static CompletableFuture<Done> skip(Span span, ClusterException failure) {
     if (failure.code() == Code.DAMAGED) {
-      LOG.log(Level.WARNING, () -> "segment " + span.segment() + " stays: " + failure.getMessage());
+      LOG.log(Level.WARNING, () -> "cannot compact segment " + span.segment() + ": " + failure.getMessage());
     } else if (failure.code() != Code.NOT_FOUND) {
       return failedFuture(failure);
     }

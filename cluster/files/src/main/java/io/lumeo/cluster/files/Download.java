@@ -8,7 +8,8 @@ import java.util.Deque;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 
-/// A range of a file as a stream. It reads in windows, the next while this one is consumed.
+/// An input stream over a range of a file. It prefetches the next window while the current one is
+/// consumed.
 final class Download extends InputStream {
   private final Calls calls;
   private final FileReader reader;

@@ -16,14 +16,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/// The bytes of a file or part that is being uploaded. Nobody sees them until [#finish]; if their
-/// writer dies first, the masters drop them.
+/// The data of a file or part that is being uploaded. It is invisible until [#finish]; if the
+/// writer dies first, the masters discard it.
 ///
-/// Calls need not wait for one another: a span travels while the one before it is flushed, and they
-/// are committed in order. After one has failed, all later ones do.
+/// Calls may be pipelined: a span is sent while the previous one is flushed, and spans commit in
+/// order. After one call fails, all later calls fail.
 ///
-/// For use on the loop of its [FileClient]. Bytes are on the heap, at most [Span#maxBytes] a call,
-/// and must never change.
+/// Confined to the loop of its [FileClient]. Data must be on the heap, at most [Span#maxBytes] per
+/// call, and never modified.
 public final class Draft {
   private final Surroundings around;
   private final Function<Redundancy, SegmentWriter> writers;
@@ -44,7 +44,7 @@ public final class Draft {
     this.id = around.uniqueNumber();
   }
 
-  /// Adds bytes, at least one. After a failure the draft must be discarded.
+  /// Appends at least one byte. After a failure the upload must be discarded.
   public CompletableFuture<FileRequest.Changed> append(MemorySegment bytes, Redundancy redundancy) {
     if (!begun) {
       begun = true;
@@ -61,8 +61,8 @@ public final class Draft {
         });
   }
 
-  /// Adds the last bytes, if there are any, and makes the change that gives all of them a name.
-  /// After a failure the draft must be discarded.
+  /// Appends the last bytes, if any, and commits the change that publishes the data. After a
+  /// failure the upload must be discarded.
   public CompletableFuture<FileRequest.Changed> finish(
       MemorySegment bytes,
       Redundancy redundancy,
@@ -71,7 +71,7 @@ public final class Draft {
     return finish(bytes, redundancy, etag, FileName.NONE, change);
   }
 
-  /// The same, with a note of their name before the last bytes.
+  /// Finishes the upload and records `name` in the last span's header.
   CompletableFuture<FileRequest.Changed> finish(
       MemorySegment bytes,
       Redundancy redundancy,
@@ -80,7 +80,7 @@ public final class Draft {
       Function<FileChange.Content, FileChange> change) {
     boolean named = !name.equals(FileName.NONE);
     if (named) {
-      // The note says where the other spans are, which is known once they are committed.
+      // The header lists the other spans, whose locations are known once they are committed.
       lastWritten = lastCommitted.thenApply(_ -> Done.DONE);
     }
     var changed =
@@ -95,8 +95,8 @@ public final class Draft {
     return Surroundings.andFinally(changed, () -> ended = true);
   }
 
-  /// May be called while another call is under way. If it fails, or is overtaken, the masters drop
-  /// the draft a minute later.
+  /// Discards the upload; other calls may be in progress. If this fails or loses a race, the
+  /// masters discard the upload a minute later.
   public CompletableFuture<Done> discard() {
     ended = true;
     return begun
@@ -128,7 +128,7 @@ public final class Draft {
     return committed;
   }
 
-  /// One that is lost does no harm: many follow before the masters give up.
+  /// A lost renewal is harmless: many more follow before the upload expires.
   private void keep() {
     around
         .loop()

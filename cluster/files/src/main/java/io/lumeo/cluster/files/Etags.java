@@ -12,18 +12,20 @@ import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 import java.util.List;
 
-/// Etags as S3 has them. MD5 names content here; it protects nothing.
+/// Computes S3-compatible ETags. MD5 only identifies content here and provides no security.
 public final class Etags {
   private Etags() {}
 
-  /// That of a file or part with these bytes; reads them to their end.
+  /// Reads the stream to its end and returns its ETag.
+  ///
+  /// @throws IOException if the stream cannot be read
   public static String of(InputStream bytes) throws IOException {
     var digest = digest();
     new DigestInputStream(bytes, digest).transferTo(OutputStream.nullOutputStream());
     return of(digest);
   }
 
-  /// The same bytes, but their end fails with `INVALID` unless they have this etag.
+  /// Wraps a stream so that it fails with `INVALID` at its end unless the data has this ETag.
   public static InputStream expecting(String etag, InputStream bytes) {
     return new DigestInputStream(bytes, digest()) {
       private boolean proved;
@@ -42,7 +44,7 @@ public final class Etags {
         if (result < 0 && !proved) {
           if (!of(digest).equalsIgnoreCase(etag)) {
             throw new ClusterException(
-                Code.INVALID, "the bytes that arrived do not have the MD5 given; send them again");
+                Code.INVALID, "the received data does not match the given MD5; send it again");
           }
           proved = true;
         }

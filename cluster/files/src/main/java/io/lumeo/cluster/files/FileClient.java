@@ -17,10 +17,10 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/// Reads and writes the files of a cluster on an event loop; [ClusterFiles] is the blocking form.
-/// Results fail with a [io.lumeo.cluster.protocol.ClusterException].
+/// An asynchronous client for the files of a cluster; [ClusterFiles] is the blocking form. Results
+/// fail with a [io.lumeo.cluster.protocol.ClusterException].
 ///
-/// For use on the loop.
+/// Confined to the event loop.
 public final class FileClient {
   private static final Logger LOG = System.getLogger(FileClient.class.getName());
 
@@ -33,9 +33,9 @@ public final class FileClient {
   private long rulesNanos;
   private boolean stopped;
 
-  /// Creates one, on any thread.
+  /// Creates a client. May be called from any thread.
   ///
-  /// @param gateway on the same loop, with these settings, and of no other `FileClient`
+  /// @param gateway must use the same loop and settings, and serve no other file client
   public FileClient(EventLoop loop, Network network, Gateway gateway, Gateway.Settings settings) {
     this.gateway = gateway;
     around =
@@ -54,7 +54,7 @@ public final class FileClient {
     return around.ask(question);
   }
 
-  /// After `UNREACHABLE` or `NOT_LEADER` it may or may not have been made.
+  /// Applies a change. After `UNREACHABLE` or `NOT_LEADER` the outcome is unknown.
   public CompletableFuture<FileRequest.Changed> change(FileChange change) {
     var changed = around.change(change);
     return change instanceof FileChange.SetRule
@@ -85,24 +85,23 @@ public final class FileClient {
     return new FileReader(around, reader, version);
   }
 
-  /// Compacts one sparse segment, and tells whether there was one.
+  /// Compacts one sparse segment. Returns false if there is none.
   public CompletableFuture<Boolean> compactOne() {
     return compactor.compactOne();
   }
 
-  /// Writes all bytes of files in a segment anew, from the replicas or fragments that have them as
-  /// they were uploaded. That mends a [silent][Flaw#silent] flaw, also for its neighbors.
+  /// Rewrites all live data of a segment from intact replicas or fragments. This repairs
+  /// [silent][Flaw#silent] corruption for all files in the segment.
   public CompletableFuture<Done> rewrite(long segment) {
     return compactor.evacuate(segment);
   }
 
-  /// Compacts whatever becomes sparse, until [#stop].
+  /// Compacts sparse segments in the background until [#stop].
   public void compactForever() {
     around.loop().schedule(around.timings().scan(), this::compactNext);
   }
 
-  /// Gives back the segments that it writes, once their spans are committed. It takes others when
-  /// it needs them.
+  /// Releases the open segments once their spans are committed. Later writes allocate others.
   public CompletableFuture<Done> release() {
     return Surroundings.all(writers.values().stream().map(SegmentWriter::release).toList());
   }
@@ -139,7 +138,7 @@ public final class FileClient {
               }
             },
             failure -> {
-              LOG.log(Level.DEBUG, "compaction is to be tried again", failure);
+              LOG.log(Level.DEBUG, "compaction failed and will be retried", failure);
               compactForever();
             });
   }

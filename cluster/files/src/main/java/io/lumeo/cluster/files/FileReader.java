@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 /// Results fail with `NOT_FOUND` once the version is purged and its bytes are gone. For use on the
 /// loop of its [FileClient].
 public final class FileReader {
-  /// With growing pauses they outlast the restart of a datanode.
+  /// With backoff, the retries outlast a datanode restart.
   private static final int RETRIES = 5;
 
   private final Surroundings around;
@@ -37,8 +37,8 @@ public final class FileReader {
     this.version = version;
   }
 
-  /// The bytes of a range inside the file. Fails with `DAMAGED` if all replicas have wrong ones,
-  /// and with `FAILED` if none has answered for some seconds.
+  /// Reads a range of the file. Fails with `DAMAGED` if all replicas are corrupt, and with `FAILED`
+  /// if none responds for several seconds.
   public CompletableFuture<byte[]> read(long position, int lengthBytes) {
     var target = new byte[lengthBytes];
     long end = position + lengthBytes;
@@ -59,7 +59,7 @@ public final class FileReader {
         .thenApply(_ -> target);
   }
 
-  /// Reads every replica of the chunks that begin in a range, and tells what is wrong.
+  /// Verifies every replica of the chunks that start in a range, and returns the defects.
   public CompletableFuture<List<Flaw>> check(long position, int lengthBytes) {
     var flaws = new ArrayList<Flaw>();
     return each(
@@ -72,7 +72,7 @@ public final class FileReader {
         .thenApply(_ -> flaws);
   }
 
-  /// Does something with all chunks of a range, with those of one page at once.
+  /// Applies `work` to all chunks of a range, concurrently within each page.
   private CompletableFuture<Done> each(
       long position, long end, Function<Chunk, CompletableFuture<?>> work) {
     var begun = new ArrayList<CompletableFuture<?>>();
@@ -101,7 +101,7 @@ public final class FileReader {
                 }));
   }
 
-  /// A replica that was moved away meanwhile is no flaw.
+  /// A replica that has moved meanwhile is not a defect.
   private CompletableFuture<List<Flaw>> check(Chunk chunk) {
     return segments
         .check(chunk)
@@ -113,8 +113,8 @@ public final class FileReader {
                         now -> now.equals(chunk) ? completedFuture(flaws) : segments.check(now)));
   }
 
-  /// A master locates a version without confirming that it leads. The question before does confirm
-  /// that, and so takes this client away from one that has been deposed.
+  /// A master locates spans without confirming its leadership. The preceding request does confirm
+  /// it, which redirects this client from a deposed leader.
   private CompletableFuture<Chunk> locateAgain(long position) {
     return around
         .ask(new FileRequest.GetVersion(version, false))

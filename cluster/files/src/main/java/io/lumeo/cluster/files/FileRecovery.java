@@ -30,29 +30,29 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/// Gets back the files that masters from a backup do not know, or not where they are now, by the
-/// notes in the segments. It only reads those, and uploads the files anew, so it can be repeated.
+/// Recovers files that restored masters do not know or cannot locate, using the span headers in the
+/// segments. It only reads the segments and uploads the files again, so it is safe to repeat.
 public final class FileRecovery {
-  /// What to do.
+  /// Recovery options.
   ///
-  /// @param directory gets the files under their paths; it ends with a slash
-  /// @param inPlace whether a file goes to its own path instead, unless something later is there
-  /// @param dryRun whether to read and prove the files without storing them
+  /// @param directory the prefix for recovered files, ending with a slash
+  /// @param inPlace whether to use a file's original path instead, unless a newer file is there
+  /// @param dryRun whether to read and verify the files without storing them
   public record Order(String directory, boolean inPlace, boolean dryRun) {}
 
-  /// What was done.
+  /// The outcome of a recovery.
   ///
-  /// @param files ascending by path
-  /// @param segments those in the report of the restore that are known to be segments of files
-  /// @param problems what may have kept files from being found
+  /// @param files sorted by path
+  /// @param segments the entries of the restore report that are known to be file segments
+  /// @param problems errors that may have hidden files
   public record Result(List<RecoveredFile> files, List<String> segments, List<String> problems) {
-    /// Whether the segments hold no file that was found and is not stored.
+    /// Whether all files in the segments were recovered.
     public boolean isComplete() {
       return problems.isEmpty() && files.stream().noneMatch(it -> it.state() == State.LOST);
     }
   }
 
-  /// One content of a path, or one upload in parts.
+  /// One version of a path, or one multipart upload.
   private record Version(List<Noted> parts) {
     FileName name() {
       return parts.getFirst().note().name();
@@ -93,10 +93,9 @@ public final class FileRecovery {
     report = admin.call(new AdminRequest.Restore(List.of()));
   }
 
-  /// Reads all that may hold such files, which takes as long as a download of it.
+  /// Scans all candidate segments, which takes as long as downloading them.
   ///
-  /// @throws ClusterException `NOT_FOUND` if the masters were not restored, `BUSY` while they are
-  ///   being
+  /// @throws ClusterException `NOT_FOUND` if the masters were not restored, `BUSY` during a restore
   public static Result run(AdminClient admin, Order order, Progress progress) throws IOException {
     try (var files = ClusterFiles.open(admin)) {
       return new FileRecovery(admin, files, order).run(progress);
@@ -124,7 +123,7 @@ public final class FileRecovery {
     done.addAll(stillMissing(saved));
     done.sort(Comparator.comparing(RecoveredFile::path));
     if (report.missingFiles().size() >= RestoreReport.MOST_FILES_TOLD) {
-      problems.add("more files of the backup may be missing than the restore has listed");
+      problems.add("the restore report is truncated, so more files from the backup may be missing");
     }
     var segments = new TreeSet<>(report.heldSegments());
     scan.notes().forEach(noted -> segments.add(noted.place().lost().id()));
@@ -141,13 +140,13 @@ public final class FileRecovery {
       try {
         scan.scan(lost);
       } catch (ClusterException e) {
-        problems.add("%s is not read to its end: %s".formatted(lost.id(), e.getMessage()));
+        problems.add("cannot read all of %s: %s".formatted(lost.id(), e.getMessage()));
       }
     }
     return problems;
   }
 
-  /// Of equal notes the last is taken: the others are of writes that were tried before it.
+  /// Keeps the latest of equal headers; the others belong to earlier write attempts.
   private static List<Version> versions(Collection<Noted> notes) {
     var uploads = new TreeMap<Key, TreeMap<Integer, Noted>>(Key.ORDER);
     for (var noted : notes) {
@@ -164,7 +163,7 @@ public final class FileRecovery {
     return uploads.values().stream().map(it -> new Version(List.copyOf(it.values()))).toList();
   }
 
-  /// Uploads in parts come last, for they never go to their own path.
+  /// Multipart uploads sort last, because they are never recovered in place.
   private static Collection<List<Version>> latestFirstByPath(List<Version> versions) {
     return versions.stream()
         .sorted(
@@ -174,9 +173,10 @@ public final class FileRecovery {
         .values();
   }
 
-  /// Compaction may have put their bytes, without a name, into segments that are to be given up.
+  /// Compaction may have moved their data, without named headers, into segments that will be
+  /// discarded.
   ///
-  /// @param saved the etags of all that is recovered
+  /// @param saved the ETags of all recovered files
   private List<RecoveredFile> stillMissing(Set<String> saved) throws IOException {
     var lost = new ArrayList<RecoveredFile>();
     for (var path : report.missingFiles()) {
@@ -185,7 +185,8 @@ public final class FileRecovery {
           && !file.deleteMarker()
           && isOfTheBackup(file)
           && !saved.contains(file.etag())) {
-        var problem = "no note names its bytes; if it was deleted since, delete it again";
+        var problem = "no span header refers to its data; if it was deleted after the backup, delete"
+            + " it again";
         lost.add(
             new RecoveredFile(path, file.sizeBytes(), file.modifiedAt(), State.LOST, "", problem));
       }
@@ -242,11 +243,11 @@ public final class FileRecovery {
         String.join(", ", others));
   }
 
-  /// Copies a file that is about to be replaced, which moves no bytes, and says where to. One whose
-  /// bytes are away for now is kept too, but not one whose bytes are gone.
+  /// Copies the metadata of a file that is about to be replaced, and returns the new path. Skips a
+  /// file whose data is lost, but not one that is temporarily unavailable.
   private String keep(FileVersion old) throws IOException {
     if (isMissing(old)) {
-      return "the file of the backup, which is missing";
+      return "the backed-up version, which is missing";
     }
     var target = earlier(old.etag(), old.path());
     if (!order.dryRun()

@@ -28,12 +28,12 @@ import org.jspecify.annotations.Nullable;
 public interface FileStore {
   // Files
 
-  /// Stores all of `body`, which is not closed, as the latest version of `path`. If `body` throws,
-  /// even at its end, this throws the same and nothing is stored.
+  /// Stores `body` as the latest version of `path`, without closing it.
   ///
-  /// @param expectedBytes the size if it is known, else 0; it only chooses the redundancy and the
-  ///   buffers
-  /// @param metadata is read only when `body` has ended
+  /// @param expectedBytes the size, or 0 if unknown; used only to choose the redundancy and buffers
+  /// @param metadata read only after `body` has ended
+  /// @throws IOException if the precondition or the write fails, or if `body` throws, in which case
+  ///     nothing is stored
   FileVersion put(
       String path,
       InputStream body,
@@ -42,67 +42,98 @@ public interface FileStore {
       Precondition precondition)
       throws IOException;
 
-  /// The same without metadata or precondition.
+  /// Stores a file without metadata or precondition.
+  ///
+  /// @throws IOException if reading `body` or the write fails
   default FileVersion put(String path, InputStream body) throws IOException {
     return put(path, body, 0, Map.of(), Precondition.NONE);
   }
 
   /// The latest version of a path, which may be a delete marker.
+  ///
+  /// @throws IOException if no leader responds
   Optional<FileVersion> head(String path) throws IOException;
 
   /// The version or delete marker with this id.
+  ///
+  /// @throws IOException if no leader responds
   Optional<FileVersion> version(long id) throws IOException;
 
-  /// A range of a version, straight from the datanodes; no byte is given before its checksum is
-  /// proved. The stream is for one thread, and fails with `NOT_FOUND` if the version is purged and
-  /// its bytes are collected meanwhile. It fetches whole MiBs, and some ahead.
+  /// Streams a range of a version directly from the datanodes, returning only verified data. The
+  /// stream is not thread-safe, reads ahead in whole MiBs, and fails with `NOT_FOUND` if the
+  /// version is purged and garbage-collected meanwhile.
+  ///
+  /// @throws IOException if the range is outside the file
   InputStream read(FileVersion file, long offset, long lengthBytes) throws IOException;
 
+  /// Lists one page of files.
+  ///
+  /// @throws IOException if no leader responds
   FilePage list(FileQuery query) throws IOException;
 
-  /// Makes a version's bytes the latest version of `path` too, without moving them.
+  /// Copies a version to `path` without copying its data.
   ///
-  /// @param metadata null for that of the source
+  /// @param metadata null to keep the source's
+  /// @throws IOException if the source does not exist, the precondition fails, or no leader
+  ///     responds
   FileVersion copy(
       long sourceId, String path, @Nullable Map<String, String> metadata, Precondition precondition)
       throws IOException;
 
-  /// Deletes a file as the rule of its directory says: for good, or by a delete marker, which is
-  /// given. It is no error if there is no such file.
+  /// Deletes a file according to its directory rule: permanently, or with a delete marker, which is
+  /// returned. A missing file is not an error.
+  ///
+  /// @throws IOException if the precondition fails or no leader responds
   Optional<FileVersion> delete(String path, Precondition precondition) throws IOException;
 
-  /// Removes a version or delete marker for good; the one before it may become the latest. It is no
-  /// error if there is none.
+  /// Permanently removes a version or delete marker; the previous one may become the latest. A
+  /// missing version is not an error.
+  ///
+  /// @throws IOException if no leader responds
   void purge(long id) throws IOException;
 
-  /// Brings a deleted file back from the trash.
+  /// Restores a deleted file from the trash.
+  ///
+  /// @throws IOException if the file is not in the trash or no leader responds
   FileVersion restore(String path) throws IOException;
 
-  // Uploads in parts
+  // Multipart uploads
 
+  /// Starts a multipart upload.
+  ///
+  /// @throws IOException if the path is invalid or no leader responds
   Upload beginUpload(String path, Map<String, String> metadata) throws IOException;
 
-  /// Stores a part as [#put] does a file, in place of an earlier one of that number.
+  /// Stores a part, replacing any part with the same number.
   ///
-  /// @param checksum is asked when `body` has ended, for [Upload.Part#checksum]
+  /// @param checksum supplies [Upload.Part#checksum] after `body` has ended
+  /// @throws IOException if the upload does not exist, or reading `body` or the write fails
   Upload.Part putPart(long upload, int number, InputStream body, Supplier<String> checksum)
       throws IOException;
 
+  /// Finds a multipart upload.
+  ///
+  /// @throws IOException if no leader responds
   Optional<Upload> upload(long id) throws IOException;
 
   /// All parts, ascending by number.
+  ///
+  /// @throws IOException if the upload does not exist or no leader responds
   List<Upload.Part> parts(long upload) throws IOException;
 
   /// At most 1,000 uploads whose paths begin with `prefix`, ascending by path and then id.
   ///
   /// @param afterPath empty at first
   /// @param afterId `Long.MAX_VALUE` to leave out all uploads of `afterPath`
+  /// @throws IOException if no leader responds
   List<Upload> uploads(String prefix, String afterPath, long afterId, int limit) throws IOException;
 
-  /// Makes these parts the latest version of the upload's path, and drops the others.
+  /// Publishes these parts as the latest version of the upload's path, and discards the others.
   ///
-  /// @param parts ascending by number, as they were given; `STALE` if one has been replaced since
-  /// @param moreMetadata is added to that of the upload
+  /// @param parts as returned by this store, sorted by number
+  /// @param moreMetadata added to the upload's metadata
+  /// @throws IOException `STALE` if a part was replaced or the precondition fails, `NOT_FOUND` if
+  ///     the upload does not exist
   FileVersion completeUpload(
       long upload,
       List<Upload.Part> parts,
@@ -110,36 +141,56 @@ public interface FileStore {
       Precondition precondition)
       throws IOException;
 
+  /// Aborts a multipart upload and discards its parts.
+  ///
+  /// @throws IOException if the request is rejected or no leader responds
   void abortUpload(long upload) throws IOException;
 
   // Rules
 
-  /// Ascending by prefix; the first has the empty one.
+  /// The directory rules, sorted by prefix; the first has the empty prefix.
+  ///
+  /// @throws IOException if no leader responds
   List<DirectoryRule> rules() throws IOException;
 
-  /// Fails with `DENIED` on a gateway, as [#removeRule] does.
+  /// Creates or replaces a directory rule.
+  ///
+  /// @throws IOException `DENIED` on a gateway, or if no leader responds
   void setRule(DirectoryRule rule) throws IOException;
 
+  /// Removes a directory rule.
+  ///
+  /// @throws IOException `DENIED` on a gateway, or if no leader responds
   void removeRule(String prefix) throws IOException;
 
   /// As [io.lumeo.cluster.protocol.files.FileChange.EnableVersioning].
   ///
   /// @return an id above those of all earlier versions, and below those of all later ones
+  /// @throws IOException if the request is rejected or no leader responds
   long enableVersioning(String bucket) throws IOException;
 
   /// As [io.lumeo.cluster.protocol.files.FileChange.EndVersioning].
+  ///
+  /// @throws IOException if the request is rejected or no leader responds
   void endVersioning(String bucket) throws IOException;
 
-  // Properties: small records of those who serve files, such as buckets and access keys. A gateway
-  // may list and set only those of buckets.
+  // Properties: small records for file servers, such as buckets and access keys. A gateway may list
+  // and set only bucket properties.
 
+  /// Returns the value of a property.
+  ///
+  /// @throws IOException if no leader responds
   Optional<String> property(String key) throws IOException;
 
-  /// All whose keys begin with `prefix`.
+  /// The properties whose keys start with `prefix`.
+  ///
+  /// @throws IOException if access is denied or no leader responds
   SortedMap<String, String> properties(String prefix) throws IOException;
 
-  /// Compares and sets: fails with `STALE` unless the key has the value `expected`. Null stands for
-  /// none. A key is as a path; a value has at most 20 KiB.
+  /// Compares and sets a property; null means absent. Keys follow the rules for paths, and values
+  /// are limited to 20 KiB.
+  ///
+  /// @throws IOException `STALE` if the current value is not `expected`
   void setProperty(String key, @Nullable String expected, @Nullable String value)
       throws IOException;
 }

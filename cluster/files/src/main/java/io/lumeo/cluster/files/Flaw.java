@@ -2,12 +2,13 @@ package io.lumeo.cluster.files;
 
 import java.util.List;
 
-/// Something that is wrong with one copy of some bytes of a file.
+/// A damaged or unavailable copy of a range of a file.
 ///
-/// @param position of the bytes in the file
-/// @param node the datanode, or empty if a copy is wanted that no datanode has
-/// @param damaged whether it has wrong bytes; otherwise it could not be read
-/// @param silent whether the datanodes' own checksums are good, so that only a client can tell
+/// @param position the byte offset in the file
+/// @param node the datanode, or empty if the copy is missing
+/// @param damaged whether the data is corrupt rather than unreadable
+/// @param silent whether the datanodes' checksums are valid, so that only a client can detect the
+///     damage
 public record Flaw(
     long position,
     long lengthBytes,
@@ -26,7 +27,7 @@ public record Flaw(
         chunk.position(), chunk.lengthBytes(), chunk.segment().id(), node, true, true, problem);
   }
 
-  /// Adds it to flaws that ascend by position, or lengthens the one that it continues.
+  /// Adds this defect to a list sorted by position, merging it with an adjacent one.
   void addTo(List<Flaw> flaws) {
     for (int index = flaws.size() - 1; index >= 0; index--) {
       var other = flaws.get(index);

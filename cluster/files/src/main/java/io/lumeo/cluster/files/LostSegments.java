@@ -29,18 +29,18 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.IntStream;
 
-/// Finds where restored masters have bytes of files that they do not know: beyond the ends of their
-/// segments, and in found extents. For one thread.
+/// Finds file data unknown to restored masters: past the recorded ends of segments, and in orphan
+/// extents. Not thread-safe.
 final class LostSegments {
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
   private static final int PAGE = 1000;
 
-  /// What may be a segment.
+  /// A possible segment.
   ///
-  /// @param id as the report of the restore has it
+  /// @param id its id in the restore report
   /// @param key the [ReplicaLabel#key] of its volume
-  /// @param segment the masters know no span after its end
-  /// @param sizeBytes nothing was written from here on
+  /// @param segment the masters know no span past its end
+  /// @param sizeBytes the end of the written data
   record Lost(String id, long key, Segment segment, int sizeBytes) {}
 
   private record Holding(Replica replica, ReplicaReport report, ReplicaLabel label) {}
@@ -56,16 +56,16 @@ final class LostSegments {
     status = admin.call(new AdminRequest.Status(false));
   }
 
-  /// Adds to `problems` what may be a segment and cannot be read.
+  /// Reports unreadable candidates in `problems`.
   static List<Lost> find(AdminClient admin, RestoreReport report, List<String> problems)
       throws IOException {
     return new LostSegments(admin).of(report, problems);
   }
 
-  /// A segment that the masters have, as they have it.
+  /// Fetches the masters' record of a segment.
   static Optional<Segment> known(AdminClient admin, long id) throws IOException {
     try {
-      // Nobody is offered a segment that is held or sealed, so this only asks.
+      // A held or sealed segment is never assigned to a writer, so this has no side effect.
       return Optional.of(admin.call(new FileRequest.BeginAppending(id)));
     } catch (ClusterException e) {
       if (e.code() != ClusterException.Code.LEASE_LOST) {
@@ -96,7 +96,8 @@ final class LostSegments {
       var readings = group.isEmpty() ? List.<Segment>of() : readings(found, group);
       if (readings.isEmpty() && mayBeSegment(found)) {
         problems.add(
-            "%s cannot be read; start its datanodes, and if it is coded set a rule with its coding"
+            ("cannot read %s; start its datanodes and, if it is erasure-coded, set a rule"
+                + " with its scheme")
                 .formatted(found.id()));
       }
       for (var segment : readings) {
@@ -143,9 +144,8 @@ final class LostSegments {
     };
   }
 
-  /// Fragments do not say how many of them hold data, so each coding of the rules is tried that has
-  /// their number and their sizes. Of several attempts at coding only the last can have been
-  /// finished.
+  /// Fragments do not record their scheme, so this tries each rule's scheme that matches their
+  /// number and sizes. Only the last encoding attempt can have completed.
   private List<Segment> stripes(List<Holding> group) throws IOException {
     long first = group.stream().mapToLong(LostSegments::firstPid).max().orElseThrow();
     var last = group.stream().filter(it -> firstPid(it) == first).toList();
@@ -212,7 +212,7 @@ final class LostSegments {
             .orElseThrow(() ->
                 new ClusterException(
                     ClusterException.Code.FAILED,
-                    "no datanode that has %s is up; start one, or discard it".formatted(id)));
+                    "all datanodes that hold %s are down; start one, or discard it".formatted(id)));
     var request =
         new DatanodeRequest.Allocation(slot.pid(), slot.generation(), DatanodeRequest.CLOSED);
     return admin.call(replica.address(), request, TIMEOUT).toBitSet().length();

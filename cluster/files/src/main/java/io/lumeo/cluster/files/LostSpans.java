@@ -20,8 +20,8 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 
-/// Reads the spans that notes name: where they were written, or wherever compaction has put bytes
-/// with their checksums. For one thread.
+/// Reads the spans listed in span headers, from their original locations or wherever compaction has
+/// put data with the same checksums. Not thread-safe.
 final class LostSpans {
   private interface Next {
     byte[] read() throws IOException;
@@ -40,12 +40,12 @@ final class LostSpans {
     byKey = all.stream().collect(Collectors.groupingBy(Lost::key));
   }
 
-  /// The ids of the lost segments that have given a span.
+  /// The ids of the orphan segments from which a span was read.
   Set<String> used() {
     return used;
   }
 
-  /// The proved bytes of these files or parts, one after the other.
+  /// Concatenates the verified data of these files or parts.
   InputStream read(List<Noted> parts) {
     var rest = new ArrayDeque<Next>();
     for (var part : parts) {

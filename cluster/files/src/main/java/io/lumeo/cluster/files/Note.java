@@ -16,16 +16,16 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.zip.CRC32C;
 
-/// Stands in a segment right before a span, and says whose bytes those are. The masters know
-/// nothing of it: it is for when they have forgotten. `docs/design/cluster-files.md` specifies it.
+/// A header that precedes a span in a segment and identifies its file. It is used only to recover
+/// files after the masters have lost metadata. Specified in `docs/design/cluster-files.md`.
 ///
-/// @param at by the writer's clock
-/// @param spans of the file or part. The last is the one that follows, and has no place
+/// @param at the time by the writer's clock
+/// @param spans the spans of the file or part; the last one follows this header and has no location
 record Note(Instant at, FileName name, String etag, List<Span> spans) {
-  /// A note begins at a multiple of this.
+  /// The alignment of headers in bytes.
   static final int ALIGNMENT = Long.BYTES;
 
-  /// The mark, and the length of the whole note.
+  /// The magic number and the header length.
   static final int HEAD_BYTES = Long.BYTES + Integer.BYTES;
 
   /// The length again, and the checksum.
@@ -34,18 +34,19 @@ record Note(Instant at, FileName name, String etag, List<Span> spans) {
   /// `LumeoNt1`.
   static final long MARK = 0x4c756d656f4e7431L;
 
-  /// Only says how far the bytes go, so that nothing in them is taken for a note.
+  /// A header that records only the span's length and checksums, so that a scan does not parse its
+  /// data as a header.
   static Note nameless(int lengthBytes, List<Integer> checksums) {
     return new Note(
         Instant.EPOCH, FileName.NONE, "", List.of(new Span(0, 0, lengthBytes, checksums)));
   }
 
-  /// Whether segments of this geometry have notes at all.
+  /// Whether segments of this geometry have span headers.
   static boolean areKept(Geometry geometry) {
     return Span.noteBytes(geometry) > 0;
   }
 
-  /// Whether something in these bytes could be taken for a note, if they begin at a block.
+  /// Whether these bytes, if block-aligned, contain something that resembles a header.
   static boolean isMimickedIn(MemorySegment bytes) {
     var words = bytes.asByteBuffer().asLongBuffer();
     while (words.hasRemaining()) {
@@ -64,7 +65,7 @@ record Note(Instant at, FileName name, String etag, List<Span> spans) {
     return spans.stream().mapToLong(Span::lengthBytes).sum();
   }
 
-  /// Its bytes, which are valid only at this place.
+  /// Encodes the header, which is valid only at this location.
   ///
   /// @param segmentKey the [io.lumeo.cluster.protocol.ReplicaLabel#key] of the segment's volume
   byte[] encode(long segmentKey, int offset) {
@@ -78,7 +79,7 @@ record Note(Instant at, FileName name, String etag, List<Span> spans) {
     return HEAD_BYTES + body().length + TAIL_BYTES;
   }
 
-  /// Empty unless `bytes` are exactly a note that was written at this place.
+  /// Empty unless `bytes` are exactly one header that was written at this location.
   static Optional<Note> decode(byte[] bytes, long segmentKey, int offset, Geometry geometry) {
     var in = ByteBuffer.wrap(bytes);
     if (bytes.length < HEAD_BYTES + TAIL_BYTES
@@ -89,7 +90,7 @@ record Note(Instant at, FileName name, String etag, List<Span> spans) {
     try {
       return Optional.of(read(in.position(HEAD_BYTES), geometry));
     } catch (BufferUnderflowException | IllegalArgumentException _) {
-      // Other bytes have the checksum by chance.
+      // The checksum matched by chance.
       return Optional.empty();
     }
   }
@@ -117,7 +118,7 @@ record Note(Instant at, FileName name, String etag, List<Span> spans) {
         }
       }
     } catch (IOException e) {
-      throw new AssertionError("writing to memory has failed", e);
+      throw new AssertionError("in-memory write failed", e);
     }
     return bytes.toByteArray();
   }

@@ -12,7 +12,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/// Reads lost segments through, for their [Note]s and for where spans may begin. For one thread.
+/// Scans orphan segments for [Note]s and possible span starts. Not thread-safe.
 final class NoteScan {
   /// Gives the bytes of a chunk.
   interface Reader {
@@ -22,9 +22,9 @@ final class NoteScan {
   /// Where a span may begin.
   record Place(Lost lost, int offset) {}
 
-  /// A note that has a name.
+  /// A named header.
   ///
-  /// @param place of the span after it
+  /// @param place the location of the span that follows it
   record Noted(Note note, Place place) {}
 
   private final Geometry geometry;
@@ -50,9 +50,9 @@ final class NoteScan {
     return places.getOrDefault(span.checksums().getFirst(), List.of());
   }
 
-  /// Reads what follows the end that the masters know.
+  /// Scans the data past the end known to the masters.
   ///
-  /// @throws ClusterException if a part cannot be read; what came before it is kept
+  /// @throws ClusterException if a range is unreadable; earlier results are kept
   void scan(Lost lost) throws IOException {
     var window = new Window(lost);
     int offset = Math.ceilDiv(lost.segment().endBytes(), Note.ALIGNMENT) * Note.ALIGNMENT;
@@ -69,7 +69,7 @@ final class NoteScan {
     }
   }
 
-  /// Gives the offset after the note's span, or 0 if there is no note.
+  /// Returns the offset after the header's span, or 0 if there is no valid header.
   private int take(Window window, int offset, int lengthBytes) throws IOException {
     var lost = window.lost;
     if (lengthBytes < 0
@@ -102,7 +102,7 @@ final class NoteScan {
     places.computeIfAbsent(checksum, _ -> new ArrayList<>(1)).add(place);
   }
 
-  /// The bytes around the place that is looked at. It only moves forward.
+  /// A forward-only buffer around the scan position.
   private final class Window {
     private final Lost lost;
     private ByteBuffer bytes = ByteBuffer.allocate(0);
@@ -128,7 +128,7 @@ final class NoteScan {
       return bytes.slice(offset - start, lengthBytes);
     }
 
-    /// The first offset from here on that has the mark, begins a block, or is not read yet.
+    /// The next offset that has the magic number, starts a block, or is not yet buffered.
     int nextCandidate(int from) {
       int offset = from;
       while (offset % geometry.blockBytes() != 0

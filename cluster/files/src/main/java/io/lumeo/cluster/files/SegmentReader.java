@@ -18,23 +18,24 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 
-/// Reads committed bytes of segments from the datanodes, without a lease.
+/// Reads committed segment data from the datanodes, without a lease.
 ///
-/// They were flushed on every replica of the generation that the masters named, and never change. A
-/// datanode refuses if its replica is older or incomplete, and the uploader's checksum has the last
-/// word.
+/// The data is immutable and was flushed on every replica of the generation named by the masters. A
+/// datanode rejects the read if its replica is older or incomplete, and all data is verified
+/// against the upload checksum.
 final class SegmentReader {
-  private static final String WRONG_BYTES = "not the bytes that were uploaded";
+  private static final String WRONG_BYTES = "data does not match the upload checksum";
 
-  /// For when every datanode answers that it has no replica.
+  /// Used when no datanode has a replica.
   private static final String GONE =
-      "they are gone, as when the file was deleted or moved after the backup that the masters were restored from; see %s"
+      ("the data is gone, possibly because the file was deleted or moved after the backup"
+          + " that the masters were restored from; see %s")
           .formatted(RemedyAction.SHOW_RESTORE.of().command());
 
   private final Surroundings around;
   private final CodedReader coded;
 
-  /// When each datanode last gave no answer. It is asked last for a while.
+  /// When each datanode was last unreachable. It is then tried last for a while.
   private final Map<String, Long> silentNanos = new HashMap<>();
 
   SegmentReader(Surroundings around) {
@@ -42,8 +43,8 @@ final class SegmentReader {
     this.coded = new CodedReader(around);
   }
 
-  /// The proved bytes, from the first replica that has them. Fails with `DAMAGED` if every replica
-  /// has wrong ones, and otherwise with `FAILED`; then the segment may have moved.
+  /// Reads verified data from the first intact replica. Fails with `DAMAGED` if all replicas are
+  /// corrupt, and otherwise with `FAILED`, in which case the segment may have moved.
   CompletableFuture<MemorySegment> read(Chunk chunk) {
     var stripe = chunk.segment().stripe();
     return stripe == null
@@ -112,7 +113,7 @@ final class SegmentReader {
                 : ClusterException.failure(Code.DAMAGED, WRONG_BYTES));
   }
 
-  /// Those that answer first, then those on this machine; the rest share the load by extent.
+  /// Responsive replicas first, then local ones; ties rotate by extent.
   private List<Replica> inOrder(Chunk chunk) {
     long now = around.loop().nanos();
     silentNanos.values().removeIf(since -> now - since > 2 * around.timings().down().toNanos());
@@ -129,7 +130,7 @@ final class SegmentReader {
     boolean damaged = !flaws.isEmpty() && flaws.stream().allMatch(Flaw::damaged);
     return new ClusterException(
         damaged ? Code.DAMAGED : Code.FAILED,
-        "no replica of segment %d gives the bytes from %d on (%s); %s"
+        "no replica of segment %d is readable at file offset %d (%s); %s"
             .formatted(
                 chunk.segment().id(),
                 chunk.position(),
@@ -147,6 +148,6 @@ final class SegmentReader {
         chunk,
         replica.node(),
         failure.code() == Code.DAMAGED,
-        failure.code() == Code.UNREACHABLE ? "no answer" : String.valueOf(failure.getMessage()));
+        failure.code() == Code.UNREACHABLE ? "no response" : String.valueOf(failure.getMessage()));
   }
 }

@@ -26,8 +26,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/// Appends spans to segments of one [Redundancy], for any number of uploads at once. It keeps one
-/// segment attached, takes the next when that is full or fails, and gives it back when idle.
+/// Appends the spans of concurrent uploads to segments of one [Redundancy]. It keeps one segment
+/// attached, allocates another when that is full or fails, and releases it when idle.
 final class SegmentWriter {
   /// How many segments a span is tried in.
   private static final int ATTEMPTS = 4;
@@ -46,7 +46,7 @@ final class SegmentWriter {
     /// Whether a span had to go elsewhere. Its write may never end, and a flush with it.
     boolean failed;
 
-    /// Whether a span has been stored since the last look.
+    /// Whether a span was stored since the last idle check.
     boolean used;
 
     Held(long id, AttachedVolume volume, long endBytes) {
@@ -56,10 +56,10 @@ final class SegmentWriter {
     }
   }
 
-  /// The place of a span among those of its upload.
+  /// Orders a span within its upload.
   ///
-  /// @param earlier the span is committed only after this has succeeded
-  /// @param whenWritten run when the replicas have all of it, and their flush is asked for
+  /// @param earlier must succeed before the span is committed
+  /// @param whenWritten runs when the replicas have the span and the flush is requested
   record Turn(CompletableFuture<?> earlier, Runnable whenWritten) {
     static final Turn ALONE = new Turn(completedFuture(Done.DONE), () -> {});
   }
@@ -83,10 +83,10 @@ final class SegmentWriter {
     this.redundancy = redundancy;
   }
 
-  /// Writes and flushes a span, and then makes the change that refers to it.
+  /// Writes and flushes a span, then commits the change that refers to it.
   ///
-  /// @param bytes on the heap, at most [Span#maxBytes]; they must never change
-  /// @param named what is to be noted before them, if they end a file or part
+  /// @param bytes on the heap, at most [Span#maxBytes]; must not be modified
+  /// @param named the header to write if the span ends a file or part
   CompletableFuture<FileRequest.Changed> store(
       MemorySegment bytes,
       List<Integer> checksums,
@@ -96,7 +96,7 @@ final class SegmentWriter {
     return new Storing(bytes, checksums, turn, noteFor(bytes, checksums, named), change).begin();
   }
 
-  /// Gives its segment back, for another writer to go on with.
+  /// Releases the segment so that another writer can append to it.
   CompletableFuture<Done> release() {
     if (current != null) {
       retire(current);
@@ -112,7 +112,7 @@ final class SegmentWriter {
     }
   }
 
-  /// A full span does without one if it can, and so begins at a block.
+  /// A full span omits the header if possible, so that it is block-aligned.
   private @Nullable Note noteFor(
       MemorySegment bytes, List<Integer> checksums, @Nullable Note named) {
     int maxBytes = Span.maxBytes(around.geometry());
@@ -126,7 +126,7 @@ final class SegmentWriter {
         : Note.nameless((int) bytes.byteSize(), checksums);
   }
 
-  /// One span on its way.
+  /// An in-progress write of one span.
   private final class Storing {
     private final MemorySegment bytes;
     private final List<Integer> checksums;
@@ -188,7 +188,7 @@ final class SegmentWriter {
       var written = held.volume.write(offset - noteBytes, withNote(held, offset), small);
       return around.within(
           around.timings().lease().multipliedBy(20),
-          "the datanodes do not take the bytes; %s tells why"
+          "timed out writing to the datanodes; see %s"
               .formatted(RemedyAction.SHOW_CLUSTER.of().command()),
           small ? written : written.thenCompose(_ -> flush(held)));
     }
@@ -235,7 +235,7 @@ final class SegmentWriter {
       // To a caller NOT_FOUND would mean the file or the upload, and STALE its precondition.
       return ClusterException.failure(
           failure.code() == Code.NO_SPACE ? Code.NO_SPACE : Code.FAILED,
-          "the bytes of a file cannot be written: " + failure.getMessage());
+          "cannot write file data: " + failure.getMessage());
     }
   }
 
@@ -251,7 +251,7 @@ final class SegmentWriter {
                 .thenCompose(volume -> hold(taken.segment(), volume)));
   }
 
-  /// The end is asked for under the lease: no earlier writer can move it any more.
+  /// Fetches the segment's end under the lease, when no earlier writer can change it.
   private CompletableFuture<Done> hold(long id, AttachedVolume volume) {
     attached.put(id, new CompletableFuture<>());
     var asked =

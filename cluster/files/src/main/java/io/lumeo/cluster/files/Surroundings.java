@@ -16,9 +16,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/// What all parts of one [FileClient] share. For use on its loop.
+/// Dependencies shared by the components of a [FileClient]. Confined to its loop.
 ///
-/// @param host the machine it runs on; replicas there are read first
+/// @param host the local machine, whose replicas are read first
 record Surroundings(
     EventLoop loop,
     Network network,
@@ -26,7 +26,7 @@ record Surroundings(
     String host,
     Geometry geometry,
     Timings timings) {
-  /// Asks the leading master, and goes on through an election.
+  /// Sends a request to the leader, retrying through an election.
   <R extends Record> CompletableFuture<R> ask(FileRequest<R> request) {
     return masters.callHedged(
         request, timings.heartbeat(), timings.down(), timings.down().multipliedBy(3));
@@ -46,7 +46,7 @@ record Surroundings(
     return result;
   }
 
-  /// The same result, or `UNREACHABLE` if it takes longer than `limit`.
+  /// Returns the result of `work`, or fails with `UNREACHABLE` after `limit`.
   <T> CompletableFuture<T> within(Duration limit, String otherwise, CompletableFuture<T> work) {
     var result = new CompletableFuture<T>();
     var timer =
@@ -57,7 +57,7 @@ record Surroundings(
     return result;
   }
 
-  /// Goes on in one of two ways, by how `first` ends.
+  /// Continues with `success` or `failure`, depending on the outcome of `first`.
   <T> CompletableFuture<T> either(
       CompletableFuture<?> first,
       Supplier<CompletableFuture<T>> success,
@@ -70,13 +70,12 @@ record Surroundings(
     return result;
   }
 
-  /// Ends a chain that nobody waits for, and whose failure the caller knows to be of no
-  /// consequence.
+  /// Ignores the outcome of work whose failure is harmless.
   void background(CompletableFuture<?> work) {
     loop.when(work, _ -> {}, _ -> {});
   }
 
-  /// Goes on with `handler` if `future` fails.
+  /// Continues with `handler` if `future` fails.
   static <T> CompletableFuture<T> recover(
       CompletableFuture<T> future, Function<ClusterException, CompletableFuture<T>> handler) {
     return future.exceptionallyCompose(thrown -> handler.apply(ClusterException.of(thrown)));

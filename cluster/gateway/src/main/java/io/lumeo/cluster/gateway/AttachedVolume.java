@@ -19,18 +19,18 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// A volume or snapshot that a gateway serves, with asynchronous I/O. It behaves as a disk with a
+/// A volume or snapshot attached to a gateway, with asynchronous I/O. It behaves like a disk with a
 /// volatile cache; [ReplicatedVolume] is the blocking form.
 ///
-/// Offsets and lengths are bytes. Results complete on the gateway's loop, and fail with a
+/// Offsets and lengths are in bytes. Results complete on the gateway's loop and fail with a
 /// [ClusterException]: `NO_SPACE`, `DAMAGED`, `INVALID` outside the volume, `REFUSED` for a change
-/// to a snapshot, and `LEASE_LOST` once the lease has run out and another attachment or a rollback
-/// has come between. While replicas or masters are away, changes wait without a limit, and reads
-/// for two minutes.
+/// to a snapshot, and `LEASE_LOST` if the lease expired and another attachment or a rollback
+/// intervened. While replicas or masters are unavailable, changes wait indefinitely and reads for
+/// two minutes.
 ///
-/// All methods may be called from any thread.
+/// Thread-safe.
 public final class AttachedVolume {
-  /// The most that one message carries: 1 MiB in blocks of 256 KiB.
+  /// The maximum payload of a message: 1 MiB with 256 KiB blocks.
   private static final int MESSAGE_BLOCKS = 4;
 
   private final Surroundings around;
@@ -72,7 +72,7 @@ public final class AttachedVolume {
     return name;
   }
 
-  /// Follows growth within about a heartbeat.
+  /// The volume size. Reflects a resize within about one heartbeat.
   public long sizeBytes() {
     return sizeBytes;
   }
@@ -86,7 +86,7 @@ public final class AttachedVolume {
     return lease.hasEnded();
   }
 
-  /// Gives bytes on the heap, which must not be changed.
+  /// Reads a range into a heap segment, which the caller must not modify.
   public CompletableFuture<MemorySegment> read(long offset, int lengthBytes) {
     return within(offset, lengthBytes, () -> reader.read(offset, lengthBytes, MESSAGE_BLOCKS));
   }
@@ -104,16 +104,16 @@ public final class AttachedVolume {
             new Change.Bytes(data.asSlice(piece.skippedBytes(), piece.lengthBytes()), through));
   }
 
-  /// Makes a range read as zeroes.
+  /// Zeroes a range.
   ///
-  /// @param punch whether the blocks that are wholly inside are given back
+  /// @param punch whether to deallocate the blocks that lie entirely within the range
   public CompletableFuture<Done> zero(long offset, long lengthBytes, boolean punch) {
     int mostBlocks = punch ? around.geometry().extentBlocks() : 4 * MESSAGE_BLOCKS;
     return change(offset, lengthBytes, mostBlocks, _ -> new Change.Zeroes(punch));
   }
 
-  /// Zeroes and gives back the blocks that are wholly inside a range, and leaves the rest as it is.
-  /// A datanode's own trim would not do: what it keeps depends on what is shared there.
+  /// Zeroes and deallocates the blocks entirely within a range, and leaves the rest unchanged. A
+  /// datanode-level trim would not do, because its result depends on local block sharing.
   public CompletableFuture<Done> trim(long offset, long lengthBytes) {
     long block = around.geometry().blockBytes();
     long begin = Math.ceilDiv(offset, block) * block;
@@ -121,14 +121,14 @@ public final class AttachedVolume {
     return end > begin ? zero(begin, end - begin, true) : zero(offset, 0, true);
   }
 
-  /// Makes all changes durable that have completed, whoever made them.
+  /// Makes the completed changes of all clients durable.
   public CompletableFuture<Done> flush() {
     return within(0, 0, this::flushAll);
   }
 
-  /// As [#flush], but leaves out the extents whose replicas are all on datanodes with
-  /// `wal_sync_mode: async`. The gateway keeps their changes until it has flushed them by itself,
-  /// within four heartbeats, so they are lost only if it fails together with those datanodes.
+  /// Like [#flush], but skips extents whose replicas are all on datanodes with `wal_sync_mode:
+  /// async`. The gateway retains their changes until its background flush, within four heartbeats,
+  /// so they are lost only if it fails together with those datanodes.
   public CompletableFuture<Done> flushUnlessAsync() {
     return within(
         0,
@@ -169,7 +169,7 @@ public final class AttachedVolume {
           if (!readOnly || !base.readOnly) {
             return ClusterException.failure(
                 Code.INVALID,
-                "%s and %s cannot be compared, because a volume changes; take a snapshot of it"
+                "cannot compare %s and %s: both must be snapshots; take a snapshot first"
                     .formatted(name, base.name));
           }
           return offset < base.sizeBytes
@@ -178,13 +178,13 @@ public final class AttachedVolume {
         });
   }
 
-  /// Ends one attachment. After the last, the volume is flushed and its lease given back.
+  /// Ends one attachment. The last one flushes the volume and releases its lease.
   public CompletableFuture<Done> detach() {
     return around.onLoop(() -> --users == 0 ? leave() : Surroundings.done());
   }
 
-  /// Ends all attachments and gives the lease back without a flush: changes that were not flushed
-  /// may be lost. Unlike [#detach] it does not wait for datanodes that take nothing.
+  /// Ends all attachments and releases the lease without flushing, so unflushed changes may be
+  /// lost. Unlike [#detach], does not wait for unresponsive datanodes.
   public CompletableFuture<Done> abandon() {
     return around.onLoop(this::giveBack);
   }
@@ -205,7 +205,8 @@ public final class AttachedVolume {
     return leaving || hasEnded();
   }
 
-  /// Takes what the masters say of the volume. It grows when the rows of the new part are here.
+  /// Applies volume metadata from the masters. A new size takes effect once the new slots are
+  /// loaded.
   CompletableFuture<Done> update(MasterRequest.Attachment news) {
     name = news.name();
     pinned = news.pinned();
@@ -226,7 +227,7 @@ public final class AttachedVolume {
             .toList());
   }
 
-  /// Flushes, closes and gives the lease back; completes when that is done or has failed.
+  /// Flushes, closes the extents and releases the lease.
   CompletableFuture<Done> leave() {
     leaving = true;
     return around.then(drain(List.of()), _ -> giveBack());
@@ -235,12 +236,12 @@ public final class AttachedVolume {
   private CompletableFuture<Done> giveBack() {
     lease.giveUp(
         new ClusterException(
-            Code.LEASE_LOST, "volume %s is detached; connect again".formatted(name)));
+            Code.LEASE_LOST, "volume %s is detached; reconnect".formatted(name)));
     return lease.released();
   }
 
-  /// Called once a heartbeat. Idle extents are closed, but not the last, which is the witness of
-  /// the lease, and none while the masters are away: it could not be opened again.
+  /// Closes idle extents, except the last, which is the lease witness. Closes none while the
+  /// masters are unavailable, because it could not be reopened.
   void beat() {
     writers.values().removeIf(ExtentWriter::isClosed);
     var all = List.copyOf(writers.values());
@@ -264,7 +265,7 @@ public final class AttachedVolume {
       if (offset < 0 || lengthBytes < 0 || offset > sizeBytes - lengthBytes) {
         return ClusterException.failure(
             Code.INVALID,
-            "range %d+%d is outside volume %s of %d bytes; ask for a range inside it"
+            "range %d+%d is outside volume %s of %d bytes"
                 .formatted(offset, lengthBytes, name, sizeBytes));
       }
       return work.get();
@@ -279,7 +280,7 @@ public final class AttachedVolume {
         () -> {
           if (readOnly) {
             return ClusterException.failure(
-                Code.REFUSED, "%s is a snapshot and never changes; clone it".formatted(name));
+                Code.REFUSED, "%s is a read-only snapshot; clone it to write".formatted(name));
           }
           var parts = new ArrayList<CompletableFuture<Done>>(1);
           for (var piece : Piece.cut(around.geometry(), offset, lengthBytes, mostBlocks)) {
@@ -306,7 +307,7 @@ public final class AttachedVolume {
     return writers.computeIfAbsent(index, _ -> new ExtentWriter(around, lease, table, index));
   }
 
-  /// Any will do, and one with a replica that is away must not be the only one that is asked.
+  /// Picks a random session, so that one with an unavailable replica is not always chosen.
   private @Nullable WriteSession witness() {
     var sessions =
         writers.values().stream().map(ExtentWriter::liveSession).filter(Objects::nonNull).toList();

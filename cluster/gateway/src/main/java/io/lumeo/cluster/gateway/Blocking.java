@@ -7,7 +7,7 @@ import java.io.InterruptedIOException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 
-/// Waits for the gateway's loop, and tells its failures as a block device does.
+/// Waits for gateway futures and translates their failures into block device exceptions.
 final class Blocking {
   private Blocking() {}
 

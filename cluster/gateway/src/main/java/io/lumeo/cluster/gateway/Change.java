@@ -9,19 +9,19 @@ import java.util.concurrent.CompletableFuture;
 
 /// A write or a zeroing within one extent, which the gateway keeps until it is flushed.
 final class Change {
-  /// What happens to the range.
+  /// The new content of the range.
   sealed interface Content {}
 
-  /// Bytes on the heap.
+  /// Data on the heap.
   ///
-  /// @param through whether it is answered only when it is durable
+  /// @param through whether the write is acknowledged only once it is durable
   record Bytes(MemorySegment data, boolean through) implements Content {}
 
   record Zeroes(boolean punch) implements Content {}
 
   final Piece piece;
 
-  /// What the client waits for.
+  /// The future that the client waits for.
   final CompletableFuture<Done> answered;
 
   /// Completes when every current replica has applied it, or when it has failed.
@@ -52,7 +52,7 @@ final class Change {
     return content instanceof Bytes ? piece.lengthBytes() : 0;
   }
 
-  /// What a replica has to write for it.
+  /// The number of bytes that a replica must write.
   long writtenBytes() {
     return punches() ? 0 : piece.lengthBytes();
   }

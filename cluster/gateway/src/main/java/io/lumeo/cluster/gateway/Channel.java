@@ -7,13 +7,13 @@ import io.lumeo.cluster.protocol.Request;
 import java.util.ArrayDeque;
 import java.util.function.Consumer;
 
-/// Sends the requests of one write session to one replica, in order and within the [Window] of its
-/// datanode, and measures how long the replica takes.
+/// Sends the requests of one write session to one replica, in order and within its datanode's
+/// [Window], and measures their latency.
 ///
-/// One request may always be under way. So other extents cannot hold this one up in the gateway,
-/// and a replica that is late has been asked.
+/// One request may always be in flight. Other extents therefore cannot block this one, and a
+/// replica is never blamed for a request that was not sent.
 final class Channel {
-  /// @param bytes what it takes of the window
+  /// @param bytes the window capacity that the call uses
   record Call(
       Request<Done> request, long bytes, Runnable confirmed, Consumer<ClusterException> failed) {}
 
@@ -37,7 +37,7 @@ final class Channel {
     proceed();
   }
 
-  /// Sends a request that depends on none of those that wait.
+  /// Sends a request that does not depend on any queued request.
   void sendAtOnce(Call call) {
     if (underWay++ == 0) {
       silentSinceNanos = around.loop().nanos();
@@ -58,7 +58,7 @@ final class Channel {
     unsent.clear();
   }
 
-  /// The waits for an answer since the last call.
+  /// Returns and resets the accumulated latency.
   Waits takeWaits() {
     var taken = waits;
     waits = Waits.NONE;
@@ -78,14 +78,15 @@ final class Channel {
     }
   }
 
-  /// From the answer before, so that the depth of the queue does not count.
+  /// Measures from the previous reply, to exclude queueing time.
   private void measure() {
     long now = around.loop().nanos();
     waits = waits.and(now - silentSinceNanos, around.timings());
     silentSinceNanos = now;
   }
 
-  /// The session hears first: after a failure it drops what would be sent into a gap.
+  /// Notifies the session first, so that after a failure it can drop requests that would follow a
+  /// gap.
   private void ended(Call call, Runnable outcome) {
     outcome.run();
     underWay--;

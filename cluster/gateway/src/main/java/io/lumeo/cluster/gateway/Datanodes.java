@@ -13,8 +13,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/// What a gateway knows of the datanodes: which to read from, how much each may be sent, and which
-/// want fewer writes.
+/// A gateway's view of the datanodes: read preference, flow-control windows and write throttling.
 final class Datanodes {
   /// 8 MiB in blocks of 256 KiB: a datanode receives the next batches while it writes one.
   private static final int WINDOW_BLOCKS = 32;
@@ -42,13 +41,13 @@ final class Datanodes {
     asyncWal = news.asyncWal();
   }
 
-  /// Puts a datanode that was slow or silent behind the others for a while.
+  /// Temporarily deprioritizes a slow or unresponsive datanode.
   void avoid(Replica replica) {
     avoidedUntil.put(replica.node(), loop.nanos() + avoidNanos);
   }
 
-  /// The replicas in the order to read from: those that answer, and of those the near one.
-  /// Otherwise the order turns with the pid, so that a volume is read from all datanodes.
+  /// Orders replicas for reading: responsive ones first, then local ones. Ties rotate by pid, which
+  /// spreads a volume's reads over all datanodes.
   List<Replica> forReading(Slot slot) {
     var replicas = new ArrayList<>(slot.current());
     Collections.rotate(replicas, Long.hashCode(slot.pid()));
@@ -56,7 +55,7 @@ final class Datanodes {
     return replicas;
   }
 
-  /// For the writes of all volumes to a replica's datanode.
+  /// The window shared by all writes to the replica's datanode.
   Window window(Replica replica) {
     return windows.computeIfAbsent(replica.node(), _ -> new Window(windowBytes));
   }

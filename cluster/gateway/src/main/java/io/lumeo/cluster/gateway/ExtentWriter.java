@@ -27,12 +27,12 @@ import org.jspecify.annotations.Nullable;
 final class ExtentWriter implements WriteSession.Listener {
   private static final System.Logger LOG = System.getLogger(ExtentWriter.class.getName());
 
-  /// The heartbeats after which changes are flushed unasked, and after which it counts as idle.
+  /// The numbers of heartbeats before a background flush and before the extent counts as idle.
   private static final int FLUSH_BEATS = 4;
 
   private static final int IDLE_BEATS = 10;
 
-  /// How many sessions in a row may refuse a change that cannot be taken back.
+  /// The maximum number of consecutive sessions that may reject a change that cannot be undone.
   private static final int REFUSALS = 30;
 
   private enum Phase {
@@ -59,7 +59,7 @@ final class ExtentWriter implements WriteSession.Listener {
   private int dirtyBeats;
   private int idleBeats;
 
-  /// The masters are not asked for room again before so many heartbeats have passed.
+  /// The number of heartbeats until another relocation may be requested.
   private int roomBeats;
 
   ExtentWriter(Surroundings around, HeldLease lease, VolumeTable table, int index) {
@@ -80,8 +80,8 @@ final class ExtentWriter implements WriteSession.Listener {
     return session == null ? Surroundings.done() : session.flush();
   }
 
-  /// Flushes and closes the extent. One that is not known to be open counts as closed: the master
-  /// may be delaying its `Open`, and asks again if it is not.
+  /// Flushes and closes the extent. An extent not known to be open counts as closed: the master may
+  /// be delaying its `OpenSlot`, and otherwise repeats the request.
   CompletableFuture<Done> drain() {
     if (session == null && phase != Phase.CLOSING) {
       return Surroundings.done();
@@ -92,23 +92,23 @@ final class ExtentWriter implements WriteSession.Listener {
     return result;
   }
 
-  /// Completes when the changes that replicas may have applied to `piece` are settled.
+  /// Completes when the in-flight changes that overlap the range are applied or have failed.
   CompletableFuture<Done> settled(Piece piece) {
     var change = session == null ? null : session.overlapping(piece);
     return change == null ? Surroundings.done() : change.settled;
   }
 
-  /// Completes when no replay is under way, which takes replicas back to older bytes.
+  /// Completes when no replay is running. A replay temporarily reverts replicas to older data.
   CompletableFuture<Done> readable() {
     return readable;
   }
 
-  /// The row that it writes in, which may be older than that of the table.
+  /// The slot being written, which may be older than the table's.
   Slot slot() {
     return session == null ? table.slot(index) : session.slot();
   }
 
-  /// What a read must name, so that a replica that has forgotten changes refuses it.
+  /// The sequence number for reads, so that a replica that has lost changes rejects them.
   long readSequence() {
     return session == null || session.isClean() ? DatanodeRequest.CLOSED : session.applied();
   }
@@ -142,7 +142,7 @@ final class ExtentWriter implements WriteSession.Listener {
     }
   }
 
-  /// Fails all that waits, because the lease has ended.
+  /// Fails all pending operations because the lease has ended.
   void abort(ClusterException why) {
     var changes = new ArrayList<>(session == null ? List.of() : session.handOver(List.of()));
     changes.addAll(held);
@@ -169,13 +169,13 @@ final class ExtentWriter implements WriteSession.Listener {
   @Override
   public void broke(List<String> failed) {
     if (!failed.isEmpty()) {
-      LOG.log(Level.WARNING, "{0}: extent {1} goes on without {2}", lease, pid(), failed);
+      LOG.log(Level.WARNING, "{0}: extent {1} continues without {2}", lease, pid(), failed);
     }
     reopen(failed, fruitlessSessions++);
   }
 
-  /// A change can fail only if that leaves the replicas equal, and the client was not told
-  /// otherwise. If not, it is tried again, and in the end the masters get the extent to recover.
+  /// A change may fail only if it was not acknowledged and the replicas stay equal. Otherwise it is
+  /// retried, and finally the extent is left to the masters to recover.
   @Override
   public void refused(Change change, ClusterException why) {
     boolean alone = slot().current().size() == 1;
@@ -223,7 +223,7 @@ final class ExtentWriter implements WriteSession.Listener {
     return why.code() == Code.NO_SPACE && roomBeats == 0 && slot().generation() != 0;
   }
 
-  /// Has the masters move the extent to datanodes with room, and then opens it again.
+  /// Asks the masters to move the extent to datanodes with free space, then reopens it.
   private void makeRoom(int attempts) {
     if (lease.hasEnded()) {
       return;
@@ -246,8 +246,8 @@ final class ExtentWriter implements WriteSession.Listener {
             });
   }
 
-  /// A master that moves the extent waits a heartbeat before it says that it is busy. One that is
-  /// being restored says so at once.
+  /// A master that is moving the extent replies `BUSY` after a heartbeat, but one that is being
+  /// restored replies immediately.
   private void makeRoomAgain(long askedNanos) {
     var pause = around.timings().heartbeat().dividedBy(2);
     if (around.loop().nanos() - askedNanos < pause.toNanos()) {
@@ -264,7 +264,7 @@ final class ExtentWriter implements WriteSession.Listener {
     }
   }
 
-  /// Never given up: an attempt that seemed to fail may yet open the extent.
+  /// Retries forever: an attempt that appeared to fail may still open the extent.
   private void open(Function<Lease, MasterRequest<Slot>> request, int attempts) {
     if (lease.hasEnded()) {
       return;
@@ -276,7 +276,7 @@ final class ExtentWriter implements WriteSession.Listener {
             this::opened,
             failure -> {
               if (mayFindRoom(failure)) {
-                // The datanodes cannot even make a child. Repair may have moved its parent since
+                // The datanodes cannot even create a child. Repair may have moved its parent since
                 // the table was read.
                 around.loop().when(table.refresh(index), _ -> makeRoom(0), _ -> makeRoom(0));
                 return;

@@ -31,19 +31,20 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/// Serves the volumes of a cluster: takes and renews their leases, and does what the masters ask.
+/// A node that serves the volumes of a cluster. It acquires and renews their leases and handles the
+/// masters' requests.
 ///
-/// [#handle] is called on the loop; all other methods may be called from any thread.
+/// [#handle] is called on the loop; all other methods are thread-safe.
 public final class Gateway implements Service {
   private static final System.Logger LOG = System.getLogger(Gateway.class.getName());
   private static final int PAGE_VOLUMES = 1000;
 
-  /// Who a gateway is, and of which cluster.
+  /// The configuration of a gateway.
   ///
-  /// @param address where it takes the masters' requests, as `host:port`
+  /// @param address the `host:port` for requests from the masters
   /// @param host the machine it runs on; replicas there are read first
-  /// @param uri what clients connect to, with `{name}` in place of a volume's name
-  /// @param masters the addresses of one or more
+  /// @param uri the client URI, with `{name}` as a placeholder for the volume name
+  /// @param masters at least one master address
   public record Settings(
       String node,
       String address,
@@ -57,11 +58,11 @@ public final class Gateway implements Service {
   private final Settings settings;
   private final WriteAdmission.Memory memory = new WriteAdmission.Memory();
 
-  /// The volumes whose leases it holds or is giving back, by uuid.
+  /// The volumes whose leases are held or being released, by uuid.
   private final SortedMap<String, AttachedVolume> volumes = new TreeMap<>();
 
-  /// Completes when the last attempt to take a lease has ended. They take turns, because two names
-  /// may mean one volume, and a second `Acquire` would end the lease of the first.
+  /// Completes when the latest attach attempt ends. Attempts are serialized because two names may
+  /// refer to one volume, and a second `AcquireLease` would end the first lease.
   private CompletableFuture<Done> lastTurn = Surroundings.done();
 
   private @Nullable GatewayStatus status;
@@ -87,7 +88,7 @@ public final class Gateway implements Service {
     around.loop().execute(this::beat);
   }
 
-  /// Its way to the masters, which follows changes of their members. For use on the loop.
+  /// The master client, which follows membership changes. Confined to the event loop.
   public MasterClient masters() {
     return around.masters();
   }
@@ -107,8 +108,8 @@ public final class Gateway implements Service {
     }
   }
 
-  /// As [#attach], for asynchronous I/O; fails with `NOT_FOUND` or `BUSY`. All who attach a volume
-  /// get the same object, and each detaches it once.
+  /// Like [#attach], for asynchronous I/O; fails with `NOT_FOUND` or `BUSY`. All callers get the
+  /// same object for a volume, and each must detach it once.
   public CompletableFuture<AttachedVolume> attachAsync(String volume) {
     var result = new CompletableFuture<AttachedVolume>();
     long patienceNanos = 4 * settings.timings().lease().toNanos();
@@ -123,13 +124,13 @@ public final class Gateway implements Service {
     return around.onLoop(() -> list(true, null, new ArrayList<>()));
   }
 
-  /// The same from the leader: an outdated name could select the wrong snapshot.
+  /// Lists the volumes from the leader, because a stale name could select the wrong snapshot.
   CompletableFuture<List<VolumeInfo>> listCurrent() {
     return around.onLoop(() -> list(false, null, new ArrayList<>()));
   }
 
-  /// Flushes all volumes, gives their leases back and ends the heartbeats. It does not complete
-  /// while a flush waits for datanodes or masters that are away.
+  /// Flushes all volumes, releases their leases and stops the heartbeats. Does not complete while a
+  /// flush waits for unavailable datanodes or masters.
   public CompletableFuture<Done> stop() {
     return around.onLoop(() -> {
       stopped = true;
@@ -201,8 +202,8 @@ public final class Gateway implements Service {
             });
   }
 
-  /// A renewal comes first, for the names of today and to learn of lost leases. Without masters
-  /// clients can still connect to the volumes that are attached.
+  /// Renews first, to learn of renames and lost leases. Clients can connect to attached volumes
+  /// even without masters.
   private CompletableFuture<AttachedVolume> find(String name) {
     if (stopped) {
       return ClusterException.failure(
@@ -225,12 +226,12 @@ public final class Gateway implements Service {
     if (volume.isLeaving()) {
       return ClusterException.failure(
           Code.BUSY,
-          "volume %s is still being flushed after its last client; try again"
+          "volume %s is still being flushed after its last client disconnected; try again"
               .formatted(volume.name()));
     }
     if (volume.held().isResuming()) {
       return ClusterException.failure(
-          Code.BUSY, "the lease of volume %s has run out; try again".formatted(volume.name()));
+          Code.BUSY, "the lease of volume %s has expired; try again".formatted(volume.name()));
     }
     volume.use();
     return CompletableFuture.completedFuture(volume);
@@ -282,7 +283,7 @@ public final class Gateway implements Service {
     around.loop().schedule(settings.timings().heartbeat(), this::beat);
   }
 
-  /// Completes when the masters have answered, or have not in time.
+  /// Completes on a reply or a timeout.
   private CompletableFuture<Done> renew() {
     var held = new LinkedHashMap<Lease, AttachedVolume>();
     volumes.values().forEach(volume -> held.put(volume.held().id(), volume));
@@ -300,7 +301,7 @@ public final class Gateway implements Service {
               ended.complete(Done.DONE);
             },
             failure -> {
-              LOG.log(Level.DEBUG, "no master has renewed the leases: {0}", failure.getMessage());
+              LOG.log(Level.DEBUG, "cannot renew the leases: {0}", failure.getMessage());
               ended.complete(Done.DONE);
             });
     return ended;

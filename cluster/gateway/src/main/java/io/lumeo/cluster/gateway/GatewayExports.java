@@ -27,7 +27,7 @@ public final class GatewayExports implements Exports {
   @Override
   public List<ExportInfo> list() throws IOException {
     return Blocking.await(gateway.list()).stream()
-        .filter(volume -> !volume.snapshot()) // served to those who name them, as by a pool
+        .filter(volume -> !volume.snapshot()) // as in a pool, snapshots are available by name only
         .sorted(Comparator.comparing(VolumeInfo::name))
         .map(volume -> new ExportInfo(volume.name(), describe(false)))
         .toList();
@@ -36,10 +36,10 @@ public final class GatewayExports implements Exports {
   @Override
   public Export open(String name) throws IOException {
     if (name.isEmpty()) {
-      throw new StorageException.NotFound("a cluster has no default export; name a volume");
+      throw new StorageException.NotFound("a cluster has no default export; specify a volume");
     }
     if (Segment.isHidden(name)) {
-      throw new StorageException.NotFound("there is no volume " + name);
+      throw new StorageException.NotFound("volume '" + name + "' does not exist");
     }
     return new VolumeExport(attach(name).honoringAsyncWal());
   }

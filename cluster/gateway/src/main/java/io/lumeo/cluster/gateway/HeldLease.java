@@ -15,11 +15,11 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// A lease as its holder sees it: whether it may answer reads, and what it asks of the masters
-/// under it. That of a snapshot is always valid.
+/// The gateway's side of a volume lease. It decides whether reads may be served, and sends master
+/// requests under the lease. A snapshot's lease is always valid.
 ///
-/// A lease that has run out is resumed under a new epoch if nobody else has had the volume. The
-/// masters have recovered its extents by then, and each writer finds that out and replays.
+/// An expired lease is resumed under a new epoch if no other gateway has held the volume. By then
+/// the masters have recovered its extents; each writer detects that and replays.
 final class HeldLease {
   private static final System.Logger LOG = System.getLogger(HeldLease.class.getName());
   private static final int MOST_CLOSED_AT_ONCE = 1000;
@@ -60,7 +60,7 @@ final class HeldLease {
     return id;
   }
 
-  /// Whether this is the lease as it is now, and as far as the gateway knows it has not run out.
+  /// Whether `lease` is the current lease and is not known to have expired.
   boolean is(Lease lease) {
     return id.equals(lease) && !resuming && !hasEnded();
   }
@@ -69,7 +69,8 @@ final class HeldLease {
     return name;
   }
 
-  /// Names where to find a session whose replicas can stand in for the masters.
+  /// Sets the source of a witness: a session whose replicas can confirm the lease without the
+  /// masters.
   void setWitness(Supplier<@Nullable WriteSession> witness) {
     this.witness = witness;
   }
@@ -86,17 +87,17 @@ final class HeldLease {
     return ended.isDone();
   }
 
-  /// Completes with what requests fail with from then on.
+  /// Completes when the lease ends, with the exception for all later requests.
   CompletableFuture<ClusterException> ended() {
     return ended;
   }
 
-  /// Completes when it has ended, and the masters have been told if they had to be.
+  /// Completes when the lease has ended and the masters were notified, if necessary.
   CompletableFuture<Done> released() {
     return released;
   }
 
-  /// Takes a renewal that was sent at `sentNanos`.
+  /// Applies a renewal that was sent at `sentNanos`.
   void renewed(long sentNanos, MasterRequest.Attachment news) {
     if (!is(news.lease())) {
       return;
@@ -142,10 +143,10 @@ final class HeldLease {
               unconfirmed.removeIf(CompletableFuture::isDone);
               askWitness();
             },
-            _ -> asksWitness = false); // the next heartbeat asks again
+            _ -> asksWitness = false); // retried on the next heartbeat
   }
 
-  /// Asks the masters, and takes note if they say that the lease has run out.
+  /// Sends a request to the masters, and handles a reply that the lease has expired.
   <R extends Record> CompletableFuture<R> ask(Function<Lease, MasterRequest<R>> request) {
     var asked = id;
     var result = new CompletableFuture<R>();
@@ -173,7 +174,7 @@ final class HeldLease {
     return closed;
   }
 
-  /// The masters say that this lease has ended.
+  /// Called when the masters report that the lease has ended.
   void ranOut(Lease lease) {
     if (lease.epoch() == 0) {
       giveUp(new ClusterException(Code.NOT_FOUND, "snapshot %s has been deleted".formatted(name)));
@@ -184,13 +185,13 @@ final class HeldLease {
     }
   }
 
-  /// Somebody else may have changed the volume.
+  /// Ends the lease because another writer may have changed the volume.
   void lost() {
     var why =
         new ClusterException(
             Code.LEASE_LOST,
-            ("this gateway has lost the lease of volume %s, and writes that were not flushed may be"
-                    + " gone; connect again")
+            ("this gateway has lost the lease of volume %s, and unflushed writes may be"
+                + " lost; reconnect")
                 .formatted(name));
     if (end(why)) {
       LOG.log(Level.WARNING, why.getMessage());
@@ -198,7 +199,7 @@ final class HeldLease {
     }
   }
 
-  /// Ends the lease and tells the masters. If they do not hear it, it runs out.
+  /// Ends the lease and notifies the masters. If that fails, the lease expires.
   void giveUp(ClusterException why) {
     if (!end(why)) {
       return;
@@ -229,7 +230,7 @@ final class HeldLease {
         .when(
             around.askMaster(request),
             granted -> {
-              LOG.log(Level.WARNING, "the lease of volume {0} had run out, and is resumed", name);
+              LOG.log(Level.WARNING, "resumed the expired lease of volume {0}", name);
               id = granted.lease();
               resuming = false;
             },

@@ -9,7 +9,7 @@ import java.util.List;
 /// @param offset bytes within the extent
 /// @param skippedBytes how much of the range lies before it
 record Piece(int slot, long offset, long lengthBytes, long skippedBytes) {
-  /// Cuts a range at the borders of extents, and into pieces of at most `mostBlocks`.
+  /// Splits a range at extent boundaries and into parts of at most `maxBlocks`.
   static List<Piece> cut(Geometry geometry, long offset, long lengthBytes, int mostBlocks) {
     var pieces = new ArrayList<Piece>(1);
     long mostBytes = (long) mostBlocks * geometry.blockBytes();

@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/// Asks replicas one after another until one answers, without waiting long for a slow one.
+/// A hedged read: tries replicas in order until one replies, moving on early if one is slow.
 final class ReplicaRace<R extends Record> {
   private final Surroundings around;
   private final Request<R> request;
@@ -29,7 +29,8 @@ final class ReplicaRace<R extends Record> {
     this.onFailure = onFailure;
   }
 
-  /// The first answer. Fails if all do, and with `DAMAGED` only if all say so.
+  /// Returns the first reply. Fails if all replicas fail, and with `DAMAGED` only if all report
+  /// damage.
   ///
   /// @param onFailure called for each replica that fails
   static <R extends Record> CompletableFuture<R> run(

@@ -40,8 +40,8 @@ public final class ReplicatedVolume implements BlockDevice {
     this.closePatience = timings.down();
   }
 
-  /// Has it follow `wal_sync_mode: async`. That is for clients only: who moves data that was safe
-  /// must know that it is safe again.
+  /// Enables `wal_sync_mode: async`. For clients only: code that moves durable data must know when
+  /// it is durable again.
   ReplicatedVolume honoringAsyncWal() {
     honorsAsyncWal = true;
     return this;
@@ -106,8 +106,8 @@ public final class ReplicatedVolume implements BlockDevice {
     Blocking.await(volume.zero(offset, lengthBytes, mode == ZeroMode.MAY_PUNCH));
   }
 
-  /// Tells data from holes; whether data is shared is not known here, so all of it is told as
-  /// `SHARED`, which promises no space to a write.
+  /// Reports data and holes. Sharing is unknown here, so all data is reported as `SHARED`, which
+  /// guarantees no space for a write.
   @Override
   public void extents(long offset, long lengthBytes, ExtentVisitor visitor) throws IOException {
     check(offset, lengthBytes);
@@ -120,10 +120,10 @@ public final class ReplicatedVolume implements BlockDevice {
     }
   }
 
-  /// Tells the parts of a range in which this snapshot may differ from `base`, ascending, as
-  /// `DATA`, or as `HOLE` where it reads as zeroes. What is not told is equal.
+  /// Reports the parts of a range in which this snapshot may differ from `base`, in ascending
+  /// order, as `DATA`, or as `HOLE` where it reads as zeroes. Unreported parts are equal.
   ///
-  /// @param base a snapshot that the same gateway has attached
+  /// @param base a snapshot attached by the same gateway
   /// @throws StorageException.InvalidArgument if either is not a snapshot
   public void changesSince(
       ReplicatedVolume base, long offset, long lengthBytes, ExtentVisitor visitor)
@@ -140,8 +140,8 @@ public final class ReplicatedVolume implements BlockDevice {
     }
   }
 
-  /// After its last user the gateway flushes the volume and gives its lease back. This waits some
-  /// seconds for that, and does not tell how it ended: who needs to know flushes first.
+  /// Detaches the volume; the last user's close flushes it and releases the lease. Waits a few
+  /// seconds and ignores the outcome, so flush first to detect errors.
   @Override
   public void close() throws IOException {
     if (closed.compareAndSet(false, true)) {
@@ -153,7 +153,7 @@ public final class ReplicatedVolume implements BlockDevice {
     }
   }
 
-  /// Tells the runs of blocks of equal state, except those without one.
+  /// Visits runs of blocks with equal state, skipping null states.
   private boolean visit(
       Piece piece, IntFunction<@Nullable ExtentState> states, ExtentVisitor visitor)
       throws IOException {
@@ -188,7 +188,7 @@ public final class ReplicatedVolume implements BlockDevice {
     check(offset, lengthBytes);
     if (isReadOnly()) {
       throw new StorageException.ReadOnly(
-          "%s is a snapshot and never changes; clone it".formatted(name()));
+          "%s is a read-only snapshot; clone it to write".formatted(name()));
     }
   }
 

@@ -4,23 +4,23 @@ import io.lumeo.cluster.protocol.Timings;
 import java.util.HashMap;
 import java.util.Map;
 
-/// Finds the datanodes that answer, but so slowly that every write waits for them.
+/// Detects datanodes that respond so slowly that they delay every write.
 ///
-/// A datanode straggles when its slow answers have filled more than half of the last seconds, and
-/// have taken eight times as long as the other replicas took for the same writes. So neither one
-/// pause counts, nor a load under which all are slow. It adds up all extents, because random writes
-/// touch each only now and then.
+/// A datanode is slow if its slow replies took more than half of the last few seconds, and eight
+/// times as long as the other replicas took for the same writes. This excludes a single pause and a
+/// load that slows all replicas. Latency is aggregated over all extents, because random writes
+/// touch each only occasionally.
 final class Stragglers {
   private static final int RATIO = 8;
 
-  /// Each heartbeat forgets this part of the past. A sum so tends to as many heartbeats.
+  /// Totals decay by 1/N per heartbeat, so they cover about N heartbeats.
   private static final int MEMORY_BEATS = 8;
 
   private static final class Sums {
     long slowNanos;
     long othersNanos;
 
-    /// As `slowNanos`, but waits that ran side by side fill a heartbeat only once.
+    /// Like `slowNanos`, but capped at one heartbeat interval per heartbeat.
     long filledNanos;
 
     long ofThisBeatNanos;
@@ -33,9 +33,9 @@ final class Stragglers {
     this.beatNanos = timings.heartbeat().toNanos();
   }
 
-  /// Counts the waits of one extent, and says whether its replica there is to be struck.
+  /// Records the latency of one extent's replica and returns whether to evict it.
   ///
-  /// @param othersNanos how long the slowest of the other replicas took meanwhile
+  /// @param othersNanos the latency of the slowest other replica in the same period
   boolean straggles(String datanode, Waits waits, long othersNanos) {
     var sums = byDatanode.computeIfAbsent(datanode, _ -> new Sums());
     sums.slowNanos += waits.slowNanos();

@@ -13,7 +13,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/// What all parts of one gateway share.
+/// Dependencies shared by a gateway's components.
 record Surroundings(
     EventLoop loop,
     Network network,
@@ -23,7 +23,7 @@ record Surroundings(
     Geometry geometry,
     Timings timings) {
 
-  /// Asks the leading master, and goes on for some seconds if there is none.
+  /// Sends a request to the leader, retrying for a few seconds if there is none.
   <R extends Record> CompletableFuture<R> askMaster(Request<R> request) {
     return masters.callHedged(request, timings.heartbeat(), timings.lease(), timings.lease());
   }
@@ -37,7 +37,7 @@ record Surroundings(
     loop.schedule(timings.heartbeat().multipliedBy(Math.min(attempts, 20)).dividedBy(20), retry);
   }
 
-  /// Calls `next` with the value of `first`, and gives what comes of either.
+  /// Chains `next` after `first` on the loop.
   <A, B> CompletableFuture<B> then(
       CompletableFuture<A> first, Function<A, CompletableFuture<B>> next) {
     var result = new CompletableFuture<B>();

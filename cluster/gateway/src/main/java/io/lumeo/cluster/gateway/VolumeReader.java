@@ -18,13 +18,13 @@ import java.util.function.Supplier;
 /// Reads a volume: each piece from one replica, after the writes that overlap it, and under the
 /// lease.
 final class VolumeReader {
-  /// A read fails when no replica has answered for this many times `Timings.down`.
+  /// The read timeout, as a multiple of `ClusterTimeouts.down`.
   private static final int PATIENCE = 24;
 
-  /// How much is asked for at once.
+  /// The maximum number of bytes in flight.
   private static final long WINDOW_BYTES = 4 << 20;
 
-  /// A question to a replica, and its answer for an extent that was never written.
+  /// A replica request, with the reply to use for an extent that was never written.
   private record Question<R extends Record>(
       Piece piece, BiFunction<Slot, Long, Request<R>> request, Supplier<R> ofNothing) {}
 
@@ -42,8 +42,8 @@ final class VolumeReader {
     this.writers = writers;
   }
 
-  /// Reads in pieces of `mostBlocks`. Where all replicas are damaged it tries block by block,
-  /// because they may be so in different ones.
+  /// Reads in parts of `maxBlocks`. If all replicas are damaged, retries block by block, because
+  /// the damage may be in different blocks.
   CompletableFuture<MemorySegment> read(long offset, int lengthBytes, int mostBlocks) {
     var pieces = Piece.cut(around.geometry(), offset, lengthBytes, mostBlocks);
     var parts = pieces.stream().map(this::read).toList();
@@ -187,7 +187,7 @@ final class VolumeReader {
             },
             failure -> {
               window.release(bytes);
-              // Damage is believed at the second time: the table may have been out of date.
+              // Damage is reported only after a retry, because the table may have been stale.
               if ((failure.code() == Code.DAMAGED && attempts > 1)
                   || around.loop().nanos() - deadline > 0) {
                 result.completeExceptionally(unreadable(slot, failure));
@@ -201,8 +201,7 @@ final class VolumeReader {
     around.loop().when(lease.confirm(), _ -> result.complete(value), result::completeExceptionally);
   }
 
-  /// A replica has failed a read: it may have been moved, or have lost its session, which a flush
-  /// finds out.
+  /// Handles a failed read. The replica may have moved, or lost its session, which a flush detects.
   private void missed(int index, CompletableFuture<?> read) {
     var writer = writers.get(index);
     if (writer != null) {

@@ -11,8 +11,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
-/// The gateway's copy of a volume's table. Only its own `Open` changes the content behind a slot;
-/// repair changes where the replicas are, which is found out when a read misses one.
+/// The gateway's cache of a volume's slot table. Only its own `OpenSlot` changes a slot's content.
+/// Repair moves replicas, which the gateway detects when a read fails.
 final class VolumeTable {
   private static final int PAGE_SLOTS = 1024;
 
@@ -30,7 +30,7 @@ final class VolumeTable {
     return slots.get(index);
   }
 
-  /// Fetches the rows that it lacks for a volume of this size.
+  /// Fetches the missing slots for a volume of this size.
   CompletableFuture<Done> load(long sizeBytes) {
     int first = slots.size();
     int missing = around.geometry().slots(sizeBytes) - first;
@@ -42,7 +42,7 @@ final class VolumeTable {
         page -> {
           if (page.slots().isEmpty()) {
             return ClusterException.failure(
-                Code.BUSY, "the size of %s has changed; connect again".formatted(lease));
+                Code.BUSY, "the size of %s has changed; reconnect".formatted(lease));
           }
           for (var slot : page.slots()) {
             if (slot.index() == slots.size()) {
@@ -57,8 +57,8 @@ final class VolumeTable {
     slots.set(slot.index(), slot);
   }
 
-  /// Asks where the replicas of a slot are now. An answer that the reply to an `Open` has overtaken
-  /// is left out.
+  /// Fetches the current replica locations of a slot. Ignores a reply older than that of an
+  /// `OpenSlot`.
   CompletableFuture<Done> refresh(int index) {
     var running = refreshing.get(index);
     if (running != null && !running.isDone()) {

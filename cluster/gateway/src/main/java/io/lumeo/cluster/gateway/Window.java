@@ -3,11 +3,11 @@ package io.lumeo.cluster.gateway;
 import java.util.ArrayDeque;
 import java.util.Queue;
 
-/// A flow-control window: bounds the bytes of the requests that are under way. The others wait in
-/// their order, and no timeout runs for them.
+/// Limits the bytes of in-flight requests. Other requests wait in order, and their timeouts do not
+/// start.
 ///
-/// Without it, a deep queue on a slow link makes every request time out, and the repeats then keep
-/// the link full with what nobody waits for.
+/// Without it, a deep queue on a slow link makes every request time out, and retries then saturate
+/// the link with abandoned requests.
 final class Window {
   private final long sizeBytes;
   private final Queue<Runnable> waiting = new ArrayDeque<>();
@@ -21,8 +21,8 @@ final class Window {
     return takenBytes >= sizeBytes;
   }
 
-  /// Runs `send` as soon as there is room, which may be now. It [takes][#take] what it sends, and
-  /// may have nothing to send by then.
+  /// Runs `send` as soon as the window has capacity, possibly now. It must call [#take] for any
+  /// bytes that it sends.
   void whenOpen(Runnable send) {
     if (isFull()) {
       waiting.add(send);

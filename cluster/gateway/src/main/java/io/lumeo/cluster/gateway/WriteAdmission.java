@@ -5,11 +5,11 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.List;
 
-/// Lets the changes of one volume pass in their order, as far as there is memory to keep them until
-/// they are flushed, and slowly where a datanode asks for that. Limits are in blocks; the figures
-/// beside them are for blocks of 256 KiB.
+/// Admits the changes of one volume in order, while there is memory to retain them until they are
+/// flushed, and throttles them at a datanode's request. Limits are in blocks; the sizes in comments
+/// assume 256 KiB blocks.
 final class WriteAdmission {
-  /// A volume is flushed unasked after each 16 MiB, and waits at 64 MiB.
+  /// A volume is flushed automatically every 16 MiB, and blocks at 64 MiB.
   private static final int FLUSH_BLOCKS = 64;
 
   private static final int VOLUME_BLOCKS = 256;
@@ -21,12 +21,12 @@ final class WriteAdmission {
   /// A throttled volume writes 16 MiB a second.
   private static final int THROTTLED_BLOCKS_PER_SECOND = 64;
 
-  /// What the changes of all volumes of a gateway hold.
+  /// The memory held by the changes of all volumes of a gateway.
   static final class Memory {
     private long heldBytes;
   }
 
-  /// What changes are admitted to.
+  /// The receiver of admitted changes.
   interface Volume {
     boolean isThrottled(Change change);
 

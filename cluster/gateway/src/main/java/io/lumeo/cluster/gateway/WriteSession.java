@@ -16,25 +16,25 @@ import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
-/// The changes to one extent in one generation: numbers them, sends them to all current replicas,
-/// and finds out when the replicas can no longer go on together.
+/// Replicates the changes to one extent in one generation. It assigns sequence numbers, sends the
+/// changes to all current replicas, and stops when a replica fails or lags.
 final class WriteSession {
   /// How often lost messages are sent again without progress before a replica counts as failed.
   private static final int RESENDS = 2;
 
-  /// Hears what becomes of a session.
+  /// Receives session events.
   interface Listener {
     /// More has been applied or flushed by all replicas.
     void progressed();
 
-    /// The session has stopped, and the next should do without these datanodes.
+    /// The session has stopped; the next one should exclude these datanodes.
     void broke(List<String> failed);
 
     /// The session has stopped, because no replica can apply this change.
     void refused(Change change, ClusterException why);
   }
 
-  /// How far one replica is.
+  /// The progress of one replica.
   private static final class Link {
     final Replica replica;
     final Channel channel;
@@ -104,7 +104,7 @@ final class WriteSession {
     return applied;
   }
 
-  /// Whether the replicas may still hold older bytes than the client was told.
+  /// Whether the replicas may still lack acknowledged writes.
   boolean isReplaying() {
     return applied < replayed;
   }
@@ -162,7 +162,7 @@ final class WriteSession {
     long bound = 2 * (around.timings().replica().dividedBy(around.timings().heartbeat()) - 1);
     var straggling = stragglers();
     var slow = nodes(link -> link.lateBeats >= Math.max(2, bound) || straggling.contains(link));
-    // If most are slow, it is rather the load: striking them would leave one replica.
+    // If most are slow, load is the likely cause, and evicting them would leave one replica.
     if (!slow.isEmpty() && slow.size() <= links.size() / 2) {
       stop(slow);
     } else if (links.stream().anyMatch(link -> link.lateBeats >= 3 * Math.max(2, bound))) {
@@ -170,7 +170,7 @@ final class WriteSession {
     }
   }
 
-  /// Stops the session, and gives what must be sent again to the replicas that go on.
+  /// Stops the session and returns the changes to resend to the surviving replicas.
   List<Change> handOver(List<Replica> survivors) {
     halt();
     var changes = new ArrayList<>(unflushed);
@@ -189,7 +189,7 @@ final class WriteSession {
     return changes;
   }
 
-  /// Whether all replicas, asked now, still have this session.
+  /// Confirms that all replicas still have this session.
   CompletableFuture<Done> confirm() {
     var nothing = new DatanodeRequest.Read(slot.pid(), slot.generation(), 0, 0, 0);
     return around.all(links.stream().map(link -> around.ask(link.replica, nothing)).toList());
@@ -204,7 +204,7 @@ final class WriteSession {
     return applied + inFlight.size();
   }
 
-  /// In a replay, changes that the client knows as done are in flight again.
+  /// During a replay, acknowledged changes are in flight again.
   private @Nullable Change lastSettled() {
     if (isReplaying()) {
       for (var change : inFlight.reversed()) {
@@ -284,7 +284,8 @@ final class WriteSession {
       appliedByAll = Math.min(appliedByAll, link.applied);
       flushedByAll = Math.min(flushedByAll, link.flushed);
     }
-    // Answering a change can bring the next ones, so the state is whole at each answer.
+    // Acknowledging a change can submit more, so the state must be consistent at each
+    // acknowledgment.
     while (applied < appliedByAll) {
       var change = inFlight.remove();
       unflushed.add(change);
@@ -334,8 +335,8 @@ final class WriteSession {
     }
   }
 
-  /// Stops the session once every replica has said what it does with the oldest open request. Not
-  /// earlier, or a gateway that is cut off from all would have them struck one by one.
+  /// Stops a failed session once every replica has an outcome for the oldest pending request.
+  /// Stopping earlier would let an isolated gateway evict them one by one.
   private void judge() {
     if (stopped || links.stream().allMatch(link -> link.failure == null && link.refusal == null)) {
       return;
@@ -382,7 +383,7 @@ final class WriteSession {
     return link.failure != null && link.failure.code() == Code.DAMAGED;
   }
 
-  /// Speed is never bought with the last redundancy.
+  /// Never evicts one of the last two replicas for being slow.
   private List<Link> stragglers() {
     var waits = links.stream().map(link -> link.channel.takeWaits()).toList();
     if (nodes(link -> link.failure == null).size() < 3) {

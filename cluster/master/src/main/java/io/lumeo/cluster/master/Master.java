@@ -39,18 +39,19 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// A master of a cluster. While it leads it decides, through a
-/// [io.lumeo.cluster.master.leader.Leader]; otherwise it names the one that does, and answers those
-/// who accept metadata that may be old.
+/// A cluster master. As the leader, it handles requests through a
+/// [io.lumeo.cluster.master.leader.Leader]. As a follower, it redirects clients to the leader and
+/// serves only queries that accept stale metadata.
 ///
-/// For use on its event loop, except where a method says otherwise.
+/// Confined to its event loop unless noted otherwise.
 public final class Master implements Service {
   private static final Logger LOG = System.getLogger(Master.class.getName());
   private static final Duration TICK = Duration.ofMillis(100);
 
-  /// How a master is set up.
+  /// The configuration of a master.
   ///
-  /// @param oldestMaster the lowest version among the masters, beyond which the log must not go
+  /// @param oldestMaster the lowest protocol version among the masters, which must be able to read
+  ///     every log entry
   /// @param requiredVersion the first version whose masters can read a command
   public record Settings(
       String clusterUuid,
@@ -58,14 +59,14 @@ public final class Master implements Service {
       Supplier<ProtocolVersion> oldestMaster,
       Function<Command, ProtocolVersion> requiredVersion) {}
 
-  /// Figures to watch.
+  /// A snapshot of a master's metrics.
   ///
-  /// @param metadataCount volumes, snapshots, extents and versions of files
-  /// @param fileMemoryRatio how much files take of the memory that they may have; 1 is all
-  /// @param requests answered since the start
-  /// @param apiLatencyMillis a moving average of the time to a successful answer
-  /// @param heartbeatFailureRatio a moving average of the share of heartbeats that were due from
-  ///   datanodes that are up, and did not come; 0 on a follower
+  /// @param metadataCount the number of volumes, snapshots, extents and file versions
+  /// @param fileMemoryRatio the used fraction of the memory limit for file metadata
+  /// @param requests the requests completed since startup
+  /// @param apiLatencyMillis the moving average latency of successful requests
+  /// @param heartbeatFailureRatio the moving average fraction of missed heartbeats from datanodes
+  ///     that are up; 0 on a follower
   public record Metrics(
       long term,
       boolean leader,
@@ -97,7 +98,7 @@ public final class Master implements Service {
 
   /// Creates a master.
   ///
-  /// @param machine what `log` is applied to
+  /// @param machine the state machine that `log` is applied to
   public Master(
       EventLoop loop,
       Network network,
@@ -111,13 +112,13 @@ public final class Master implements Service {
     this.settings = settings;
   }
 
-  /// Has it restore the state from a backup if it finds that blank when it leads. To be called
-  /// before [#start].
+  /// Sets a backup to restore if this master becomes the leader with an empty state. Call before
+  /// [#start].
   public void restoreFrom(MetadataBackup given) {
     backup = given;
   }
 
-  /// Runs it until its loop ends. May be called from any thread.
+  /// Starts the master, which runs until its loop stops. May be called from any thread.
   public void start() {
     loop.execute(this::tick);
     loop.execute(this::askWhetherLeaderServes);
@@ -137,14 +138,14 @@ public final class Master implements Service {
     return reply;
   }
 
-  /// Uses up a join token; the same node and key may repeat that. Fails with `NOT_LEADER` on a
-  /// follower, and with `DENIED` if the token is unknown, spent, too old, or for another role.
+  /// Redeems a join token; idempotent for the same node and key. Fails with `NOT_LEADER` on a
+  /// follower, and with `DENIED` if the token is unknown, used, expired or for another role.
   public CompletableFuture<Enrolled> spendToken(String secretHash, Peer node, String keyHash) {
     var command = new Command.SpendToken(secretHash, node, keyHash, loop.now());
     return ask(it -> new Enrollments(it.term()).spend(command)).thenApply(Enrolled.class::cast);
   }
 
-  /// At most a tenth of a second old. May be called from any thread.
+  /// Returns metrics that are at most 100 ms old. May be called from any thread.
   public Metrics metrics() {
     return metrics;
   }
@@ -240,7 +241,7 @@ public final class Master implements Service {
             }
           },
           _ -> {
-            // The next tick tries again, if this master still leads.
+            // The next tick retries if this master is still the leader.
             if (term == leading && leader == null) {
               term = 0;
             }
@@ -254,17 +255,17 @@ public final class Master implements Service {
         && !(isServing() && rollbackWitness().isPresent());
   }
 
-  /// Whether it leads, and its state is confirmed to be current.
+  /// Whether this master is the leader and its state is confirmed to be current.
   public boolean isServing() {
     return leader instanceof GuardedLeader guarded && guarded.isServing();
   }
 
-  /// The datanode that proved that the masters were rolled back, if one has.
+  /// Returns the datanode that revealed a rollback of the masters, if any.
   public Optional<String> rollbackWitness() {
     return new HistoryMarkers(machine.state()).witness();
   }
 
-  /// Only a leader that serves answers a request about files.
+  /// Checks whether the leader is serving by sending a file request, which fails otherwise.
   private void askWhetherLeaderServes() {
     if (confirmed) {
       return;
@@ -279,7 +280,7 @@ public final class Master implements Service {
                 new FileRequest.GetProperty(HistoryMarkers.WITNESS),
                 settings.timings().replica()),
             _ -> confirmed = true,
-            failure -> LOG.log(Level.DEBUG, "the leader does not serve yet", failure));
+            failure -> LOG.log(Level.DEBUG, "the leader is not serving yet", failure));
       }
     }
   }
@@ -295,7 +296,7 @@ public final class Master implements Service {
     LOG.log(Level.INFO, () -> "master " + log.status().self() + " is no longer the leader");
     leader.term().end();
     leader = null;
-    latencyMillis.reset(); // a follower gives few answers, and would keep the last figure for ever
+    latencyMillis.reset(); // a follower serves few requests, so the old average would persist
     var failure = notLeader();
     for (var reply : unanswered.values()) {
       loop.execute(() -> reply.completeExceptionally(failure));
@@ -303,12 +304,13 @@ public final class Master implements Service {
     unanswered.clear();
   }
 
-  /// How a follower refuses. Its leader knows it by these words; with others, every read would cost
-  /// an entry in the log during an upgrade.
+  /// Creates the error with which a follower redirects to the leader. The leader compares the exact
+  /// message to confirm its leadership, so changing the text would cost a log entry per read during
+  /// an upgrade.
   public static ClusterException redirection(String follower, String leaderAddress) {
     return new ClusterException(
         Code.NOT_LEADER,
-        "master " + follower + " does not lead now; ask " + leaderAddress,
+        "master " + follower + " is not the leader; try " + leaderAddress,
         leaderAddress);
   }
 
@@ -323,6 +325,7 @@ public final class Master implements Service {
         Code.NOT_LEADER,
         "master "
             + status.self()
-            + " knows no leader: a majority of the masters must run and reach one another");
+            + " cannot find a leader: a majority of the masters must be running and able"
+                + " to reach each other");
   }
 }

@@ -16,14 +16,14 @@ import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 
-/// What the masters' log is applied to: the [ClusterState], behind a fence against late proposals.
+/// The state machine of the masters' log: a [ClusterState] that is fenced against stale proposals.
 ///
-/// A leader begins by committing an empty entry, which starts a new *tenure*, and stamps its other
-/// entries with that number. Entries of an earlier tenure are refused. Raft alone would allow a
-/// master that leads for the second time to commit what it had queued the first time, such as the
-/// end of a lease that another leader has renewed in between.
+/// A new leader commits an empty entry, which starts a new *leader epoch*, and stamps its other
+/// entries with that epoch. Entries from earlier epochs are rejected. Raft alone would let a
+/// re-elected master commit proposals queued in its previous term, such as ending a lease that
+/// another leader has since renewed.
 ///
-/// For use on the master's event loop.
+/// Confined to the master's event loop.
 public final class MasterStateMachine implements ReplicatedLog.StateMachine {
   private final ClusterState state;
   private long tenure;
@@ -32,19 +32,19 @@ public final class MasterStateMachine implements ReplicatedLog.StateMachine {
     state = new ClusterState(geometry);
   }
 
-  /// For queries only. It may be behind the leader's.
+  /// Returns the state, for queries only. It may lag behind the leader's.
   public ClusterState state() {
     return state;
   }
 
-  /// Gives the new tenure for an empty entry, and an [Outcome] for any other.
+  /// Returns the new leader epoch for an empty entry, and an [Outcome] for any other.
   @Override
   public Object apply(byte[] entry) {
     if (entry.length == Long.BYTES) {
       return ++tenure;
     }
     if (ByteBuffer.wrap(entry).getLong() != tenure) {
-      return new Outcome.Refused(Code.NOT_LEADER, "the master that proposed this no longer leads");
+      return new Outcome.Refused(Code.NOT_LEADER, "the master that proposed this change is no longer the leader");
     }
     return state.apply(CommandCodec.decode(Arrays.copyOfRange(entry, Long.BYTES, entry.length)));
   }

@@ -16,21 +16,22 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/// A saved state of the masters, from which they can be restored. Immutable.
+/// A snapshot of the masters' state from which they can be restored. Immutable.
 public final class MetadataBackup {
   private final Geometry geometry;
   private final byte[] image;
   private final @Nullable List<Enrolled> revoked;
 
-  /// The disks that worked, by datanode.
+  /// The working disks of each datanode at the time of the backup.
   private final Map<String, List<String>> disks = new TreeMap<>();
 
-  /// Proves one.
+  /// Verifies and wraps a snapshot.
   ///
-  /// @param image what [AdminRequest.Backup] gave
-  /// @param revoked what this master knows to be revoked, which may be more than the backup does;
-  ///   null if the cluster has a new authority, to which no old revocation applies
-  /// @throws ClusterException `DAMAGED`, or `INVALID` if it is of another format or geometry
+  /// @param image the bytes returned by [AdminRequest.Backup]
+  /// @param revoked the revocations known to this master, which may be newer than the backup; null
+  ///     if the cluster has a new CA, to which old revocations do not apply
+  /// @throws ClusterException `DAMAGED` if the snapshot is corrupt, `INVALID` if it has a different
+  ///     format or geometry
   public MetadataBackup(Geometry geometry, byte[] image, @Nullable List<Enrolled> revoked)
       throws IOException {
     this.revoked = revoked;
@@ -45,7 +46,8 @@ public final class MetadataBackup {
     return disks.keySet();
   }
 
-  /// Those that have failed, or that worked and are not there.
+  /// Returns the disks that have failed, or that worked at the time of the backup and are now
+  /// missing.
   public Set<String> absentDisks(DatanodeStatus now) {
     var absent = new TreeSet<>(disks.getOrDefault(now.node(), List.of()));
     now.disks().forEach(disk -> absent.add(disk.name()));
@@ -53,6 +55,9 @@ public final class MetadataBackup {
     return absent;
   }
 
+  /// Reconciles the backup with the datanodes' reports; see [Settlement#settle].
+  ///
+  /// @throws IOException if the snapshot cannot be loaded
   public byte[] settle(Census census, int chance, Instant at) throws IOException {
     census.setRevoked(revoked);
     return Settlement.settle(geometry, image, census, chance, at);

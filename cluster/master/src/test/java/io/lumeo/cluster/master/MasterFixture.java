@@ -31,8 +31,7 @@ import java.util.Random;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 
-/// The term of a single master with the volume `v`, and stand-ins for the datanodes `a`, `b` and
-/// `c`.
+/// A fixture with the term of a single master, the volume `v`, and fake datanodes `a`, `b` and `c`.
 public final class MasterFixture {
   private final Random random = new Random(1);
   private final SimulatedClock clock = new SimulatedClock();
@@ -41,13 +40,13 @@ public final class MasterFixture {
   public final SimulatedLog log;
   public final Term term;
 
-  /// What the datanodes report of their history.
+  /// The history that the datanodes report.
   public DatanodeRequest.SeenHistory history = new DatanodeRequest.SeenHistory(1, 0, 0);
 
-  /// How far the last write session of each datanode came.
+  /// The last session position of each datanode.
   public final Map<String, DatanodeRequest.Position> positions = new HashMap<>();
 
-  /// The sources of the last sync of each datanode.
+  /// The sources of each datanode's last resync.
   public final Map<String, List<String>> syncSources = new HashMap<>();
 
   public MasterFixture() {

@@ -15,14 +15,14 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// What the datanodes say that they hold, for a [Settlement]. Not thread-safe.
+/// The replica reports of all datanodes, as input to a [Settlement]. Not thread-safe.
 public final class Census {
   /// A replica on a datanode.
   public record Holding(String node, ReplicaReport report) {}
 
-  /// The newest generation of an extent that is complete somewhere. It has all that was flushed,
-  /// even if it was never committed: only current replicas are prepared for a generation, and
-  /// nothing is acknowledged in an older one once one of them is.
+  /// The latest generation of an extent that has a complete replica. It contains all flushed writes
+  /// even if it was never committed: only current replicas are prepared for a generation, and once
+  /// one is prepared, no write is acknowledged in an older generation.
   public record Newest(long generation, List<Holding> replicas) {
     public List<String> nodes() {
       return replicas.stream().map(Holding::node).toList();
@@ -39,10 +39,10 @@ public final class Census {
   private long highestDecision;
   private long highestPid;
 
-  /// Creates an empty one.
+  /// Creates an empty set.
   public Census() {}
 
-  /// Takes all that one datanode has said, once.
+  /// Adds the full report of a datanode. Call once per datanode.
   public void add(
       DatanodeStatus status, DatanodeRequest.Highest highest, List<ReplicaReport> reports) {
     nodes.put(status.node(), status);
@@ -55,8 +55,7 @@ public final class Census {
     }
   }
 
-  /// Takes the revocations that the master has kept beside its certificate, or null if the
-  /// authority is a new one.
+  /// Sets the revocations that the master stored with its certificate, or null if the CA is new.
   public void setRevoked(@Nullable List<Enrolled> known) {
     revoked = known;
   }
@@ -77,7 +76,7 @@ public final class Census {
     return highestPid;
   }
 
-  /// Ascending.
+  /// Returns the pids in ascending order.
   Set<Long> pids() {
     return replicas.keySet();
   }

@@ -46,11 +46,11 @@ import java.util.function.BiFunction;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/// All that the masters agree on: a pure function of the commands that were applied.
+/// The masters' replicated state, a deterministic function of the applied commands.
 ///
-/// Queries return values that later commands do not change, in an order that depends on the state
-/// alone: extents ascend by pid, volumes by uuid, datanodes by id. None visits all extents. A list
-/// that is asked of an unknown volume or datanode is empty. Not thread-safe.
+/// Queries return values that later commands do not modify, in a deterministic order: extents by
+/// pid, volumes by uuid, datanodes by id. Unless noted, they do not scan all extents. Lists for an
+/// unknown volume or datanode are empty. Not thread-safe.
 public final class ClusterState {
   private Tables tables;
 
@@ -65,20 +65,22 @@ public final class ClusterState {
     return outcome;
   }
 
-  /// Writes the state. Equal states give equal bytes.
+  /// Writes a snapshot of the state. Equal states produce equal bytes.
+  ///
+  /// @throws IOException if the stream cannot be written
   public void save(OutputStream out) throws IOException {
     StateImage.write(tables, out);
   }
 
-  /// Replaces the state by one that was saved.
+  /// Replaces the state with a snapshot. On failure the state is unchanged.
   ///
-  /// @throws ClusterException `DAMAGED` if it fails its checksums or is cut short, `INVALID` if it
-  ///   is of another format or geometry; the state is then as before
+  /// @throws ClusterException `DAMAGED` if the snapshot fails its checksums or is truncated,
+  ///     `INVALID` if it has a different format or geometry
   public void load(InputStream in) throws IOException {
     tables = StateImage.read(tables.geometry, in);
   }
 
-  /// What is wrong with the state: nothing, unless there is a bug. Visits everything.
+  /// Checks the entire state and returns the violated invariants; empty unless there is a bug.
   public List<String> violations() {
     return new Invariants(tables).violations();
   }
@@ -87,7 +89,7 @@ public final class ClusterState {
     return tables.geometry;
   }
 
-  /// The number of the last command that was applied.
+  /// Returns the index of the last applied command.
   public long lastDecision() {
     return tables.decision;
   }
@@ -98,12 +100,12 @@ public final class ClusterState {
 
   // Volumes and leases
 
-  /// The volume or snapshot with this uuid, or else this name.
+  /// Finds a volume or snapshot by uuid, or else by name.
   public Optional<Volume> volume(String uuidOrName) {
     return Optional.ofNullable(tables.find(uuidOrName)).map(row -> row.volume);
   }
 
-  /// As [#volume], with its figures.
+  /// Like [#volume], with space usage and replication status.
   public Optional<VolumeInfo> volumeInfo(String uuidOrName) {
     return Optional.ofNullable(tables.find(uuidOrName)).map(views()::info);
   }
@@ -122,17 +124,17 @@ public final class ClusterState {
     return tables.volumes.size();
   }
 
-  /// How many [Command.ChangeVolumes] have been applied.
+  /// Returns the number of [Command.ChangeVolumes] applied so far.
   public long volumeChanges() {
     return tables.volumeChanges;
   }
 
-  /// Rows of a volume's table from `first` on.
+  /// Returns the slots of a volume's extent table, starting at `first`.
   public List<Slot> slots(String uuid, int first, int limit) {
     return page(uuid, first, limit, views()::slot);
   }
 
-  /// As [#slots], for people.
+  /// Like [#slots], with details for display.
   public List<AdminRequest.ExtentInfo> extentInfos(String uuid, int first, int limit) {
     return page(uuid, first, limit, views()::extentInfo);
   }
@@ -145,8 +147,9 @@ public final class ClusterState {
     return Optional.ofNullable(tables.leases.get(uuid));
   }
 
-  /// The first epoch of a volume's last attachment, or 0 after a rollback. Nobody else has changed
-  /// the volume since, so that attachment may go on under a new lease if its own has run out.
+  /// Returns the first epoch of a volume's last attachment, or 0 after a rollback. No other writer
+  /// has changed the volume since, so that attachment may resume under a new lease if its lease
+  /// expired.
   public long resumableEpoch(String uuid) {
     var row = tables.volumes.get(uuid);
     return row == null ? 0 : row.resumableEpoch;
@@ -156,7 +159,7 @@ public final class ClusterState {
     return List.copyOf(tables.leases.values());
   }
 
-  /// The uuids of the volumes whose content a change needs, so that they must be drained first.
+  /// Returns the uuids of the volumes that must be drained because the change reads their content.
   public SortedSet<String> volumesToDrain(VolumeChange change) {
     return VolumeChanges.sources(tables, change);
   }
@@ -171,8 +174,8 @@ public final class ClusterState {
     return tables.extents.size();
   }
 
-  /// The extents of a volume that are open, recovering, or have a pending generation, children
-  /// being made among them. It is drained when there are none.
+  /// Returns a volume's extents that are open, recovering or have a pending generation, including
+  /// uncommitted children. The volume is drained when there are none.
   public List<Extent> activeExtents(String uuid) {
     var row = tables.volumes.get(uuid);
     return row == null ? List.of() : extents(row.active, 0, Integer.MAX_VALUE);
@@ -194,15 +197,16 @@ public final class ClusterState {
     return row == null ? List.of() : extents(row.located, afterPid, limit);
   }
 
-  /// A page of the extents whose current replica on a datanode has not reported that it obeys
+  /// Returns a page of the extents whose current replica on a datanode has not yet confirmed
   /// [Extent#provisioned].
   public List<Extent> extentsToProvision(String node, long afterPid, int limit) {
     var row = tables.nodes.get(node);
     return row == null ? List.of() : extents(row.disobedient, afterPid, limit);
   }
 
-  /// Whether a datanode is to keep its replica. If not, it may be deleted with [#lastDecision]. A
-  /// pid that was never given out is kept: the datanode knows more than masters from a backup do.
+  /// Whether a datanode must keep its replica. If not, the replica may be deleted with
+  /// [#lastDecision]. A pid that was never allocated is kept, because the datanode may be ahead of
+  /// restored masters.
   public boolean isWanted(long pid, String node) {
     var extent = tables.extents.get(pid);
     var row = tables.nodes.get(node);
@@ -216,7 +220,7 @@ public final class ClusterState {
     return Optional.ofNullable(tables.extents.get(pid)).map(row -> row.parent).map(views()::extent);
   }
 
-  /// The extents whose [#parent] this is.
+  /// Returns the extents that have this extent as their [#parent].
   public List<Extent> children(long pid) {
     var row = tables.extents.get(pid);
     return row == null ? List.of() : Arrays.stream(row.children).map(views()::extent).toList();
@@ -224,9 +228,9 @@ public final class ClusterState {
 
   // Repair
 
-  /// The extents whose replicas are not as wanted, the most endangered first, and last those that
-  /// have no source. A replica is as wanted if it is current and its datanode is in service and up,
-  /// or in maintenance. Extents that were never opened hold nothing, and the scan moves them.
+  /// Returns the extents that need repair, most at risk first, and those without a source last. A
+  /// replica is healthy if it is current and its datanode is either up and in service, or in
+  /// maintenance. Extents that were never opened hold no data and are moved by the scan instead.
   public List<Extent> extentsToRepair(int limit) {
     var found = new ArrayList<Extent>();
     for (int upReplicas : new int[] {1, 2, 3, 0}) {
@@ -235,24 +239,24 @@ public final class ClusterState {
     return found;
   }
 
-  /// A page of those extents to repair that have this many current replicas up.
+  /// Returns a page of the extents that need repair and have this many current replicas up.
   ///
-  /// @param upReplicas 0 to 3, which stands for more too
+  /// @param upReplicas 0 to 3, where 3 means three or more
   public List<Extent> extentsToRepair(int upReplicas, long afterPid, int limit) {
     return extents(tables.ledger.toRepair.get(upReplicas), afterPid, limit);
   }
 
-  /// How many extents have fewer current replicas up than wanted.
+  /// Returns the number of extents with fewer current replicas up than their target.
   public int degradedExtents() {
     return tables.ledger.degraded;
   }
 
-  /// How many of the degraded extents have none.
+  /// Returns the number of extents with no current replica up.
   public int unavailableExtents() {
     return tables.ledger.unavailable;
   }
 
-  /// The first volumes and snapshots that have an extent which cannot be read. Visits their tables.
+  /// Returns the first volumes and snapshots with an unreadable extent. Scans their extent tables.
   ///
   /// @param gone extents whose replicas are missing although their datanodes are up
   public List<Volume> unreadableVolumes(Set<Long> gone, int limit) {
@@ -264,7 +268,7 @@ public final class ClusterState {
         .toList();
   }
 
-  /// All extents of a volume that cannot be read, as for [#unreadableVolumes], by slot.
+  /// Returns a volume's unreadable extents in slot order; see [#unreadableVolumes].
   public List<AdminRequest.ExtentInfo> unreadableExtents(String uuid, Set<Long> gone) {
     var row = tables.volumes.get(uuid);
     return row == null
@@ -275,7 +279,7 @@ public final class ClusterState {
             .toList();
   }
 
-  /// The best datanode for a further replica, among those where the extent is not located.
+  /// Chooses the best datanode for an additional replica, among those that do not have the extent.
   public Target placeReplica(long pid, Set<String> avoid) {
     var row = tables.extents.get(pid);
     return row == null
@@ -298,26 +302,28 @@ public final class ClusterState {
     return reasons;
   }
 
-  /// The replica to drop from an extent that has enough others as wanted. During a rebalance there
-  /// is none while a replica on a datanode in service is yet to be synced.
+  /// Chooses the replica to drop from an over-replicated extent. Empty during a rebalance while a
+  /// replica on a datanode in service still awaits its resync.
   public Optional<String> surplusReplica(long pid) {
     return Optional.ofNullable(tables.extents.get(pid))
         .map(new Balance(tables)::surplus)
         .map(NodeRow::id);
   }
 
-  /// The next step of a rebalance, to be asked for when the last is done. Empty once the datanodes
-  /// are within 5 % of their capacity of one another, or no move would help.
+  /// Returns the next rebalance move; call it after the previous move has finished. Empty once all
+  /// datanodes are within 5 percentage points of utilization, or if no move would help.
   public Optional<Move> nextMove() {
     return new Balance(tables).nextMove();
   }
 
-  /// Looks at so many extents after a pid for those whose replicas could be further apart.
+  /// Scans up to `limit` extents after `afterPid` for replicas that could be spread over more zones
+  /// or hosts.
   public Crowded crowdedExtents(long afterPid, int limit) {
     return new Balance(tables).crowded(afterPid, limit);
   }
 
-  /// A move that takes the replicas of an extent further apart, if one can be made now.
+  /// Returns a move that spreads an extent's replicas over more zones or hosts, if one is possible
+  /// now.
   public Optional<Move> spread(long pid) {
     return Optional.ofNullable(tables.extents.get(pid)).flatMap(new Balance(tables)::spread);
   }
@@ -326,23 +332,23 @@ public final class ClusterState {
     return tables.repair.rebalancing();
   }
 
-  /// The limit of repair per receiving datanode, or 0 for none.
+  /// Returns the repair rate limit per receiving datanode, or 0 for none.
   public long repairBytesPerSecond() {
     return tables.repair.bytesPerSecond();
   }
 
   // Certificates
 
-  /// Whether a token would be accepted; changes nothing.
+  /// Validates a join token without redeeming it.
   ///
-  /// @return the revocations that the node's certificate is to bear
-  /// @throws ClusterException `DENIED`, as the command would be refused
+  /// @return the revocation count for the node's certificate
+  /// @throws ClusterException `DENIED` if the command would be rejected
   public int checkToken(Command.SpendToken command) throws ClusterException {
     new Membership(tables).goodToken(command);
     return tables.enrolled.getOrDefault(command.node(), 0);
   }
 
-  /// Who has joined with a token or was revoked, by role and id.
+  /// Returns the peers that have joined with a token or were revoked, sorted by role and id.
   public List<Enrolled> enrolled() {
     return tables.enrolled.entrySet().stream()
         .map(each -> new Enrolled(each.getKey(), each.getValue()))
@@ -363,12 +369,12 @@ public final class ClusterState {
     return tables.nodes.values().stream().map(NodeRow::view).toList();
   }
 
-  /// The datanodes with their space, for people.
+  /// Returns the status and space usage of each datanode.
   public List<ClusterStatus.Datanode> datanodes() {
     return tables.nodes.values().stream().map(views()::datanode).toList();
   }
 
-  /// The space of all datanodes.
+  /// Returns the total space usage of all datanodes.
   public ClusterStatus.Space space() {
     return views().space(tables.nodes.values());
   }
@@ -377,7 +383,8 @@ public final class ClusterState {
     return Optional.ofNullable(tables.nodes.get(node)).map(row -> views().space(List.of(row)));
   }
 
-  /// What thick extents have or are promised on a datanode, written or not; 0 for an unknown one.
+  /// Returns the space allocated or promised to thick extents on a datanode, written or not; 0 for
+  /// an unknown datanode.
   public long reservedBytes(String node) {
     var row = tables.nodes.get(node);
     return row == null ? 0 : row.space.reservedBytes();
@@ -388,29 +395,29 @@ public final class ClusterState {
     return new SpaceScan(tables).isDue();
   }
 
-  /// Whether the last [Command.Scan] stopped at its limit of work, so that another is to follow.
+  /// Whether the last [Command.Scan] reached its work limit and must be continued.
   public boolean scanIsUnfinished() {
     return tables.scanUnfinished;
   }
 
-  /// What a volume costs and why, and what would change that.
+  /// Explains a volume's space usage and the effect of possible changes.
   ///
-  /// @throws ClusterException `NOT_FOUND`
+  /// @throws ClusterException `NOT_FOUND` if the volume does not exist
   public Explanation explain(String uuidOrName) throws ClusterException {
     return new Forecast(tables).explain(uuidOrName);
   }
 
-  /// What a change would do to space, once its volumes are drained.
+  /// Estimates the effect of a change on space usage, assuming that its volumes are drained.
   ///
-  /// @throws ClusterException as the change would be refused
+  /// @throws ClusterException if the change would be rejected
   public Explanation.Effect preview(VolumeChange change) throws ClusterException {
     return new Forecast(tables).preview(change);
   }
 
   // Backups
 
-  /// The label that the replicas of an extent get with its next generation, or a fragment when it
-  /// is computed; else null.
+  /// Returns the label for an extent's next generation, or for a fragment being computed; otherwise
+  /// null.
   public @Nullable ReplicaLabel label(long pid) {
     var extent = tables.extents.get(pid);
     var stripe = extent == null ? null : extent.stripe();
@@ -430,8 +437,8 @@ public final class ClusterState {
     return new ReplicaLabel(ReplicaLabel.key(row.uuid()), row.branch, slot, row.volume.sizeBytes());
   }
 
-  /// The extents that hold data and that something refers to, but for fragments that are still
-  /// being made. Visits all extents.
+  /// Returns the referenced extents that hold data, except fragments of unfinished stripes. Scans
+  /// all extents.
   public List<Extent> writtenExtents() {
     return tables.extents.all().stream()
         .filter(row -> row.generation > 0 && row.referrers > 0)
@@ -440,37 +447,37 @@ public final class ClusterState {
         .toList();
   }
 
-  /// The backup that holds extents, by [Command.Freeze].
+  /// Returns the id of the backup that holds extents through [Command.Freeze].
   public Optional<String> dataBackup() {
     return Optional.ofNullable(tables.backups.holder);
   }
 
-  /// Whether it has never had a datanode or a volume, so that a backup may replace it.
+  /// Whether the state has never had a datanode or volume, so that a backup may replace it.
   public boolean isBlank() {
     return new BackupRules(tables).isBlank();
   }
 
-  /// Whether a [Command.LoadState] has begun to replace it.
+  /// Whether a [Command.LoadState] is in progress.
   public boolean isLoading() {
     return !tables.backups.loaded.isEmpty();
   }
 
-  /// Whether it comes from a backup.
+  /// Whether the state was restored from a backup.
   public boolean isRestored() {
     return tables.backups.restoredAt != null;
   }
 
-  /// Whether the state accounts for what a datanode holds. After a restore it may not.
+  /// Whether the state accounts for a datanode's replicas. May be false after a restore.
   public boolean isAdmitted(String node) {
     return !isRestored() || tables.backups.admitted.contains(node);
   }
 
-  /// How many extents a restore has found that belong to no volume.
+  /// Returns the number of orphan extents left by a restore.
   public int foundExtents() {
     return tables.backups.found.size();
   }
 
-  /// Empty unless it [#isRestored].
+  /// Returns the report of the last restore; empty unless [#isRestored].
   public Optional<RestoreReport> restoreReport(List<String> latecomers) {
     var backups = tables.backups;
     return Optional.ofNullable(backups.restoredAt)

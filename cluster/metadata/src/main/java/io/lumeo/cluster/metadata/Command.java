@@ -10,42 +10,45 @@ import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// A decision for [ClusterState]. Each that is applied gets the next number of one counter. Leaders
-/// propose on what they saw earlier, so every command names what it relies on, and is refused, with
-/// nothing changed, if that has changed. In a command with a list of extents each stands by itself.
+/// A command that modifies [ClusterState]. Each applied command gets the next *command index*.
+/// Leaders propose based on an earlier view of the state, so every command states its preconditions
+/// and is rejected without effect if they no longer hold. Extents in a list are processed
+/// independently.
 public sealed interface Command {
   // Volumes and space
 
-  /// A change that needs the content of a volume is refused with `BUSY` while an extent of it is
-  /// not closed or has a pending generation; one that replaces it, while it has a lease.
+  /// Changes volumes. A change that reads a volume's content is rejected with `BUSY` while any of
+  /// its extents is not closed or has a pending generation; a change that replaces the content,
+  /// while the volume is leased.
   ///
-  /// @param id a repeat of a recent one succeeds and changes nothing
+  /// @param id an idempotency key; a retry of a recent change succeeds without effect
   record ChangeVolumes(String id, VolumeChange change, Instant at) implements Command {}
 
-  /// The space scan: flips extents between thin and thick, computes shared and unique sizes, and
-  /// forgets extents that nothing refers to. It also moves extents that were never opened off
-  /// datanodes that are down or leaving. Its work is bounded: see [ClusterState#scanIsUnfinished].
+  /// Runs the space scan: converts extents between thin and thick, computes shared and unique
+  /// sizes, and removes unreferenced extents. It also moves never-opened extents off datanodes that
+  /// are down or decommissioning. Its work is bounded; see [ClusterState#scanIsUnfinished].
   record Scan() implements Command {}
 
   record SetProfile(SpaceProfile profile) implements Command {}
 
   // Files
 
-  /// Answers with one number in place of pids: see [FileChange].
+  /// Changes files. The result contains one id instead of pids; see [FileChange].
   ///
-  /// @param id unless 0, a repeat of a recent one changes nothing and gets the same answer
+  /// @param id an idempotency key, or 0; a retry of a recent change has no effect and gets the same
+  ///     result
   record ChangeFiles(long id, FileChange change, Instant at) implements Command {}
 
   // Nodes
 
-  /// Registers a datanode, or takes its report.
+  /// Registers a datanode or applies its report.
   ///
-  /// @param seenDecision the last decision that was applied before the report was asked for
-  /// @param replicas those that changed
+  /// @param seenDecision the index of the last command applied before the report was requested
+  /// @param replicas the replicas that changed
   record Report(DatanodeStatus status, long seenDecision, List<Usage> replicas)
       implements Command {}
 
-  /// What a replica holds, and which provisioning it has obeyed. The components are those of its
+  /// The space usage and applied provisioning of a replica. The components match those of its
   /// report.
   record Usage(
       long pid,
@@ -69,27 +72,27 @@ public sealed interface Command {
 
   record SetMode(String node, NodeMode mode) implements Command {}
 
-  /// Refused while it holds the only current replica of an extent, or a current one of an open
-  /// extent.
+  /// Removes a datanode. Rejected while it holds the only current replica of an extent, or a
+  /// current replica of an open extent.
   record RemoveNode(String node) implements Command {}
 
   record SetRepair(boolean rebalancing, long bytesPerSecond) implements Command {}
 
   record AddToken(String secretHash, Peer.Role role, Instant expires) implements Command {}
 
-  /// Spends a token; the same node and key may repeat that.
+  /// Redeems a join token. Idempotent for the same node and key.
   record SpendToken(String secretHash, Peer node, String keyHash, Instant at) implements Command {}
 
-  /// Counts a revocation, and voids the tokens that `peer` has spent. If it could make tokens,
-  /// those that nobody has spent are void too.
+  /// Increments a peer's revocation count and invalidates the tokens that it redeemed. If the peer
+  /// could create tokens, all unused tokens are invalidated too.
   record Revoke(Peer peer) implements Command {}
 
   // Leases
 
-  /// Refused while the volume has a lease, or an extent that is neither closed nor lost. The epoch
-  /// is the decision.
+  /// Grants a lease whose epoch is the command index. Rejected while the volume is leased or has an
+  /// extent that is neither closed nor lost.
   ///
-  /// @param resumes 0, or the epoch that must be the volume's [ClusterState#resumableEpoch]
+  /// @param resumes 0, or the volume's expected [ClusterState#resumableEpoch]
   record GrantLease(
       String volume,
       String gateway,
@@ -98,117 +101,119 @@ public sealed interface Command {
       long attachment,
       long resumes)
       implements Command {
-    /// For a new attachment.
+    /// Creates a command for a new attachment.
     public GrantLease(
         String volume, String gateway, String address, long incarnation, long attachment) {
       this(volume, gateway, address, incarnation, attachment, 0);
     }
   }
 
-  /// Ends a lease: its open extents are to be recovered, and its pending generations are void.
+  /// Ends a lease: its open extents enter recovery, and its pending generations are canceled.
   record EndLease(String volume, long epoch) implements Command {}
 
   // Generations
 
-  /// Reserves a generation, the decision, for a slot's extent, which is placed if it has no
-  /// replicas yet. For a shared slot it reserves one for a child instead, which it makes on the
-  /// parent's current replicas unless one is being made; the slot is not changed yet. Answers with
-  /// the pid.
+  /// Reserves the command index as the next generation of a slot's extent, and places the extent if
+  /// it has no replicas. For a shared slot, the generation is reserved for a child instead, which
+  /// is created on the parent's current replicas unless one is already pending; the slot is not
+  /// changed yet. Returns the pid.
   record BeginOpen(String volume, long epoch, int slot) implements Command {}
 
-  /// Makes the pending generation the extent's own, with these current replicas, and the extent
-  /// open; a child takes its parent's slot.
+  /// Commits the pending generation with the given current replicas and opens the extent. A child
+  /// replaces its parent in the slot.
   ///
-  /// @param current not empty; of the current replicas, or the located ones if it was never opened
+  /// @param current a non-empty subset of the current replicas, or of the located ones if the
+  ///     extent was never opened
   record CommitOpen(
       String volume, long epoch, int slot, long pid, long generation, List<String> current)
       implements Command {}
 
-  /// Does to one extent of this version what [EndLease] does to all: its pending generation is
-  /// void, a child being made is dropped, and if it is open it is to be recovered. Until then
-  /// [BeginOpen] is refused with `BUSY`.
+  /// Like [EndLease] for one extent at this version: cancels its pending generation, drops an
+  /// uncommitted child, and starts recovery if it is open. Until recovery ends, [BeginOpen] is
+  /// rejected with `BUSY`.
   record AbandonOpen(long pid, long version) implements Command {}
 
   /// Closes the extents that are open under this lease in these generations, with none pending.
   record CloseExtents(String volume, long epoch, List<Long> pids, List<Long> generations)
       implements Command {}
 
-  /// Reserves a generation, the decision, for those of these extents that are recovering.
+  /// Reserves the command index as the next generation of each listed extent that is recovering.
   record BeginRecovery(List<Long> pids) implements Command {}
 
-  /// Closes recovering extents whose pending generation this is.
+  /// Closes the recovering extents that have this pending generation.
   record CommitRecovery(long generation, List<Recovered> extents) implements Command {}
 
-  /// The outcome of a recovery.
+  /// The result of recovering an extent.
   ///
-  /// @param current not empty; of the current replicas
+  /// @param current a non-empty subset of the current replicas
   record Recovered(long pid, List<String> current) {}
 
-  /// Makes a recovering extent of this version [Extent.Phase#LOST]. All its current replicas have
-  /// said that they are gone, so no session of its last writer is left.
+  /// Marks a recovering extent at this version as [Extent.Phase#LOST]. All its current replicas
+  /// were reported missing, so no session of its last writer remains.
   record MarkLost(long pid, long version) implements Command {}
 
-  /// An operator's word that the replicas of these extents are out of every gateway's reach. Those
-  /// that are recovering become [Extent.Phase#LOST]; those that the volume does not have are passed
-  /// over. Refused with `BUSY` while it has a lease.
+  /// Records an operator's assertion that no gateway can reach the replicas of these extents.
+  /// Recovering extents become [Extent.Phase#LOST]; extents outside the volume are ignored.
+  /// Rejected with `BUSY` while the volume is leased.
   ///
-  /// @param discard whether the volume gets extents that read as zeroes in their place
+  /// @param discard whether to replace the extents with ones that read as zeroes
   record Salvage(String volume, List<Long> pids, boolean discard) implements Command {}
 
   // Repair
 
-  /// Makes a datanode that is not current a place of the extent, if it is not one yet. The decision
-  /// is what its syncs carry.
+  /// Assigns an extent to a datanode that has no current replica, unless already assigned. The
+  /// replica's resync requests include this command's index.
   record AddReplica(long pid, String node) implements Command {}
 
-  /// Makes a located replica current. Refused unless the extent is closed, with none pending, and
-  /// still of `version`.
+  /// Marks a located replica as current. Rejected unless the extent is closed, has no pending
+  /// generation, and is still at `version`.
   record ReplicaSynced(long pid, long version, String node) implements Command {}
 
-  /// Takes a datanode from an extent's replicas. Refused if the extent is not of `version`, or if
-  /// the replica is current and the last such, or current and the extent is not closed or has one
-  /// pending.
+  /// Removes a replica. Rejected if the extent is not at `version`. A current replica also cannot
+  /// be removed if it is the last one, or if the extent is not closed or has a pending generation.
   ///
-  /// @param keepPlace whether it is only struck from the current ones, to be synced again
+  /// @param keepPlace whether to only evict the replica from the current set, so that it is
+  ///     resynced
   record DropReplica(long pid, long version, String node, boolean keepPlace) implements Command {}
 
   // Erasure coding
 
-  /// Places the fragments that are to replace a snapshot of one extent, each on its own machine.
+  /// Places the fragments that will replace a single-extent snapshot, each on a different machine.
   ///
-  /// @param blocks how many of the extent, from its start, are to be kept
+  /// @param blocks the number of leading blocks to encode
   record BeginCoding(String volume, int blocks, int data, int parity) implements Command {}
 
-  /// Gives the snapshot's uuid to the fragments, and frees its replicas. Refused unless all
-  /// fragments are up, and still of `version`.
+  /// Transfers the snapshot's uuid to the fragments and frees its replicas. Rejected unless all
+  /// fragments are up and still at `version`.
   record FinishCoding(String volume, long version) implements Command {}
 
-  /// Frees the fragments that were to replace a snapshot.
+  /// Frees the fragments of an unfinished stripe.
   record AbandonCoding(String volume) implements Command {}
 
   // Backups
 
-  /// The commands about backups.
+  /// A backup or restore command.
   sealed interface OfBackups extends Command {}
 
-  /// Makes all written extents copy on write, and keeps their replicas until the [Thaw]. Refused
-  /// with `BUSY` while any is not closed.
+  /// Marks all written extents copy-on-write and retains their replicas until the [Thaw]. Rejected
+  /// with `BUSY` while any extent is not closed.
   record Freeze(String backup) implements OfBackups {}
 
   record Thaw(String backup) implements OfBackups {}
 
-  /// A part of a saved state, which with its last part replaces a blank one. Part 0 begins anew.
+  /// Loads one part of a state snapshot. The last part replaces the state, which must be empty.
+  /// Part 0 restarts the load.
   record LoadState(int part, String base64, boolean last) implements OfBackups {}
 
-  /// Lets an empty datanode into a cluster that was restored.
+  /// Admits an empty datanode to a restored cluster.
   record Admit(String node) implements OfBackups {}
 
-  /// See [io.lumeo.cluster.protocol.AdminRequest.Adopt]; a repeat succeeds.
+  /// Executes an [io.lumeo.cluster.protocol.AdminRequest.Adopt]. Idempotent.
   record AdoptFound(String found, String uuid, String name, @Nullable String over, Instant at)
       implements OfBackups {}
 
   record DiscardFound(String found) implements OfBackups {}
 
-  /// Several commands in one entry, each applied and answered by itself.
+  /// Several commands in one log entry, each applied independently and with its own result.
   record Batch(List<Command> commands) implements Command {}
 }

@@ -9,10 +9,10 @@ import io.lumeo.cluster.protocol.Peer;
 import io.lumeo.cluster.protocol.ProtocolVersion;
 import io.lumeo.cluster.protocol.files.FileChange;
 
-/// Commands as entries of the log: a number for the kind, then the components in their order. The
-/// log outlives a release, so a number keeps its meaning and its components. Thread-safe.
+/// The binary codec for commands in the log: a type code followed by the components in order. The
+/// log outlives a release, so the meaning and layout of a type code must never change. Thread-safe.
 public final class CommandCodec {
-  /// A command with so many reports or extents stays below
+  /// The number of reports or extents that safely fits in
   /// [io.lumeo.cluster.protocol.ReplicatedLog#MAX_COMMAND_BYTES].
   public static final int MAX_LIST = 1000;
 
@@ -24,18 +24,18 @@ public final class CommandCodec {
     return out.take();
   }
 
-  /// Reads what [#encode] gave.
+  /// Decodes the output of [#encode].
   ///
-  /// @throws IllegalArgumentException if it is no command of this release
+  /// @throws IllegalArgumentException if the entry is not a valid command in this release
   public static Command decode(byte[] entry) {
     var in = new Decoder(entry);
     try {
       var command = read(in);
-      Decoder.require(in.isAtEnd(), "goes on after its end");
+      Decoder.require(in.isAtEnd(), "unexpected trailing bytes");
       return command;
     } catch (IllegalArgumentException e) {
       throw new IllegalArgumentException(
-          "an entry of the masters' log cannot be read: " + e.getMessage(), e);
+          "cannot decode an entry of the masters' log: " + e.getMessage(), e);
     }
   }
 
@@ -161,7 +161,7 @@ public final class CommandCodec {
       case 40 -> new Command.ChangeFiles(in.number(), in.json(FileChange.class), in.instant());
       case 23 -> new Command.MarkLost(in.number(), in.number());
       case 24 -> new Command.Salvage(in.text(), in.numbers(), in.flag());
-      default -> throw new IllegalArgumentException("it has the unknown command " + kind);
+      default -> throw new IllegalArgumentException("unknown command type " + kind);
     };
   }
 

@@ -2,7 +2,7 @@ package io.lumeo.cluster.metadata;
 
 import java.util.List;
 
-/// Extents with two replicas in one zone or on one host, although the cluster has another for them.
+/// A page of extents with two replicas in one zone or on one host, although another is available.
 ///
-/// @param nextPid after which the search goes on; 0 if it has come to the end
+/// @param nextPid the pid after which to resume the scan; 0 at the end
 public record Crowded(List<Long> pids, long nextPid) {}

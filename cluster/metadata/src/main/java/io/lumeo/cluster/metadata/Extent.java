@@ -3,18 +3,17 @@ package io.lumeo.cluster.metadata;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// What the masters know of an extent. Datanodes are named by id.
+/// The masters' metadata for an extent. Datanodes are identified by id.
 ///
-/// @param origin the extent that it was copied from on write, or 0
-/// @param generation the last committed one; 0 if it was never opened
+/// @param origin the extent's copy-on-write source, or 0
+/// @param generation the last committed generation; 0 if never opened
 /// @param pending a later generation that is being prepared, or 0
 /// @param located the datanodes that must hold a replica (`loc`)
-/// @param current those of them that are up to date
-/// @param version the last decision that changed its generation, pending generation, phase or
-///   replicas
+/// @param current the subset of `located` that is up to date
+/// @param version the index of the last command that changed its generations, phase or replicas
 /// @param writer the uuid of the volume that has it open or left it open, or null
-/// @param replicas how many it should have: the most that a volume that refers to it wants
-/// @param provisioned the decision that last made it thin or thick, or 0
+/// @param replicas the target replica count: the maximum among the volumes that reference it
+/// @param provisioned the index of the last command that made it thin or thick, or 0
 public record Extent(
     long pid,
     long origin,
@@ -30,17 +29,17 @@ public record Extent(
     @Nullable String writer,
     int replicas,
     long provisioned) {
-  /// Whether its content may change.
+  /// The write state of an extent.
   public enum Phase {
     /// All current replicas are equal and durable.
     CLOSED,
-    /// The holder of its writer's lease may write it.
+    /// The lease holder of its volume may write to it.
     OPEN,
     /// Its writer lost the lease while it was open: current replicas may differ in unflushed
     /// changes.
     RECOVERING,
-    /// As [#RECOVERING], but no replica is to be had, and its last writer can reach none either. It
-    /// is neither read nor written until one is back, and does not keep its volume from a lease.
+    /// Like [#RECOVERING], but no replica is available, not even to its last writer. The extent
+    /// cannot be read or written until a replica returns, but its volume can be leased.
     LOST;
 
     public boolean needsRecovery() {

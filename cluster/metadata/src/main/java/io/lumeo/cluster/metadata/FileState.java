@@ -30,20 +30,20 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/// The questions that [ClusterState] answers about files. For use at once: a later snapshot
-/// replaces what it looks at.
+/// A read-only view of the file metadata in [ClusterState]. Do not retain it: loading a snapshot
+/// replaces the underlying tables. Not thread-safe.
 public final class FileState {
   private static final int PAGE_SPANS = 128;
   private static final int PAGE_ROWS = 1000;
   private static final int PAGE_PROPERTIES = 50;
 
-  /// A segment that may get more spans.
+  /// A segment that can still receive spans.
   ///
-  /// @param busy whether it has a lease, or is being recovered after one
-  /// @param empty whether it has no span, and is not [held][#heldSegments]
+  /// @param busy whether it is leased or being recovered
+  /// @param empty whether it has no spans and is not [held][#heldSegments]
   /// @param sparse whether it is empty or mostly garbage
-  /// @param full also if it is [held][#heldSegments]
-  /// @param writtenAt when it last got a span
+  /// @param full whether it is full or [held][#heldSegments]
+  /// @param writtenAt when it last received a span
   public record Unsealed(
       Segment segment,
       boolean busy,
@@ -52,7 +52,7 @@ public final class FileState {
       boolean full,
       Instant writtenAt) {}
 
-  /// What one [io.lumeo.cluster.protocol.files.FileChange.Expire] would look at.
+  /// The page that one [io.lumeo.cluster.protocol.files.FileChange.Expire] would process.
   ///
   /// @param due whether it would purge anything
   /// @param last the path after which the next page begins
@@ -81,9 +81,9 @@ public final class FileState {
     return new FileListing(files, query).page();
   }
 
-  /// Answers a [FileRequest.Locate].
+  /// Handles a [FileRequest.Locate].
   ///
-  /// @throws ClusterException `NOT_FOUND`
+  /// @throws ClusterException `NOT_FOUND` if the version does not exist
   public FileRequest.Located locate(long version, long position) throws ClusterException {
     var row = files.versions.get(version);
     if (row == null) {
@@ -101,7 +101,7 @@ public final class FileState {
         .toList();
   }
 
-  /// How many bytes of a version that exists are in which segment.
+  /// Returns the bytes per segment of a version, which must exist.
   public SortedMap<Long, Long> bytesBySegment(long version) {
     var bytes = new TreeMap<Long, Long>();
     for (var span : requireNonNull(files.versions.get(version)).spans) {
@@ -110,17 +110,18 @@ public final class FileState {
     return bytes;
   }
 
-  /// How many versions and delete markers there are.
+  /// Returns the number of versions and delete markers.
   public int versionCount() {
     return files.versions.size();
   }
 
-  /// The share that files take of the memory that they may have. From 1 on, new ones are refused.
+  /// Returns the used fraction of the memory limit for file metadata. At 1 or above, new files are
+  /// rejected.
   public double memoryRatio() {
     return (double) files.memoryBytes / FileTables.MAX_MEMORY_BYTES;
   }
 
-  /// Visits all segments.
+  /// Computes the file statistics. Scans all segments.
   public FileTotals totals() {
     long liveBytes = 0;
     long garbageBytes = 0;
@@ -194,19 +195,20 @@ public final class FileState {
     return Optional.ofNullable(files.segments.get(id)).map(this::view);
   }
 
-  /// Answers a [FileRequest.ListSpans].
+  /// Handles a [FileRequest.ListSpans].
   public FileRequest.Located spans(long segment, int fromOffset) {
     var row = files.segments.get(segment);
     return row == null ? located(0, List.of(), 0) : located(0, row.spans, row.indexAt(fromOffset));
   }
 
-  /// The segments that are not sealed: about as many as there were ever writers at once.
+  /// Returns the unsealed segments. Their number is roughly the peak number of concurrent writers.
   public List<Unsealed> unsealed() {
     return files.unsealed.values().stream().map(this::describe).toList();
   }
 
-  /// The sealed segments that are sparse and not [held][#heldSegments]: those without a span, or
-  /// those with.
+  /// Returns the sealed, sparse segments that are not [held][#heldSegments].
+  ///
+  /// @param empty true for segments without spans, false for those with spans
   public List<Long> sparse(boolean empty) {
     return files.sparse.values().stream()
         .filter(row -> row.spans.isEmpty() == empty && !tables.backups.holds(row))
@@ -214,15 +216,15 @@ public final class FileState {
         .toList();
   }
 
-  /// How many may have files that were uploaded since the backup from which the masters were
-  /// restored. Their bytes stay as they are.
+  /// Returns the number of held segments. They may contain files uploaded after the backup from
+  /// which the masters were restored, so they are left untouched.
   public long heldSegments() {
     return tables.backups.changed.stream().filter(it -> Segment.isHidden(it.name())).count();
   }
 
-  // Garbage
+  // Garbage collection
 
-  /// Whether there is nothing that could ever become garbage.
+  /// Whether there are no segments, versions or uploads.
   public boolean isEmpty() {
     return files.segments.isEmpty() && files.versions.isEmpty() && files.uploads.isEmpty();
   }
@@ -239,7 +241,7 @@ public final class FileState {
         .toList();
   }
 
-  /// Empty if no path with a history follows `after`.
+  /// Returns the next page to expire; empty if no path with old versions follows `after`.
   public Optional<Expiry> expiry(String after, Instant now) {
     var paths = Retention.page(files, after);
     boolean due = paths.stream().anyMatch(path -> !Retention.expired(files, path, now).isEmpty());

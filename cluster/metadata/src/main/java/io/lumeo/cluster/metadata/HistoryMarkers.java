@@ -6,10 +6,9 @@ import java.time.Instant;
 import java.util.HexFormat;
 import java.util.Optional;
 
-/// The masters' record of the history marker of each datanode, and of a detected rollback. Both are
-/// properties.
+/// Access to the properties that record each datanode's history marker and any detected rollback.
 public record HistoryMarkers(ClusterState state) {
-  /// The key of the property that names the datanode which proved a rollback.
+  /// The key of the property that names the datanode that revealed a rollback.
   public static final String WITNESS = "master-history/witness";
 
   private static final String MARKER = "master-history/marker/";
@@ -20,12 +19,12 @@ public record HistoryMarkers(ClusterState state) {
     return Math.max(number(MARKER + node), number(RESTORED));
   }
 
-  /// The datanode that proved a rollback, if one has. Only a restore clears it.
+  /// Returns the datanode that revealed a rollback, if any. Only a restore clears it.
   public Optional<String> witness() {
     return state.files().property(WITNESS);
   }
 
-  /// The command that raises the marker of a datanode to the last decision.
+  /// Returns the command that advances a datanode's marker to the last command index.
   public Command advance(String node, Instant at) {
     return set(MARKER + node, format(state.lastDecision()), at);
   }

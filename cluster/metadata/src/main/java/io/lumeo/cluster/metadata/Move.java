@@ -2,7 +2,7 @@ package io.lumeo.cluster.metadata;
 
 import java.util.List;
 
-/// Replicas whose move would make two datanodes more evenly full, or spread them over more zones.
+/// A move of replicas that evens out the utilization of two datanodes or improves zone spread.
 ///
 /// @param pids extents that share blocks, each parent before its children
 public record Move(List<Long> pids, String from, String to) {}

@@ -3,12 +3,12 @@ package io.lumeo.cluster.metadata;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.status.DatanodeStatus;
 
-/// What the masters know of a datanode.
+/// The masters' metadata for a datanode.
 ///
-/// @param status of its last report; its address is empty once another datanode reports from there
-/// @param throttled whether its performance tier asks writers to slow down
-/// @param awaitsReport whether thin extents count in full until it reports, be it that nothing has
-///   changed
+/// @param status from its last report; the address is cleared when another datanode reports from it
+/// @param throttled whether its performance tier throttles writers
+/// @param awaitsReport whether some thin extents count at full size until its next report, even an
+///     unchanged one
 public record Node(
     DatanodeStatus status, boolean up, NodeMode mode, boolean throttled, boolean awaitsReport) {
   public String id() {

@@ -3,26 +3,27 @@ package io.lumeo.cluster.metadata;
 import io.lumeo.cluster.protocol.ClusterException;
 import java.util.List;
 
-/// What came of a [Command].
+/// The result of applying a [Command].
 public sealed interface Outcome {
-  /// It was applied.
+  /// The command was applied.
   ///
-  /// @param decision its number: the epoch of a lease, the generation of a `Begin` command
-  /// @param pids the extents that it applied to, if it is about extents
+  /// @param decision the command index, which is also the epoch of a new lease or the generation of
+  ///     a `Begin` command
+  /// @param pids the affected extents, if any
   record Applied(long decision, List<Long> pids) implements Outcome {
-    /// The extent of a command that is about one.
+    /// Returns the pid of a single-extent command.
     public long pid() {
       return pids.getFirst();
     }
   }
 
-  /// It was refused, and nothing has changed.
+  /// The command was rejected without effect.
   record Refused(ClusterException.Code code, String message) implements Outcome {
     public ClusterException exception() {
       return new ClusterException(code, message);
     }
   }
 
-  /// The outcomes of a [Command.Batch], in its order.
+  /// The results of a [Command.Batch], in order.
   record Batch(List<Outcome> outcomes) implements Outcome {}
 }

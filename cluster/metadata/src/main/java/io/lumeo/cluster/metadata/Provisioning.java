@@ -1,6 +1,6 @@
 package io.lumeo.cluster.metadata;
 
-/// What is reserved for an extent, from the least to the most.
+/// The provisioning type of an extent, in increasing order of reservation.
 public enum Provisioning {
   THIN,
   THICK,

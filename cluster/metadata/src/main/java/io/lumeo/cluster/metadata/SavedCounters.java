@@ -9,15 +9,16 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.List;
 
-/// The [counters of disks][DatanodeProperties#counters] in a backup. A [Settlement] takes the
-/// datanodes as they are, so restored masters must not hold a later count against them.
+/// Removes the [disk counters][DatanodeProperties#counters] from a backup. A [Settlement] accepts
+/// the datanodes as they are, so restored masters must not reject them because of a higher saved
+/// count.
 public final class SavedCounters {
   private SavedCounters() {}
 
-  /// Gives the same saved state without them.
+  /// Returns the snapshot without the counters.
   ///
-  /// @param backup as [ClusterState#save] wrote it
-  /// @throws IOException as [ClusterState#load] does
+  /// @param backup the output of [ClusterState#save]
+  /// @throws IOException under the same conditions as [ClusterState#load]
   public static byte[] drop(Geometry geometry, byte[] backup) throws IOException {
     var tables = StateImage.read(geometry, new ByteArrayInputStream(backup));
     var prefix = DatanodeProperties.COUNTERS;

@@ -37,12 +37,12 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/// Makes the state with which masters begin after a restore, from a backup and a [Census]. Where
-/// the two differ the datanodes are right, and nothing that they hold in its newest generation
-/// becomes garbage unless the backup says so. `docs/design/cluster.md` has the reasons.
+/// Builds the masters' state after a restore by reconciling a backup with a [Census]. Where they
+/// differ, the datanodes win, and no latest-generation replica becomes garbage unless the backup
+/// says so. See `docs/design/cluster.md` for the rationale.
 public final class Settlement {
-  /// Above all that is reported: leases, and what datanodes hold that did not report, are not
-  /// known.
+  /// A safety margin above the reported values, which omit leases and datanodes that did not
+  /// report.
   private static final long DECISION_LEAP = 1L << 32;
 
   private static final long PID_LEAP = 1L << 24;
@@ -52,12 +52,12 @@ public final class Settlement {
   private final Tables tables;
   private final Census census;
 
-  /// The extents that were written since the backup, and those that are nowhere.
+  /// The extents written since the backup, and those that no datanode has.
   private final Set<Long> newer = new HashSet<>();
 
   private final Set<Long> missing = new TreeSet<>();
 
-  /// The segments that may have files beyond the end that the backup knows.
+  /// The segments that may contain files beyond the end recorded in the backup.
   private final Set<SegmentRow> held = new HashSet<>();
 
   private Settlement(Tables tables, Census census) {
@@ -65,11 +65,12 @@ public final class Settlement {
     this.census = census;
   }
 
-  /// Gives the saved form of the new state. Takes seconds for a million extents.
+  /// Returns a snapshot of the reconciled state. Takes seconds for a million extents.
   ///
-  /// @param backup as [ClusterState#save] wrote it
-  /// @param chance keeps two restores from one backup from granting the same leases
-  /// @throws ClusterException as [ClusterState#load] does
+  /// @param backup the output of [ClusterState#save]
+  /// @param chance a random value that prevents two restores of one backup from granting the same
+  ///     leases
+  /// @throws ClusterException under the same conditions as [ClusterState#load]
   public static byte[] settle(
       Geometry geometry, byte[] backup, Census census, int chance, Instant at) throws IOException {
     var tables = StateImage.read(geometry, new ByteArrayInputStream(backup));
@@ -89,7 +90,7 @@ public final class Settlement {
     HistoryMarkers.reset(tables);
     endLeasesAndTokens();
     takeRevocations();
-    tables.files.suspendKeys(); // nobody but the lost masters knew which were revoked since
+    tables.files.suspendKeys(); // keys may have been revoked since the backup
     takeDatanodes();
     abandonCoding();
     locateExtents();
@@ -131,14 +132,14 @@ public final class Settlement {
     }
   }
 
-  /// Their fragments are then found like those that the backup does not know at all.
+  /// Aborts unfinished stripes, so that their fragments are treated like other orphans.
   private void abandonCoding() throws ClusterException {
     tables.ledger.stripes.settle();
     for (var stripe : List.copyOf(tables.ledger.stripes.unfinished())) {
       var fragments = stripe.fragments();
       new Stripes(tables).abandon(new Command.AbandonCoding(requireNonNull(stripe.original())));
       fragments.forEach(tables::forget);
-      tables.staleLineages.remove(stripe.lineage); // its id may come back
+      tables.staleLineages.remove(stripe.lineage); // its id may be reused
     }
   }
 
@@ -189,7 +190,7 @@ public final class Settlement {
         });
   }
 
-  /// What was written to a volume on the branch that the backup knows goes on in it.
+  /// Adds extents written since the backup to their volume, if they are on the backup's branch.
   private void adoptChildren() {
     for (long pid : census.pids()) {
       if (tables.extents.get(pid) == null) {
@@ -207,7 +208,7 @@ public final class Settlement {
             .forEach(found -> adoptions.add(new Adoption(row, found)));
       }
     }
-    // In this order the table of extents has the least to move.
+    // Inserting in pid order minimizes copying in the extent table.
     adoptions.sort(Comparator.comparingLong(adoption -> adoption.found().pid()));
     adoptions.forEach(this::adopt);
   }
@@ -234,7 +235,8 @@ public final class Settlement {
     }
   }
 
-  /// A segment that was coded since the backup has lost its replicas, and goes on as its stripe.
+  /// A segment that was erasure-coded since the backup has no replicas left, so its stripe replaces
+  /// it.
   private void adoptStripes() {
     var groups = tables.backups.groups();
     for (var segment : tables.files.segments.values()) {
@@ -263,7 +265,8 @@ public final class Settlement {
             newest -> tables.backups.found.put(pid, FoundExtent.of(pid, newest, tables.geometry)));
   }
 
-  /// Each gets a generation that no replica has. One that turns up later may be of any age.
+  /// Gives each missing extent a generation that no replica has, because a replica that reappears
+  /// may be stale.
   private void fenceMissingExtents() {
     for (long pid : missing) {
       var extent = tables.extents.at(pid);
@@ -276,7 +279,7 @@ public final class Settlement {
     }
   }
 
-  /// One stays, as down, only if a missing extent was on it.
+  /// Removes absent datanodes. One that held a missing extent is kept and marked down.
   private void dropAbsentDatanodes() throws ClusterException {
     for (var node : List.copyOf(tables.nodes.values())) {
       if (!node.up) {
@@ -302,7 +305,7 @@ public final class Settlement {
     }
   }
 
-  /// A file that was deleted or compacted since has left the segment that the backup names.
+  /// A file that was deleted or compacted since the backup is no longer in its recorded segment.
   private void tellOfFiles() {
     var gone =
         tables.files.segments.values().stream()
@@ -314,8 +317,8 @@ public final class Settlement {
         .forEach(file -> tables.backups.missingFiles.add(file.path));
   }
 
-  /// One that was open at the backup or since may have bytes beyond the end that the backup knows.
-  /// Once it is told of, it is [held][BackupTables#holds].
+  /// A segment that was open during or after the backup may have data beyond its recorded end.
+  /// Reporting it also [holds][BackupTables#holds] it.
   private void tellOfSegments() {
     for (var segment : tables.files.segments.values()) {
       var row = requireNonNull(tables.volumes.get(segment.volume()));

@@ -1,9 +1,11 @@
 package io.lumeo.cluster.metadata;
 
-/// When a change between thin and thick enters the books. See docs/design/cluster-space.md.
+/// The policy for when conversions between thin and thick are accounted. See
+/// docs/design/cluster-space.md.
 public enum SpaceProfile {
-  /// Space is charged when it is asked for, and freed when the datanode has confirmed it.
+  /// Space is charged on request, and freed when the datanode confirms the release.
   STRICT,
-  /// Both happen at the scan. It exists to show how masters and datanodes then disagree.
+  /// Space is charged and freed by the scan. Exists to demonstrate how masters and datanodes then
+  /// disagree.
   REPLAY
 }

@@ -21,17 +21,18 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
 
-/// What a [ClusterState] says of erasure coding, under the same conditions; not to be kept.
+/// A read-only view of the erasure coding metadata in [ClusterState], with the same guarantees. Do
+/// not retain it. Not thread-safe.
 public final class StripeQueries {
-  /// A stripe that is being made.
+  /// A stripe that is being encoded.
   ///
-  /// @param volume the uuid of its original; if that has been deleted, the stripe names none
-  /// @param version what [Command.FinishCoding] must name
+  /// @param volume the uuid of the original; if that was deleted, the stripe's original is null
+  /// @param version the version to pass to [Command.FinishCoding]
   public record Unfinished(String volume, Stripe stripe, long version) {}
 
-  /// The segments that their rules want coded by now.
+  /// A page of segments that are due for erasure coding.
   ///
-  /// @param commands by the ids of the segments
+  /// @param commands keyed by segment id
   /// @param next the segment after which the next page begins; 0 after the last
   public record Due(SortedMap<Long, Command.BeginCoding> commands, long next) {}
 
@@ -53,7 +54,7 @@ public final class StripeQueries {
         .toList();
   }
 
-  /// Looks at a page of the segments.
+  /// Scans a page of segments for those that are due for erasure coding.
   public Due due(long afterSegment, int limit, Instant now) {
     var page = tables.files.segments.tailMap(afterSegment, false).values().iterator();
     var commands = new TreeMap<Long, Command.BeginCoding>();
@@ -72,7 +73,7 @@ public final class StripeQueries {
     return new Due(commands, page.hasNext() ? last : 0);
   }
 
-  /// The figures of all stripes, each of which it visits.
+  /// Computes the erasure coding statistics. Scans all stripes.
   public CodingStatus status(List<ClusterStatus.Wait> waiting) {
     return new CodingStatus(
         CodingFigures.of(tables),
@@ -81,14 +82,15 @@ public final class StripeQueries {
         waiting);
   }
 
-  /// Changes nothing.
+  /// Validates a command without applying it.
   ///
-  /// @throws ClusterException as the command would be refused
+  /// @throws ClusterException if the command would be rejected
   public void requirePossible(Command.BeginCoding command) throws ClusterException {
     var _ = new Stripes(tables).plan(command);
   }
 
-  /// A sparse one is about to be compacted, and a held one would lose what lies beyond its end.
+  /// Skips sparse segments, which are about to be compacted, and held ones, which would lose the
+  /// data beyond their end.
   private boolean isDue(SegmentRow segment, Redundancy.Coding coding, Instant now) {
     return segment.sealedAt != null
         && !segment.isSparse(tables.geometry)

@@ -1,11 +1,11 @@
 package io.lumeo.cluster.metadata;
 
-/// Where a further replica of an extent should go.
+/// The result of choosing a datanode for an additional replica.
 public sealed interface Target {
   record Found(String node) implements Target {}
 
-  /// Nowhere.
+  /// No datanode is suitable.
   ///
-  /// @param reason why, and what to do; the same words for all extents that wait for the same
+  /// @param reason the cause and advice; identical for all extents with the same cause
   record None(String reason) implements Target {}
 }

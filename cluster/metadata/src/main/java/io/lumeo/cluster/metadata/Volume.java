@@ -5,10 +5,10 @@ import java.time.Instant;
 import java.util.SortedSet;
 import org.jspecify.annotations.Nullable;
 
-/// A volume or snapshot, without its table.
+/// The attributes of a volume or snapshot, without its extent table.
 ///
-/// @param origin the uuid of the volume that a snapshot is of, or of the snapshot that a volume was
-///   cloned from or rolled back to; it may have been deleted since
+/// @param origin the uuid of a snapshot's volume, or of the snapshot that a volume was cloned from
+///     or rolled back to; it may have been deleted since
 public record Volume(
     String uuid,
     String name,
@@ -19,7 +19,7 @@ public record Volume(
     @Nullable String origin,
     Instant createdAt,
     SortedSet<String> tags) {
-  /// What it wants its extents to be.
+  /// Returns the provisioning that this volume requires of its extents.
   public Provisioning claim() {
     if (snapshot || trashed) {
       return Provisioning.THIN;

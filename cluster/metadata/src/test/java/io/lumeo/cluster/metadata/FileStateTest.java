@@ -40,8 +40,8 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/// The rules of files in the masters' state. [ModelCluster] proves the invariants after each
-/// command, and that a refusal changes nothing.
+/// Tests the file metadata commands. After each command, [ModelCluster] checks the invariants and
+/// that a rejection had no effect.
 class FileStateTest {
   private static final System.Logger LOG = System.getLogger(FileStateTest.class.getName());
   private static final Duration HOUR = Duration.ofHours(1);
@@ -239,7 +239,7 @@ class FileStateTest {
     assertEquals(segment, loaded.files().locate(first, 0).spans().getFirst().segment());
   }
 
-  /// Logs the figures that docs/design/cluster-files.md gives.
+  /// Logs the measurements quoted in docs/design/cluster-files.md.
   @Test
   @Nightly
   void aMillionSmallFilesCostWhatTheyHoldAndLessThan450BytesOfMemoryEach() throws IOException {
@@ -324,7 +324,7 @@ class FileStateTest {
         CommandCodec.encode(command(complete)).length < ReplicatedLog.MAX_COMMAND_BYTES - 2048);
   }
 
-  /// Of whole spans, in segments without a lease.
+  /// Creates a file of full spans in unleased segments.
   private long largeFile(int spans) {
     int spanBytes = Span.maxBytes(Geometry.STANDARD);
     for (int index = 0; index < spans; index++) {
@@ -412,7 +412,7 @@ class FileStateTest {
     decide(new Command.EndLease(Segment.volume(segment), epoch));
   }
 
-  /// Without the invariants, which visit everything.
+  /// Applies a command without the invariant check, which scans the entire state.
   private long decide(Command command) {
     return assertInstanceOf(Outcome.Applied.class, cluster.state.apply(command)).decision();
   }

@@ -21,8 +21,8 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/// Holds the masters' log and snapshots to what was recorded of each version. A recording has the
-/// lines `entry KIND BYTES`, `state BYTES`, and `holds WHAT`, which describes that state.
+/// Checks the masters' log and snapshot formats against the recording of each version. A recording
+/// has the lines `entry KIND BYTES`, `state BYTES`, and `holds WHAT`, which describes that state.
 class LogFormatTest {
   private static final HexFormat HEX = HexFormat.of();
 
@@ -41,7 +41,7 @@ class LogFormatTest {
         "the log has changed: raise ProtocolVersion.CURRENT unless it was never released, and record it with -Drewrite=true");
   }
 
-  /// And written so too, for the masters that still run that version.
+  /// They must also encode identically, for masters that still run that version.
   @Test
   void theEntriesOfEveryVersionAreReadAsTheyWereMeant() throws IOException {
     for (var version : versions()) {
@@ -102,7 +102,8 @@ class LogFormatTest {
     return lines;
   }
 
-  /// All of this major version: after a stop, a master reads what any of them has left.
+  /// Returns all minor versions of this major version: after a restart, a master must read data
+  /// from any of them.
   private static List<ProtocolVersion> versions() {
     return IntStream.rangeClosed(ProtocolVersion.FIRST.minor(), CURRENT.minor())
         .mapToObj(minor -> new ProtocolVersion(CURRENT.major(), minor))

@@ -19,8 +19,8 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/// A state with naive datanodes, and a leader and a gateway that never fail. The uuid of a volume
-/// is its name after a `#`.
+/// A cluster state with model datanodes, and a leader and gateway that never fail. A volume's uuid
+/// is `#` followed by its name.
 public final class ModelCluster {
   public static final Geometry TINY = new Geometry(4096, 4);
   public static final long BLOCK = TINY.blockBytes();
@@ -34,7 +34,7 @@ public final class ModelCluster {
     state = new ClusterState(geometry);
   }
 
-  /// With datanodes `d1`, `d2`, … on hosts of their own.
+  /// Creates a cluster with datanodes `d1`, `d2`, … on separate hosts.
   public static ModelCluster of(Geometry geometry, int datanodes, int extentsEach) {
     var cluster = new ModelCluster(geometry);
     for (int n = 1; n <= datanodes; n++) {
@@ -93,7 +93,7 @@ public final class ModelCluster {
     return applied;
   }
 
-  /// Answers with the message.
+  /// Asserts that a command is rejected, and returns the message.
   public String refuse(Code code, Command command) {
     var before = image(state);
     var refusal = assertInstanceOf(Outcome.Refused.class, state.apply(command)).exception();
@@ -164,7 +164,7 @@ public final class ModelCluster {
     } while (state.scanIsUnfinished());
   }
 
-  /// The commands that a leader would send now; they arrive when this is run.
+  /// Captures the requests that a leader would send now. Running the result delivers them.
   Runnable provisions() {
     var sent = new ArrayList<Runnable>();
     for (var node : nodes.values()) {
@@ -175,7 +175,7 @@ public final class ModelCluster {
     return () -> sent.forEach(Runnable::run);
   }
 
-  /// Goes on until masters and datanodes agree.
+  /// Runs until masters and datanodes agree.
   public void settle() {
     report();
     scan();

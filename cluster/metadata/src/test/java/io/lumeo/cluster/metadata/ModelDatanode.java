@@ -86,7 +86,7 @@ public final class ModelDatanode {
         new DatanodeStatus.Disk(
             "a", false, capacityBytes, (long) seen.size() * geometry.blockBytes(), null));
     if (failedBytes > 0) {
-      disks.add(new DatanodeStatus.Disk("b", false, failedBytes, 0, "it does not answer"));
+      disks.add(new DatanodeStatus.Disk("b", false, failedBytes, 0, "I/O timed out"));
     }
     var status =
         new DatanodeStatus(id, id + ":1", host, zone, 1, ++version, thinBytes, disks, tier);

@@ -15,7 +15,7 @@ import java.util.Random;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/// Commands that mostly fit a state, and sometimes are stale or wrong.
+/// Generates commands that are mostly valid for a state, and sometimes stale or invalid.
 final class RandomCommands {
   private final Random random;
   private final ClusterState state;

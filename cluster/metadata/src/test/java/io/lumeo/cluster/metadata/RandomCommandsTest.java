@@ -26,8 +26,8 @@ class RandomCommandsTest {
 
   private final ClusterState state = new ClusterState(TINY);
 
-  /// The twin gets the commands as bytes, and is loaded anew now and then; only the first is asked
-  /// for previews.
+  /// A second state receives the encoded commands and is reloaded periodically; only the first runs
+  /// previews.
   @SeededTest(seeds = 20, nightly = 1000)
   void invariantsHoldRefusalsChangeNothingAndALoadedStateHasTheSameFuture(Random random)
       throws IOException {
@@ -56,7 +56,7 @@ class RandomCommandsTest {
     }
   }
 
-  /// The indexes must say what a walk over all extents does.
+  /// The indexes must match a full scan of the extents.
   private void askEverything() throws ClusterException {
     var extents = new TreeMap<Long, Extent>();
     for (var volume : state.volumes(null, ALL)) {

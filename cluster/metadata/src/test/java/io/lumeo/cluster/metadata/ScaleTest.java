@@ -39,7 +39,7 @@ class ScaleTest {
     assertFalse(state.scanIsDue());
   }
 
-  /// Logs the processor times that docs/design/cluster-space.md gives.
+  /// Logs the CPU times quoted in docs/design/cluster-space.md.
   @Test
   @Nightly
   void aMillionExtentsTakeLessThan256BytesEach() throws IOException {

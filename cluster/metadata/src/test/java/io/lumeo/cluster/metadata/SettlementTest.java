@@ -32,7 +32,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/// The state that comes of a backup and of what the datanodes hold, and the commands about backups.
+/// Tests the reconciliation of a backup with replica reports, and the backup commands.
 class SettlementTest {
   private final ModelCluster old = ModelCluster.of(TINY, 3, 100);
   private final ModelCluster restored = new ModelCluster(TINY);
@@ -151,7 +151,7 @@ class SettlementTest {
     assertFalse(old.state.isWanted(open.pid(), "d1"));
   }
 
-  /// Opens and closes the extent of a slot, and gives its pid.
+  /// Opens and closes a slot's extent, and returns its pid.
   private long write(String name, int slot) {
     long epoch = old.attach(name);
     var extent = old.open(name, epoch, slot);

@@ -21,13 +21,13 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class SpaceTest {
-  /// New extents may take eight of ten.
+  /// New extents may use eight tenths of the capacity.
   private final ModelCluster cluster = ModelCluster.of(TINY, 2, 10);
 
   @Test
   void placementKeepsTheReserve() {
     var message = cluster.refuse(Code.NO_SPACE, create("v", 9 * EXTENT, options(2, true)));
-    assertTrue(message.contains("reserve of 20 %"), message);
+    assertTrue(message.contains("20% reserve"), message);
     cluster.change(create("v", 8 * EXTENT, options(2, true)));
     assertEquals(4 * EXTENT, cluster.state.space().reserveBytes());
 

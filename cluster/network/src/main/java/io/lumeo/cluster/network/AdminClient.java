@@ -40,6 +40,8 @@ public final class AdminClient implements AutoCloseable {
 
   /// Reads the directory; connects at the first call. A certificate that is due is renewed in the
   /// background.
+  ///
+  /// @throws IOException if the credentials or master addresses are missing or invalid
   public static AdminClient open(Path dir) throws IOException {
     var credentials = Credentials.load(dir);
     var masters =
@@ -50,7 +52,7 @@ public final class AdminClient implements AutoCloseable {
     if (masters.isEmpty()) {
       throw new ClusterException(
           ClusterException.Code.INVALID,
-          "%s names no master; write their addresses into it, one a line"
+          "%s lists no masters; add their addresses, one per line"
               .formatted(dir.resolve(MASTERS)));
     }
     var opened = new AdminClient(credentials, masters);
@@ -58,13 +60,17 @@ public final class AdminClient implements AutoCloseable {
     return opened;
   }
 
-  /// A client with the certificate of a node, for a command on that node's machine. It renews
-  /// nothing: the node does.
+  /// Opens a client with a node's certificate, for commands on that node's machine. The node itself
+  /// renews the certificate.
+  ///
+  /// @throws IOException if the credentials are missing or damaged
   public static AdminClient ofNode(Path certificates, List<String> masters) throws IOException {
     return new AdminClient(Credentials.load(certificates), masters);
   }
 
   /// Replaces the addresses of the masters in a directory.
+  ///
+  /// @throws IOException if the file cannot be written
   public static void setMasters(Path dir, List<String> masters) throws IOException {
     new CredentialsDirectory(dir).write(MASTERS, String.join("\n", masters) + "\n");
   }
@@ -78,30 +84,35 @@ public final class AdminClient implements AutoCloseable {
     return masters;
   }
 
-  /// Asks until the leader answers, for at most about 15 s.
+  /// Sends a request to the leader, retrying for about 15 s.
   ///
-  /// @throws ClusterException what the leader answered; or `UNREACHABLE` or `NOT_LEADER`, and then
-  ///   a change may or may not have been made
+  /// @throws ClusterException the leader's error; after `UNREACHABLE` or `NOT_LEADER` the outcome
+  ///     of a change is unknown
   /// @throws InterruptedIOException if the thread is interrupted
   public <R extends Record> R call(Request<R> request) throws IOException {
     return call(request, ATTEMPT, TIMEOUT);
   }
 
-  /// The same with other timeouts.
+  /// Sends a request to the leader with custom timeouts.
   ///
   /// @param attempt how long to wait for one master
+  /// @throws IOException if the request fails or times out, or the thread is interrupted
   public <R extends Record> R call(Request<R> request, Duration attempt, Duration timeout)
       throws IOException {
     return await(() -> client.call(request, attempt, timeout));
   }
 
-  /// Asks one node once, such as a datanode for its scrub.
+  /// Sends a request to one node, without retries.
+  ///
+  /// @throws IOException if the request fails or times out, or the thread is interrupted
   public <R extends Record> R call(String address, Request<R> request, Duration timeout)
       throws IOException {
     return await(() -> network.call(address, request, timeout));
   }
 
-  /// Asks one node what it runs.
+  /// Fetches the software version of one node.
+  ///
+  /// @throws IOException if the node is unreachable or the thread is interrupted
   public Greeting greet(String address, Duration timeout) throws IOException {
     return await(() -> network.greet(address, timeout));
   }
@@ -111,7 +122,7 @@ public final class AdminClient implements AutoCloseable {
   public void close() {
     end(
         new ClusterException(
-            ClusterException.Code.UNREACHABLE, "the client of the cluster was closed"));
+            ClusterException.Code.UNREACHABLE, "the cluster client is closed"));
     loop.close();
     network.close();
   }

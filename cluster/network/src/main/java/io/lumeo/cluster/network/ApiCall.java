@@ -11,23 +11,22 @@ import java.net.URI;
 import java.time.Duration;
 import java.util.Map;
 
-/// One request to the REST API of a node, for what the cluster's protocol has no message for.
+/// A client for a node's REST API, for operations that the cluster protocol lacks.
 ///
-/// @param role that the node must prove
+/// @param role the role that the node's certificate must have
 /// @param address `host:port`
-/// @param patience for the whole request
+/// @param patience the timeout for a whole request
 public record ApiCall(Credentials credentials, Peer.Role role, String address, Duration patience) {
   private static final int MAX_ANSWER_BYTES = 1 << 20;
 
-  /// Posts without a body, and gives the JSON object of the answer. Blocks.
+  /// Sends an empty POST and returns the JSON response. Blocks.
   ///
-  /// @throws ClusterException with the node's reason; or `UNREACHABLE`, and then it may or may not
-  ///   have been done
+  /// @throws ClusterException the node's error; after `UNREACHABLE` the outcome is unknown
   public Map<?, ?> post(String path) throws IOException {
     var answer = exchange(path);
     if (!(Json.read(answer.body().readAllBytes()) instanceof Map<?, ?> body)) {
       throw new ClusterException(
-          Code.UNREACHABLE, "%s has broken off its answer; ask again".formatted(address));
+          Code.UNREACHABLE, "incomplete response from %s; try again".formatted(address));
     }
     var detail = String.valueOf(body.get("detail"));
     return switch (answer.status()) {
@@ -51,7 +50,7 @@ public record ApiCall(Credentials credentials, Peer.Role role, String address, D
               "POST", URI.create("https://lumeo:" + node.getPort() + path), Map.of(), new byte[0]);
     } catch (IOException e) {
       throw new ClusterException(
-          Code.UNREACHABLE, "%s does not answer (%s)".formatted(address, e.getMessage()));
+          Code.UNREACHABLE, "%s does not respond (%s)".formatted(address, e.getMessage()));
     }
   }
 }

@@ -10,7 +10,7 @@ import java.util.Optional;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLHandshakeException;
 
-/// What is at fault when a node cannot be reached.
+/// The likely cause of a failure to reach a node.
 enum Blame {
   ADDRESS,
   PORT,
@@ -18,9 +18,9 @@ enum Blame {
   CLOCK,
   CERTIFICATE;
 
-  /// What a failure to connect points to, if to anything.
+  /// Classifies a connection failure, if possible.
   ///
-  /// @param connected whether TCP had been established
+  /// @param connected whether the TCP connection was established
   static Optional<Blame> of(Exception failure, boolean connected) {
     return Optional.ofNullable(
         switch (failure) {
@@ -37,16 +37,18 @@ enum Blame {
         });
   }
 
-  /// `why`, and what to look at.
+  /// Appends troubleshooting advice to `reason`.
   String after(String why) {
     var hint =
         switch (this) {
-          case ADDRESS -> "check the address: its 'address' must lead to its machine";
-          case PORT -> "check the port: it must run, and listen there by its 'listen' and 'port'";
+          case ADDRESS -> "check the address: the node's 'address' must resolve to its machine";
+          case PORT -> "check the port: the node must be running, with matching 'listen' and 'port'"
+              + " settings";
           case FIREWALL -> "check the firewall: packets are dropped, or its machine is off";
           case CLOCK -> "check the clock: certificates need the right date on both machines";
           case CERTIFICATE ->
-              "check the certificate: both need a valid one of this cluster, which a new 'join_token' gives";
+              "check the certificate: both nodes need a valid one from this cluster; a new"
+                  + " 'join_token' provides one";
         };
     return why + "; " + hint;
   }

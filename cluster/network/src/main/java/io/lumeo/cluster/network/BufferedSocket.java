@@ -9,8 +9,8 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import org.jspecify.annotations.Nullable;
 
-/// A socket with buffers, to lay TLS over. The JDK's TLS makes a system call or two for each record
-/// of 16 KiB; through this it makes one for many. Also lets a server look at the first byte.
+/// A buffered socket for use under TLS. It batches the system calls that the JDK's TLS would issue
+/// for each 16 KiB record, and lets a server peek at the first byte.
 final class BufferedSocket extends Socket {
   private static final int BUFFER_BYTES = 256 << 10;
 
@@ -49,7 +49,7 @@ final class BufferedSocket extends Socket {
     getOutputStream().flush();
   }
 
-  /// Closes it at once, whatever is unsent; threads that read or write it fail.
+  /// Closes the socket immediately and discards unsent data. Blocked readers and writers fail.
   void abort() {
     try {
       close();

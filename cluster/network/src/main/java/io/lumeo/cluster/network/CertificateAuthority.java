@@ -33,7 +33,7 @@ public final class CertificateAuthority {
     this.key = key;
   }
 
-  /// Makes the authority of a new cluster, and keeps it in `dir`.
+  /// Creates the CA of a new cluster in `dir`.
   ///
   /// @throws ClusterException `ALREADY_EXISTS` if the directory has one
   public static CertificateAuthority create(Path dir) throws IOException {
@@ -41,7 +41,7 @@ public final class CertificateAuthority {
     if (directory.has(CredentialsDirectory.AUTHORITY)) {
       throw new ClusterException(
           ClusterException.Code.ALREADY_EXISTS,
-          "%s already belongs to a cluster; name an empty directory for a new one".formatted(dir));
+          "%s already belongs to a cluster; specify an empty directory for a new one".formatted(dir));
     }
     try {
       var keys = Pem.newKeyPair();
@@ -56,7 +56,9 @@ public final class CertificateAuthority {
     }
   }
 
-  /// Reads it from the directory in which it was made, or from that of a master.
+  /// Loads the CA from its original directory or a master's.
+  ///
+  /// @throws IOException if its certificate or key is missing or damaged
   public static CertificateAuthority load(Path dir) throws IOException {
     var directory = new CredentialsDirectory(dir);
     var certificate = directory.read(CredentialsDirectory.AUTHORITY, Pem::certificate);
@@ -72,7 +74,9 @@ public final class CertificateAuthority {
     return certificate.getSubjectX500Principal().getName().substring(NAME.length());
   }
 
-  /// Writes new credentials for `node` into `dir`, in place of any that are there.
+  /// Writes new credentials for `node` to `dir`, replacing existing ones.
+  ///
+  /// @throws IOException if the node id is invalid or the files cannot be written
   public Credentials enroll(Peer node, Path dir) throws IOException {
     return enroll(node, dir, Instant.now());
   }

@@ -15,18 +15,18 @@ import java.security.PublicKey;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
-/// The part of a master's service that issues certificates: for a token, and as a renewal. Other
-/// requests are passed on; a revocation among them holds here before it is answered.
+/// A master's handler that issues certificates for join tokens and renewals. It delegates other
+/// requests, and applies a revocation locally before replying.
 public final class CertificateService implements Service {
   private static final System.Logger LOG = System.getLogger(CertificateService.class.getName());
 
-  /// A stranger has one request at a time and few connections, so this limits its attempts. Unlike
-  /// a shared quota it cannot be used up to keep a node with a good token out.
+  /// Limits guessing, since an unauthenticated client has few connections and one request at a
+  /// time. Unlike a shared quota, it cannot be exhausted to lock out a node with a valid token.
   private static final Duration AFTER_BAD_TOKEN = Duration.ofSeconds(1);
 
   /// The masters' record of tokens.
   public interface Tokens {
-    /// Succeeds if the token is good for this node, or was spent by the same node and key.
+    /// Succeeds if the token is valid for this node, or was redeemed by the same node and key.
     CompletableFuture<Enrolled> spend(String secretHash, Peer node, String keyHash);
   }
 
@@ -65,7 +65,7 @@ public final class CertificateService implements Service {
       };
     } catch (GeneralSecurityException _) {
       return ClusterException.failure(
-          ClusterException.Code.INVALID, "the public key is no EC key in PEM");
+          ClusterException.Code.INVALID, "invalid public key: expected an EC key in PEM format");
     } catch (ClusterException invalid) {
       return CompletableFuture.failedFuture(invalid);
     }
@@ -92,7 +92,7 @@ public final class CertificateService implements Service {
         });
   }
 
-  /// Checks all else first, so that a mistake does not cost the token.
+  /// Validates the request first, so that an invalid request does not consume the token.
   private CompletableFuture<JoinRequest.Issued> join(JoinRequest.Join join)
       throws GeneralSecurityException, ClusterException {
     Subject.check(join.node());
@@ -123,7 +123,7 @@ public final class CertificateService implements Service {
       } catch (GeneralSecurityException e) {
         throw new ClusterException(
             ClusterException.Code.INVALID,
-            "no certificate can be made for that key: " + e.getMessage());
+            "cannot issue a certificate for this key: " + e.getMessage());
       }
     });
   }

@@ -11,8 +11,8 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/// Keeps a node's [Credentials] current. Once its certificate is a month old, it asks a master for
-/// a new one with a new key; connections that are open stay. And it fetches the revocations.
+/// Keeps a node's [Credentials] current. It renews the certificate and key after a month, without
+/// affecting open connections, and polls for revocations.
 public final class CertificateUpkeep {
   private static final System.Logger LOG = System.getLogger(CertificateUpkeep.class.getName());
   private static final Duration PERIOD = Duration.ofHours(1);
@@ -25,7 +25,7 @@ public final class CertificateUpkeep {
   private final Credentials credentials;
   private final MasterClient masters;
 
-  /// Of the last list of the masters that is saved here.
+  /// The digest of the last revocation list that was saved.
   private long digest = -1;
 
   private CertificateUpkeep(EventLoop loop, Credentials credentials, MasterClient masters) {
@@ -34,9 +34,9 @@ public final class CertificateUpkeep {
     this.masters = masters;
   }
 
-  /// Looks at the certificate every hour, and for revocations every second, while the loop runs.
+  /// Checks the certificate hourly and polls for revocations every second while the loop runs.
   ///
-  /// @param masters their addresses, at least one
+  /// @param masters at least one master address
   public static void start(
       EventLoop loop, Network network, Credentials credentials, List<String> masters) {
     var upkeep = new CertificateUpkeep(loop, credentials, new MasterClient(loop, network, masters));
@@ -44,19 +44,20 @@ public final class CertificateUpkeep {
     loop.execute(upkeep::fetchRevocations);
   }
 
-  /// For a process that takes no requests.
+  /// Starts renewal only, for a process that serves no requests.
   static void startRenewal(EventLoop loop, Credentials credentials, MasterClient masters) {
     loop.execute(new CertificateUpkeep(loop, credentials, masters)::look);
   }
 
-  /// What could not be saved is fetched again. Heartbeats tell when the masters are away.
+  /// A list that could not be saved is fetched again. Heartbeats already report unreachable
+  /// masters.
   private void fetchRevocations() {
     var request = new AdminRequest.ListEnrolled(digest);
     loop.when(
         masters.call(request, FETCH_ATTEMPT, Duration.ZERO).thenCompose(this::take),
         _ -> loop.schedule(FETCH_PERIOD, this::fetchRevocations),
         failure -> {
-          LOG.log(System.Logger.Level.DEBUG, "the revocations were not fetched", failure);
+          LOG.log(System.Logger.Level.DEBUG, "cannot fetch the revocation list", failure);
           loop.schedule(FETCH_PERIOD, this::fetchRevocations);
         });
   }
@@ -86,11 +87,11 @@ public final class CertificateUpkeep {
           _ ->
               LOG.log(
                   System.Logger.Level.INFO,
-                  "the certificate is renewed until " + credentials.expires()),
+                  "renewed the certificate; it expires at " + credentials.expires()),
           failure ->
               LOG.log(
                   System.Logger.Level.WARNING,
-                  "the certificate, which ends at %s, was not renewed: %s; trying again in an hour"
+                  "cannot renew the certificate, which expires at %s: %s; retrying in an hour"
                       .formatted(credentials.expires(), failure.getMessage())));
     }
   }

@@ -21,19 +21,19 @@ import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSocketFactory;
 import org.jspecify.annotations.Nullable;
 
-/// The calling end of one connection. One thread connects and then writes, another reads, so a
-/// caller never waits for the peer. Once it has failed it stays so.
+/// The client side of an RPC connection. One thread connects and writes, and another reads, so
+/// callers never block on the peer. A failure is permanent.
 final class Client {
   static final String STOPPING = "this process is stopping";
 
-  /// A connection that was asked and has said nothing for so long is given up at the next timeout:
-  /// after a partition, TCP may take minutes to try again.
+  /// A connection with no reply for this long is closed at the next timeout, because TCP may take
+  /// minutes to retransmit after a partition.
   private static final Duration SILENCE = Duration.ofSeconds(4);
 
   private static final class Call {
     final long id;
 
-    /// Null if it only asks whether the peer that has greeted is still there.
+    /// Null for a liveness probe after the handshake.
     final @Nullable Request<?> request;
 
     final CompletableFuture<Record> result = new CompletableFuture<>();
@@ -145,7 +145,7 @@ final class Client {
     }
     connection.write(
         request == null
-            // It is no request, so every version refuses it; and that answer is all that is wanted.
+            // Every version rejects this non-request, and any reply is sufficient.
             ? Codec.reply(call.id, Done.DONE, Dialect.OWN)
             : Codec.request(call.id, request, connection.dialect()));
   }
@@ -178,10 +178,10 @@ final class Client {
   }
 
   private void timeOut(Call call, Duration timeout) {
-    fail(call, unreachable("no answer in %d ms".formatted(timeout.toMillis())));
+    fail(call, unreachable("timed out after %d ms".formatted(timeout.toMillis())));
     var asked = askedAt.get();
     if (asked != null && loop.nanos() - asked > SILENCE.toNanos()) {
-      fail("silent for more than %d s".formatted(SILENCE.toSeconds()));
+      fail("no response for more than %d s".formatted(SILENCE.toSeconds()));
     }
   }
 

@@ -17,9 +17,9 @@ import java.util.function.Predicate;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.X509ExtendedTrustManager;
 
-/// The trust manager of a node: accepts what one authority has issued for certain roles. The
-/// authority is known by its fingerprint, which is all that a joining node has. Host names play no
-/// part, so a node may change its address.
+/// A trust manager that accepts certificates issued by one CA for given roles. The CA is identified
+/// by its fingerprint, which is all that a joining node has. Host names are ignored, so a node may
+/// change its address.
 final class ClusterTrust extends X509ExtendedTrustManager {
   static final String REVOKED = "its certificate is revoked";
 
@@ -28,8 +28,8 @@ final class ClusterTrust extends X509ExtendedTrustManager {
   private final Predicate<Subject> revoked;
   private final X509Certificate[] issuers;
 
-  /// @param roles none for all
-  /// @param issuers to name to clients
+  /// @param roles the accepted roles; empty for all
+  /// @param issuers the issuers to advertise to clients
   ClusterTrust(
       String fingerprint,
       Peer.Role[] roles,
@@ -47,13 +47,13 @@ final class ClusterTrust extends X509ExtendedTrustManager {
 
   private void check(X509Certificate[] chain) throws CertificateException {
     if (chain.length != 2 || !fingerprint(chain[1]).equals(fingerprint)) {
-      throw new CertificateException("its certificate is not of this cluster");
+      throw new CertificateException("its certificate does not belong to this cluster");
     }
     try {
       chain[0].checkValidity();
     } catch (CertificateException e) {
       throw new CertificateException(
-          "its certificate, for %s to %s, is not valid now; compare the clocks of both machines"
+          "its certificate is valid only from %s to %s; compare the clocks of both machines"
               .formatted(chain[0].getNotBefore().toInstant(), chain[0].getNotAfter().toInstant()),
           e);
     }

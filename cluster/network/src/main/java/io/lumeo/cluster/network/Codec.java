@@ -98,7 +98,7 @@ final class Codec {
           if (type == null) {
             throw new ClusterException(
                 ClusterException.Code.INVALID,
-                "a node that runs %s does not know the request".formatted(Software.CURRENT),
+                "a node that runs %s does not support the request".formatted(Software.CURRENT),
                 RemedyAction.UPGRADE_CLUSTER.of().withInstruction("finish '{command}'"));
           }
           yield (Request<?>) bind(fields, frame, type);
@@ -138,7 +138,7 @@ final class Codec {
           case WRITE, FLUSH, READ -> throw unreadable("it is a request");
         };
     if (!type.isInstance(reply)) {
-      throw unreadable("it answers another kind of request");
+      throw unreadable("the reply type does not match the request");
     }
     return (Record) reply;
   }
@@ -189,7 +189,7 @@ final class Codec {
       if (Json.read(frame.body()) instanceof Map<?, ?> fields) {
         return new LinkedHashMap<>(fields);
       }
-      throw unreadable("it is no JSON object");
+      throw unreadable("it is not a JSON object");
     } catch (InvalidJson e) {
       throw unreadable(e.getMessage());
     }
@@ -223,6 +223,6 @@ final class Codec {
   private static ClusterException unreadable(@Nullable String why) {
     return new ClusterException(
         ClusterException.Code.INVALID,
-        "a message cannot be read: %s; check that both nodes run the same version".formatted(why));
+        "cannot decode a message: %s; check that both nodes run the same version".formatted(why));
   }
 }

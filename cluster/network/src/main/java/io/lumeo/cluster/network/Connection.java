@@ -20,7 +20,8 @@ import javax.net.ssl.SSLSocket;
 import javax.net.ssl.SSLSocketFactory;
 import javax.net.ssl.TrustManager;
 
-/// An established TLS 1.3 connection that carries frames. One thread may read while another writes.
+/// An established TLS 1.3 connection that transfers frames. One thread may read while another
+/// writes.
 final class Connection {
   /// The largest frame: twice the largest request of NBD.
   static final int MAX_FRAME_BYTES = 64 << 20;
@@ -28,7 +29,7 @@ final class Connection {
   /// The name for ALPN. The versions follow in a [Greeting].
   static final String PROTOCOL = "lumeofs";
 
-  /// What a server also offers, for its REST API.
+  /// The ALPN name of the server's REST API.
   private static final String HTTP = "http/1.1";
 
   /// The largest frame from a peer without a certificate.
@@ -37,7 +38,7 @@ final class Connection {
   private static final int CONNECT_MILLIS = 2_000;
   private static final int TLS_RECORD_BYTES = 16 << 10;
 
-  /// How long a peer may be silent before it has proved who it is.
+  /// The read timeout until the peer has authenticated.
   static final int HANDSHAKE_MILLIS = 10_000;
 
   private final BufferedSocket socket;
@@ -64,7 +65,7 @@ final class Connection {
     tls.startHandshake();
     this.http = !PROTOCOL.equals(tls.getApplicationProtocol());
     if (http && tls.getUseClientMode()) {
-      throw new ProtocolException("it does not speak " + PROTOCOL);
+      throw new ProtocolException("it does not support the protocol " + PROTOCOL);
     }
     this.socket = socket;
     this.chain = chain(tls);
@@ -77,7 +78,7 @@ final class Connection {
     this.dialect = conflict.isPresent() ? Dialect.OWN : Dialect.of(protocol);
   }
 
-  /// The TLS of a node; without keys that of one that joins.
+  /// Creates a node's socket factory. A joining node passes no keys.
   static SSLSocketFactory tls(TrustManager trust, KeyManager... keys) {
     return context(trust, keys).getSocketFactory();
   }
@@ -120,19 +121,20 @@ final class Connection {
     return subject;
   }
 
-  /// Its streams, if the client has asked for HTTP or for no protocol at all. One whose certificate
-  /// is revoked is a stranger there.
+  /// Returns an HTTP connection if the client negotiated HTTP or no protocol. A client with a
+  /// revoked certificate is anonymous.
   Optional<HttpConnection> asHttp(RevocationList revoked) {
     var peer = revoked.revokes(subject) ? stranger(socket) : peer();
     return http ? Optional.of(new HttpConnection(peer, socket, input, output)) : Optional.empty();
   }
 
-  /// That of the peer.
+  /// The peer's handshake.
   Greeting greeting() {
     return greeting;
   }
 
-  /// Why the versions of the two ends do not run together; then no request may be carried out.
+  /// The reason why the two versions are incompatible, if they are. No request may then be
+  /// executed.
   Optional<String> conflict() {
     return conflict;
   }
@@ -141,7 +143,7 @@ final class Connection {
     return dialect;
   }
 
-  /// The certificate of the authority that vouches for the peer.
+  /// The certificate of the peer's CA.
   X509Certificate authority() {
     return (X509Certificate) chain.getLast();
   }

@@ -16,6 +16,8 @@ import java.util.function.Consumer;
 public interface Consensus {
   /// Records the first members of a new cluster in a directory that has no log yet. Without them, a
   /// master starts empty and waits until the leader adds it.
+  ///
+  /// @throws IOException if the directory cannot be written
   void bootstrap(Path directory, List<ReplicatedLog.Member> members) throws IOException;
 
   /// Loads the last snapshot into `state`, and begins to take part. Must not be called on `loop`.
@@ -40,17 +42,20 @@ public interface Consensus {
   /// others have removed this master from their group.
   ///
   /// @return where the files are now
+  /// @throws IOException if the directory cannot be moved
   Path setAside(Path directory) throws IOException;
 
-  /// The settings of one master.
+  /// The consensus settings of one master.
   ///
-  /// @param listen where it takes the connections of other masters
-  /// @param electionTimeout a follower stands for election after one to two times this much silence
-  /// @param firstElectionTimeout the same after its start, until it has known a leader or lost a
-  ///   vote; twice this is also the most that a stop waits for a successor
-  /// @param maxLogBytes the log outgrows it by at most a segment, as long as each snapshot is done
-  ///   before another quarter of it is written
-  /// @param onFailure is told when the log is of no more use. The loop goes on, so it can be closed
+  /// @param listen the address for connections from other masters
+  /// @param electionTimeout a follower starts an election after one to two times this period
+  ///     without a leader
+  /// @param firstElectionTimeout the election timeout from startup until the master sees a leader
+  ///     or loses a vote; a shutdown waits at most twice this for a successor
+  /// @param maxLogBytes exceeded by at most one segment, provided that each snapshot completes
+  ///     before another quarter is written
+  /// @param onFailure called when the log becomes unusable; the loop keeps running so that the log
+  ///     can be closed
   record Settings(
       Path directory,
       InetSocketAddress listen,

@@ -17,9 +17,9 @@ import java.util.List;
 import javax.net.ssl.X509ExtendedKeyManager;
 import javax.net.ssl.X509ExtendedTrustManager;
 
-/// A node's key and certificate, and the authority that it trusts.
+/// A node's key and certificate, and the CA that it trusts.
 ///
-/// Thread-safe. What it hands out follows renewals.
+/// Thread-safe. Its key and trust managers reflect renewals.
 public final class Credentials {
   /// A certificate is renewed when this much of it is left: after a month.
   private static final Duration RENEW_BEFORE = CertificateAuthority.NODE_VALIDITY.minusDays(30);
@@ -46,7 +46,7 @@ public final class Credentials {
     return new CredentialsDirectory(dir).has(CredentialsDirectory.NODE);
   }
 
-  /// Reads them, and checks that key, certificate and authority belong together.
+  /// Loads the credentials and verifies that key, certificate and CA match.
   ///
   /// @throws ClusterException `NOT_FOUND` or `DAMAGED`
   public static Credentials load(Path dir) throws IOException {
@@ -75,7 +75,7 @@ public final class Credentials {
     } catch (GeneralSecurityException e) {
       throw new ClusterException(
           ClusterException.Code.INVALID,
-          "the certificate that a master has issued cannot be used: " + e.getMessage());
+          "the certificate issued by the master is unusable: " + e.getMessage());
     }
     if (issued.authorityKey() != null) {
       directory.write(CredentialsDirectory.AUTHORITY_KEY, issued.authorityKey());
@@ -85,7 +85,7 @@ public final class Credentials {
     return credentials;
   }
 
-  /// Who this node is.
+  /// The identity of this node.
   public Peer peer() {
     return subject.peer();
   }
@@ -94,7 +94,7 @@ public final class Credentials {
     return subject.cluster();
   }
 
-  /// When its certificate ends, unless it is renewed.
+  /// The expiry time of the current certificate.
   public Instant expires() {
     return keys.certificate().getNotAfter().toInstant();
   }
@@ -110,7 +110,8 @@ public final class Credentials {
     return new ClusterTrust(fingerprint(), roles, revoked::revokes, authority);
   }
 
-  /// Also accepts those that are revoked, for a server that tells their holders so.
+  /// Also accepts revoked certificates, so that a server can report the revocation to their
+  /// holders.
   X509ExtendedTrustManager issuedTrustManager() {
     return new ClusterTrust(fingerprint(), new Peer.Role[0], _ -> false, authority);
   }
@@ -128,7 +129,7 @@ public final class Credentials {
     return subject;
   }
 
-  /// The SHA-256 of the authority's certificate, in hex.
+  /// The SHA-256 of the CA certificate, in hex.
   String fingerprint() {
     return ClusterTrust.fingerprint(authority);
   }
@@ -150,7 +151,7 @@ public final class Credentials {
     var signed = signature.sign();
     signature.initVerify(certificate.getPublicKey());
     if (!signature.verify(signed)) {
-      throw new KeyException("the key is not that of the certificate");
+      throw new KeyException("the key does not match the certificate");
     }
     return key;
   }

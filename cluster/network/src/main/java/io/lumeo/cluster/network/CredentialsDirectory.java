@@ -14,10 +14,10 @@ import java.security.GeneralSecurityException;
 
 /// The files in which a node keeps its certificate and keys. Each is replaced atomically.
 record CredentialsDirectory(Path path) {
-  /// The authority's certificate.
+  /// The CA certificate.
   static final String AUTHORITY = "authority.pem";
 
-  /// The authority's key, on masters.
+  /// The CA key, on masters only.
   static final String AUTHORITY_KEY = "authority.key";
 
   /// The node's key and certificate: one file, so that a renewal is one rename.
@@ -26,7 +26,7 @@ record CredentialsDirectory(Path path) {
   /// The key pair of a join that has not ended.
   static final String JOINING = "joining.pem";
 
-  /// Whose certificates are refused, as the masters last told it.
+  /// The latest revocation list from the masters.
   static final String REVOKED = "revoked";
 
   private static final int MAX_BYTES = 4 << 20;

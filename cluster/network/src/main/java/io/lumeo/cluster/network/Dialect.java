@@ -17,17 +17,17 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
-/// The fields of messages that a peer knows. A receiver refuses an unknown field, so the newer of
-/// two leaves out what the recording of the older version, `wire-VERSION.txt`, does not have.
+/// The message fields that a peer's protocol version supports. Receivers reject unknown fields, so
+/// the newer peer omits those missing from the older version's `wire-VERSION.txt`.
 ///
 /// Immutable.
 final class Dialect {
-  /// For a peer that knows all that this build does.
+  /// The schema for a peer that supports all fields of this build.
   static final Dialect OWN = new Dialect(Map.of());
 
   private static final Map<ProtocolVersion, Dialect> OLDER = new ConcurrentHashMap<>();
 
-  /// By the name of their record. One that is not here is sent whole.
+  /// Field names by record name. Unlisted records are sent unchanged.
   private final Map<String, Set<String>> known;
 
   private Dialect(Map<String, Set<String>> known) {
@@ -90,7 +90,7 @@ final class Dialect {
     }
   }
 
-  /// The dialect that the lines of a recording describe.
+  /// Parses the lines of a recorded schema.
   static Dialect parse(Collection<String> recording) {
     var known = new HashMap<String, Set<String>>();
     for (var line : recording) {

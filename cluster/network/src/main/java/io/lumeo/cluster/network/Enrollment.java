@@ -14,7 +14,7 @@ import java.util.ArrayDeque;
 import java.util.List;
 import javax.net.ssl.SSLSocketFactory;
 
-/// How a new node gets its credentials for a [JoinToken].
+/// Exchanges a [JoinToken] for the credentials of a new node.
 public final class Enrollment {
   private static final Duration PATIENCE = Duration.ofSeconds(30);
   private static final Duration PAUSE = Duration.ofMillis(200);
@@ -64,7 +64,8 @@ public final class Enrollment {
     }
   }
 
-  /// The key is kept before it is sent: a spent token is good again only for the same key.
+  /// Saves the key before sending it, because a redeemed token is valid again only for the same
+  /// key.
   private static KeyPair keys(CredentialsDirectory directory) throws IOException {
     if (directory.has(CredentialsDirectory.JOINING)) {
       return directory.read(

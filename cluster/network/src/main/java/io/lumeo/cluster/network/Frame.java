@@ -50,7 +50,7 @@ record Frame(Kind kind, long id, byte[] body, MemorySegment data) {
         || dataBytes < 0
         || (long) bodyBytes + dataBytes > maxBytes) {
       throw new ProtocolException(
-          "it sent what is no message, or one of more than %d bytes".formatted(maxBytes));
+          "it sent a malformed message, or one larger than %d bytes".formatted(maxBytes));
     }
     var body = readFully(input, bodyBytes);
     return new Frame(

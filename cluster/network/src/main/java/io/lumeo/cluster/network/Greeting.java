@@ -8,14 +8,14 @@ import java.net.ProtocolException;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.regex.Pattern;
 
-/// What each end of a connection says first. All versions must read it, so it is a line of text,
-/// `1.1 0.1.0 4711`, to which later ones may add words.
+/// The first message from each end of a connection. All versions must parse it, so it is a text
+/// line, `1.1 0.1.0 4711`, to which later versions may append fields.
 ///
-/// @param incarnation new each time a node starts to listen; 0 from the calling end
+/// @param incarnation changes each time a node starts listening; 0 from a client
 public record Greeting(Software software, long incarnation) {
   static final int MAX_BYTES = 512;
 
-  /// That of the calling end.
+  /// The handshake that clients send.
   static final Greeting OF_CALLER = new Greeting(Software.CURRENT, 0);
 
   private static final Pattern LINE =
@@ -28,7 +28,7 @@ public record Greeting(Software software, long incarnation) {
   static Greeting of(Frame frame) throws ProtocolException {
     var line = LINE.matcher(new String(frame.body(), US_ASCII));
     if (!line.matches()) {
-      throw new ProtocolException("it does not tell its version");
+      throw new ProtocolException("its handshake has no valid version");
     }
     var protocol =
         new ProtocolVersion(Integer.parseInt(line.group(1)), Integer.parseInt(line.group(2)));

@@ -15,10 +15,14 @@ public record HttpConnection(Peer peer, Socket socket, InputStream input, Output
   @FunctionalInterface
   public interface Server {
     /// Called on the connection's own thread. The connection is closed when this returns.
+    ///
+    /// @throws IOException if the connection fails
     void serve(HttpConnection connection) throws IOException;
   }
 
-  /// One without TLS.
+  /// Wraps a socket without TLS.
+  ///
+  /// @throws IOException if the socket is closed
   public static HttpConnection plain(Socket socket) throws IOException {
     var stranger = new Peer(Peer.Role.ANONYMOUS, socket.getInetAddress().getHostAddress());
     return new HttpConnection(stranger, socket, socket.getInputStream(), socket.getOutputStream());

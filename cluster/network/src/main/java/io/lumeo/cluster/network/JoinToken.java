@@ -7,16 +7,16 @@ import java.security.SecureRandom;
 import java.util.HexFormat;
 import java.util.regex.Pattern;
 
-/// A one-time token with which a node joins. The secret proves the node to the cluster, and the
-/// fingerprint the cluster to the node, before the secret is sent.
+/// A one-time token for joining a cluster. The fingerprint authenticates the cluster to the node,
+/// and the secret then authenticates the node.
 ///
 /// @param secret 128 random bits in hex
-/// @param fingerprint the SHA-256 of the authority's certificate, in hex
+/// @param fingerprint the SHA-256 of the CA certificate, in hex
 public record JoinToken(String secret, String fingerprint) {
   private static final String PREFIX = "lumeofs1-";
   private static final Pattern TEXT = Pattern.compile(PREFIX + "([0-9a-f]{32})-([0-9a-f]{64})");
 
-  /// A new one for the cluster of `credentials`. It is good once the masters know its
+  /// Creates a token for the cluster of `credentials`. It is valid once the masters know its
   /// [#secretHash].
   public static JoinToken create(Credentials credentials) {
     var secret = new byte[16];
@@ -32,7 +32,7 @@ public record JoinToken(String secret, String fingerprint) {
     if (!parts.matches()) {
       throw new ClusterException(
           ClusterException.Code.INVALID,
-          "that is no join token",
+          "invalid join token",
           RemedyAction.CREATE_JOIN_TOKEN
               .of()
               .withInstruction("copy the whole line that '{command}' prints"));
@@ -40,7 +40,7 @@ public record JoinToken(String secret, String fingerprint) {
     return new JoinToken(parts.group(1), parts.group(2));
   }
 
-  /// What the masters keep of it.
+  /// The hash that the masters store.
   public String secretHash() {
     return Sha256.hex(secret);
   }

@@ -17,20 +17,20 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/// Finds out why a cluster does not hear from a node: whether its address, its port, a firewall, a
-/// clock or a certificate is to blame. It asks for the node's health in plain HTTP, which is
-/// answered when TLS is not. So the answer is a hint for people, and nothing is decided by it.
+/// Diagnoses why a node is unreachable: its address, port, firewall, clock or certificate. It
+/// fetches the node's health over plain HTTP, which works when TLS does not, so the result is only
+/// a hint for operators.
 ///
-/// @param cluster the uuid that the node should have
-/// @param patience half of the time for the whole request
+/// @param cluster the expected cluster uuid
+/// @param patience half of the timeout for the whole request
 public record NodeProbe(String cluster, InstantSource clock, Duration patience) {
   private static final int MAX_ANSWER_BYTES = 8 << 10;
   private static final int MAX_REASON_CHARS = 600;
 
-  /// Less does no harm: certificates begin a day early.
+  /// A smaller skew is harmless, because certificates are backdated by a day.
   private static final Duration HARMFUL_SKEW = Duration.ofHours(23);
 
-  /// Why, and what to check; empty if the node says that it is well. Blocks.
+  /// Returns the cause and advice, or empty if the node reports that it is healthy. Blocks.
   public Optional<String> examine(String node, String address) {
     var stranger = Optional.of(Blame.PORT.after("another program listens on " + address));
     try {
@@ -44,7 +44,7 @@ public record NodeProbe(String cluster, InstantSource clock, Duration patience) 
     } catch (ProtocolException | InvalidJson | DateTimeParseException _) {
       return stranger;
     } catch (IOException e) {
-      var why = harmless("%s does not answer (%s)".formatted(address, e.getMessage()));
+      var why = harmless("%s does not respond (%s)".formatted(address, e.getMessage()));
       boolean connected = !(e instanceof HttpClient.ConnectTimeoutException);
       return Optional.of(Blame.of(e, connected).map(blame -> blame.after(why)).orElse(why));
     }
@@ -66,18 +66,18 @@ public record NodeProbe(String cluster, InstantSource clock, Duration patience) 
   private Optional<String> judge(String node, String name, Object health, Instant itsTime) {
     var skew = Duration.between(clock.instant(), itsTime).abs();
     if (!name.equals(node)) {
-      return Optional.of(Blame.ADDRESS.after("%s answers in its place".formatted(name)));
+      return Optional.of(Blame.ADDRESS.after("%s responds at its address".formatted(name)));
     } else if (!cluster.equals(Json.at(health, "cluster"))) {
       return Optional.of(Blame.CERTIFICATE.after("it belongs to another cluster"));
     } else if (skew.compareTo(HARMFUL_SKEW) > 0) {
       return Optional.of(Blame.CLOCK.after("its time is " + itsTime));
     }
     return Json.at(health, "problems") instanceof List<?> problems && !problems.isEmpty()
-        ? Optional.of("it runs, and says: " + problems.getFirst())
+        ? Optional.of("it is running and reports: " + problems.getFirst())
         : Optional.empty();
   }
 
-  /// Anybody may have sent it, and it goes to terminals and alerts.
+  /// The text is untrusted and appears in terminals and alerts.
   private static String harmless(String text) {
     return text.substring(0, Math.min(text.length(), MAX_REASON_CHARS))
         .replaceAll("[\\p{C}\\p{Zl}\\p{Zp}]", " ");

@@ -17,13 +17,13 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
-/// The answering end of one connection. It stops reading while too much is unanswered or unsent, so
-/// a peer that reads nothing holds a bounded amount of memory and delays nobody else.
+/// The server side of an RPC connection. It stops reading while too many bytes are pending, so a
+/// peer that does not read uses bounded memory and delays no other peer.
 final class Responder {
   /// The bytes of requests and replies that a connection may have under way.
   private static final int WINDOW_BYTES = Connection.MAX_FRAME_BYTES;
 
-  /// What a request counts as at least.
+  /// The minimum weight of a request.
   private static final int REQUEST_BYTES = 16 << 10;
 
   private record Reply(Supplier<Frame> frame, int weight) {}
@@ -92,7 +92,7 @@ final class Responder {
     if (conflict.isPresent()) {
       throw new ClusterException(
           ClusterException.Code.UNREACHABLE,
-          "%s is refused, as it runs %s: %s"
+          "%s is rejected because it runs %s: %s"
               .formatted(connection.peer().id(), connection.greeting().software(), conflict.get()));
     }
   }
@@ -108,7 +108,7 @@ final class Responder {
               .withInstruction(
                   "to join again, move its directory away and use a new token from '{command}'"));
     }
-    // Or a renewal at a master that has not heard of a revocation would undo it.
+    // Otherwise a renewal at a master unaware of a revocation would undo it.
     boolean claimsAnother =
         request instanceof JoinRequest.Reissue reissue
             && reissue.revocations() != connection.subject().revocations();
@@ -121,8 +121,8 @@ final class Responder {
     return request;
   }
 
-  /// Waits for room in the window, and returns how much was taken. A stranger gets one request at a
-  /// time.
+  /// Waits for window capacity and returns the amount acquired. An unauthenticated client gets one
+  /// request at a time.
   private int admit(long bytes) throws IOException, InterruptedException {
     int weight =
         connection.peer().role() == Peer.Role.ANONYMOUS

@@ -11,11 +11,11 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 
-/// Whose certificates a node refuses. It only grows, and is kept in a file, so that it also holds
-/// after a restart while the masters are away.
+/// The revoked certificates known to a node. The list only grows, and is persisted so that it
+/// applies after a restart without masters.
 ///
-/// The file has a SHA-256 of the rest in its first line, then role, id and count, one peer a line.
-/// Thread-safe.
+/// The file's first line is the SHA-256 of the rest; each further line has a peer's role, id and
+/// count. Thread-safe.
 final class RevocationList {
   private static final System.Logger LOG = System.getLogger(RevocationList.class.getName());
 
@@ -27,7 +27,7 @@ final class RevocationList {
     this.directory = directory;
   }
 
-  /// A damaged file counts as empty: the masters tell all of it again.
+  /// Treats a damaged file as empty; the masters resend the list.
   static RevocationList load(CredentialsDirectory directory) {
     var list = new RevocationList(directory);
     if (directory.has(CredentialsDirectory.REVOKED)) {
@@ -37,9 +37,9 @@ final class RevocationList {
       } catch (IOException e) {
         LOG.log(
             Level.WARNING,
-            "the list of revoked certificates in %s cannot be read; it is fetched again"
+            "cannot read the revocation list in %s; fetching it again"
                 .formatted(directory.path()));
-        LOG.log(Level.DEBUG, "why it cannot be read", e);
+        LOG.log(Level.DEBUG, "cause of the read failure", e);
       }
     }
     return list;

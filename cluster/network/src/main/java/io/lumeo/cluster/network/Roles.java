@@ -18,8 +18,8 @@ import io.lumeo.cluster.protocol.Request;
 import io.lumeo.cluster.protocol.files.FileChange;
 import io.lumeo.cluster.protocol.files.S3Properties;
 
-/// Who may send which request, and who may answer it. An administrator may act as a gateway, to
-/// read snapshots and write copies.
+/// Defines which roles may send and serve each request. An administrator may act as a gateway to
+/// read and replicate snapshots.
 final class Roles {
   private Roles() {}
 
@@ -61,8 +61,8 @@ final class Roles {
     };
   }
 
-  /// A gateway serves files and buckets. It gets the access key that a request names, to prove its
-  /// signature; but it cannot list keys, or change them or rules.
+  /// A gateway serves files and buckets. It may fetch an access key to verify a signature, but
+  /// cannot list keys or change keys or rules.
   private static boolean isForGateways(FileRequest<?> request) {
     return switch (request) {
       case FileRequest.Change(_, FileChange.SetRule _),

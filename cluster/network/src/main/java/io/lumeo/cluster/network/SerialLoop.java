@@ -22,15 +22,15 @@ import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/// The event loop of a real process: a serial executor with timers.
+/// The production event loop: a serial executor with timers.
 ///
-/// It has no thread of its own. Whoever submits a task while none runs, runs it and those that
-/// queue up meanwhile. That saves two thread switches on each message, which is most of what a
-/// small write costs. So a caller must hold no lock that a task may want.
+/// It has no dedicated thread. A thread that submits a task to an idle loop runs that task and any
+/// queued meanwhile. This saves two thread switches per message, which dominate the cost of a small
+/// write. Callers must therefore hold no lock that a task may need.
 ///
 /// Thread-safe.
 public final class SerialLoop implements EventLoop, AutoCloseable {
-  /// After so many tasks a caller gets back to its own work, and a pooled thread goes on.
+  /// After this many tasks a pooled thread takes over from the caller.
   private static final int TURN = 64;
 
   private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
@@ -44,19 +44,19 @@ public final class SerialLoop implements EventLoop, AutoCloseable {
 
   /// Creates a loop.
   ///
-  /// @param name for its threads
-  /// @param onFatal is told of a bug, after which no task runs any more
+  /// @param name the prefix of thread names
+  /// @param onFatal called on an unexpected exception, after which no task runs
   public SerialLoop(String name, Consumer<Throwable> onFatal) {
     this(name, System::nanoTime, onFatal);
   }
 
-  /// The same with another clock for [#nanos] and the timers.
+  /// Creates a loop with a custom clock for [#nanos] and timers.
   ///
-  /// @param clock in nanoseconds; it may be slower than the real one, but not faster
+  /// @param clock in nanoseconds; may be slower than real time, but not faster
   public SerialLoop(String name, LongSupplier clock, Consumer<Throwable> onFatal) {
     this.clock = clock;
     this.onFatal = onFatal;
-    // What is submitted after the loop was closed is dropped, as if the process had ended.
+    // Tasks submitted after close are dropped, as if the process had exited.
     var drop = new ThreadPoolExecutor.DiscardPolicy();
     workers =
         new ThreadPoolExecutor(
@@ -140,7 +140,7 @@ public final class SerialLoop implements EventLoop, AutoCloseable {
       if (!workers.awaitTermination(1, TimeUnit.MINUTES)) {
         System.getLogger(SerialLoop.class.getName())
             .log(
-                System.Logger.Level.WARNING, "stopping while a disk has not answered for a minute");
+                System.Logger.Level.WARNING, "stopping although disk I/O is still pending after one minute");
       }
     } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
@@ -172,7 +172,7 @@ public final class SerialLoop implements EventLoop, AutoCloseable {
     private final Runnable task;
     private volatile @Nullable Future<?> sleeping;
 
-    /// It may be cancelled while it already waits among the tasks.
+    /// A task may be canceled while it is already queued.
     private volatile boolean cancelled;
 
     DueTask(long dueNanos, Runnable task) {

@@ -9,14 +9,14 @@ import java.security.cert.X509Certificate;
 import java.util.regex.Pattern;
 import javax.security.auth.x500.X500Principal;
 
-/// Whom a certificate names: `CN=` the node, `OU=` its role, `O=` the cluster's uuid.
+/// The subject of a node certificate: `CN=` the node, `OU=` its role, `O=` the cluster uuid.
 ///
-/// @param revocations see [io.lumeo.cluster.protocol.status.Enrolled]; the high bits of the serial
-///   number
+/// @param revocations see [io.lumeo.cluster.protocol.status.Enrolled]; stored in the high bits of
+///     the serial number
 record Subject(Peer peer, String cluster, int revocations) {
   private static final int RANDOM_BITS = 127;
 
-  /// What needs no escaping in a distinguished name, a log line or a file name.
+  /// Ids that need no escaping in a distinguished name, log line or file name.
   private static final String ID = "[A-Za-z0-9][A-Za-z0-9._@-]{0,62}";
 
   private static final Pattern NAME =
@@ -25,7 +25,7 @@ record Subject(Peer peer, String cluster, int revocations) {
   static Subject of(X509Certificate certificate) throws CertificateException {
     var name = NAME.matcher(certificate.getSubjectX500Principal().getName());
     if (!name.matches()) {
-      throw new CertificateException("the certificate names no node of a cluster");
+      throw new CertificateException("the certificate's subject is not a cluster node");
     }
     return new Subject(
         new Peer(Peer.Role.valueOf(name.group(2)), name.group(1)),

@@ -34,7 +34,7 @@ public final class TlsNetwork implements Network, AutoCloseable {
     return (CompletableFuture<R>) client(address).call(request, timeout);
   }
 
-  /// Asks the node at an address what it runs now. That works between all versions.
+  /// Fetches the current software version of a node. Works between all versions.
   public CompletableFuture<Greeting> greet(String address, Duration timeout) {
     return client(address).greet(timeout);
   }

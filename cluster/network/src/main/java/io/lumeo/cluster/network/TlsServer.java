@@ -17,8 +17,8 @@ import java.util.concurrent.locks.LockSupport;
 import javax.net.ssl.SSLHandshakeException;
 import javax.net.ssl.SSLSocketFactory;
 
-/// The listening end of the cluster's protocol: authenticates peers by their certificates, and
-/// hands what their role may send to a [Service].
+/// The server of the cluster protocol. It authenticates peers by certificate and passes authorized
+/// requests to a [Service].
 ///
 /// Thread-safe.
 public final class TlsServer implements AutoCloseable {
@@ -27,13 +27,13 @@ public final class TlsServer implements AutoCloseable {
   /// The first byte of a TLS handshake.
   private static final int HANDSHAKE = 22;
 
-  /// Connections without a certificate at once. One more ends the oldest, so strangers who connect
-  /// and say nothing cannot keep a node out.
+  /// The limit on unauthenticated connections. A new one closes the oldest, so idle clients cannot
+  /// lock out a node.
   static final int MAX_STRANGERS = 64;
 
   private static final int BACKLOG = 256;
 
-  /// A peer that has vanished is noticed in no other way. One that is there connects again.
+  /// The only way to detect a vanished peer. A live peer reconnects.
   private static final int IDLE_MILLIS = 10 * 60_000;
 
   private static final Duration AFTER_FAILED_ACCEPT = Duration.ofMillis(100);
@@ -85,7 +85,7 @@ public final class TlsServer implements AutoCloseable {
     return listen(address, loop, credentials, service, http, Software.CURRENT);
   }
 
-  /// The same, claiming to be that version.
+  /// Starts listening and advertises the given version.
   static TlsServer listen(
       InetSocketAddress address,
       EventLoop loop,
@@ -101,7 +101,8 @@ public final class TlsServer implements AutoCloseable {
     } catch (IOException e) {
       listener.close();
       throw new BindException(
-          "cannot listen on %s:%d: %s; choose another address or port, or stop what uses it"
+          ("cannot listen on %s:%d: %s; choose another address or port, or stop the process"
+              + " that uses it")
               .formatted(address.getHostString(), address.getPort(), e.getMessage()));
     }
     var server = new TlsServer(listener, loop, credentials, service, http, software);
@@ -160,9 +161,9 @@ public final class TlsServer implements AutoCloseable {
     } catch (SSLHandshakeException e) {
       LOG.log(
           System.Logger.Level.INFO,
-          "no TLS with %s: %s".formatted(socket.getRemoteSocketAddress(), e.getMessage()));
+          "TLS handshake with %s failed: %s".formatted(socket.getRemoteSocketAddress(), e.getMessage()));
     } catch (IOException | InterruptedException e) {
-      // How every connection ends. The peer's calls fail, and say why.
+      // The normal end of a connection. The peer's pending calls report the cause.
       LOG.log(System.Logger.Level.DEBUG, "a connection has ended", e);
     } finally {
       socket.abort();

@@ -50,7 +50,7 @@ class CertificateValidationTest {
   void aNodeOfAnotherClusterIsRefused() throws IOException {
     try (var others = new Nodes(dir.resolve("others"))) {
       assertThat(refusalOf(others.enroll(Role.DATANODE, "d1")))
-          .contains("not of this cluster", "check the certificate");
+          .contains("does not belong to this cluster", "check the certificate");
     }
   }
 
@@ -79,7 +79,7 @@ class CertificateValidationTest {
   void aKeyThatIsNotTheCertificatesIsDamage() throws IOException {
     var file = dir.resolve("client").resolve(CredentialsDirectory.NODE);
     Files.writeString(file, Pem.of(Pem.newKeyPair().getPrivate()) + Files.readString(file));
-    assertThatThrownBy(this::client).hasMessageContaining("the key is not that of the certificate");
+    assertThatThrownBy(this::client).hasMessageContaining("the key does not match the certificate");
   }
 
   private Credentials client() throws IOException {

@@ -177,7 +177,7 @@ class CertificatesTest {
       assertThat(Nodes.failureOf(network.call(master, join, HANG)).code()).isEqualTo(Code.INVALID);
     }
     assertThat(spent).isEmpty();
-    assertThatThrownBy(() -> JoinToken.parse("lumeofs1-12")).hasMessageContaining("no join token");
+    assertThatThrownBy(() -> JoinToken.parse("lumeofs1-12")).hasMessageContaining("invalid join token");
   }
 
   @Test
@@ -299,7 +299,7 @@ class CertificatesTest {
   void anAdminClientWaitsForAnswersUntilItIsClosed() throws IOException {
     var directory = dir.resolve("admin");
     AdminClient.setMasters(directory, List.of());
-    assertThatThrownBy(() -> AdminClient.open(directory)).hasMessageContaining("names no master");
+    assertThatThrownBy(() -> AdminClient.open(directory)).hasMessageContaining("lists no masters");
     AdminClient.setMasters(directory, List.of(master));
 
     var client = AdminClient.open(directory);
@@ -308,9 +308,9 @@ class CertificatesTest {
         .hasMessage("not that");
     var closed = statusAsked.thenRunAsync(client::close);
     assertThatThrownBy(() -> client.call(new AdminRequest.Status(false), HANG, HANG))
-        .hasMessageContaining("was closed");
+        .hasMessageContaining("is closed");
     closed.join();
     assertThatThrownBy(() -> client.call(new AdminRequest.Scan()))
-        .hasMessageContaining("was closed");
+        .hasMessageContaining("is closed");
   }
 }

@@ -67,7 +67,7 @@ class CodecTest {
   void aReplyOfAnotherKindIsRefused() {
     assertThatThrownBy(() ->
             Codec.reply(Codec.reply(1, Done.DONE, Dialect.OWN), new AdminRequest.Status(false)))
-        .hasMessageContaining("another kind");
+        .hasMessageContaining("does not match the request");
   }
 
   @SeededTest

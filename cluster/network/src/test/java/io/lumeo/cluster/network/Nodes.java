@@ -23,7 +23,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 
-/// The loops, networks and servers of a test, under one authority.
+/// The loops, transports and servers of a test, with one CA.
 final class Nodes implements AutoCloseable {
   static final Duration HANG = Timeouts.HANG;
 

@@ -111,7 +111,7 @@ class TlsNetworkTest {
     var failure =
         failureOf(gateway.call(address, new DatanodeRequest.Flush(1, 1, 1), Duration.ofMillis(1)));
     assertThat(failure.code()).isEqualTo(Code.UNREACHABLE);
-    assertThat(failure).hasMessageContaining("no answer in 1 ms");
+    assertThat(failure).hasMessageContaining("timed out after 1 ms");
   }
 
   @Test
@@ -226,7 +226,7 @@ class TlsNetworkTest {
     try (var others = new Nodes(dir.resolve("others"))) {
       var foreign = others.serve(Role.DATANODE, "d1", AGREES);
       assertThat(failureOf(gateway.call(foreign, PING, HANG)))
-          .hasMessageContaining("not of this cluster");
+          .hasMessageContaining("does not belong to this cluster");
 
       // One that trusts us, and shows a certificate of its own making.
       var own = nodes.enroll(Role.DATANODE, "d1");

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// What happens when the two ends of a connection run different versions.
+/// Tests connections between different versions.
 class VersionsTest {
   private static final ProtocolVersion OWN = ProtocolVersion.CURRENT;
   private static final AdminRequest.Status STATUS = new AdminRequest.Status(false);
@@ -107,7 +107,9 @@ class VersionsTest {
 
     assertThatThrownBy(() -> Codec.reply(reply, STATUS))
         .hasMessage(
-            "alice is refused, as it runs 1.0 (protocol 1.1): protocol 1.1 and 1.3 do not run together; upgrade to 1.2 first, or stop all nodes and start them with 1.3");
+            "alice is rejected because it runs 1.0 (protocols 1.1): protocol 1.1 and 1.3"
+                + " are incompatible; upgrade to 1.2 first, or stop all nodes and restart them"
+                + " with 1.3");
     assertThat(carriedOut).isEmpty();
   }
 
@@ -115,7 +117,7 @@ class VersionsTest {
   void aVersionBeforeTheFirstIsRefused() throws IOException {
     var address = Nodes.address(serve(new Software("0.0", new ProtocolVersion(1, 0))));
     assertThat(failureOf(nodes.network(admin).call(address, STATUS, HANG)))
-        .hasMessageContaining("do not run together");
+        .hasMessageContaining("are incompatible");
     assertThat(carriedOut).isEmpty();
   }
 

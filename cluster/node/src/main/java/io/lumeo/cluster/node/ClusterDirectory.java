@@ -19,9 +19,9 @@ import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 
-/// The directory from which a cluster is managed: an administrator's credentials, and a
-/// configuration that names the cluster as a storage system. Commands take it as they take the
-/// directory of a pool.
+/// The directory from which a cluster is administered. It holds administrator credentials and a
+/// configuration that defines the cluster as a storage system. Commands accept it in place of a
+/// pool directory.
 public record ClusterDirectory(Path path) {
   /// Makes the path absolute.
   public ClusterDirectory {
@@ -37,20 +37,20 @@ public record ClusterDirectory(Path path) {
     return path.resolve("lumeo.yaml");
   }
 
-  /// Where `volume mount` looks for a gateway.
+  /// Returns the gateway socket that `volume mount` uses.
   public Path nbdSocket() {
     return path.resolve("nbd.sock");
   }
 
-  /// Whether [#found] has ended. The list of masters is written last.
+  /// Whether [#found] has completed. The list of masters is written last.
   public boolean isFounded() {
     return Files.exists(credentials().resolve("masters"));
   }
 
-  /// Founds a cluster: makes its certificate authority, a certificate for each of `nodes` in its
-  /// data directory, and this directory. The masters among `nodes` are the first members.
+  /// Initializes a cluster: creates its CA, a certificate in each node's data directory, and this
+  /// directory. The masters among `nodes` are the initial members.
   ///
-  /// @return the uuid of the cluster
+  /// @return the cluster UUID
   /// @throws StorageException.AlreadyExists if one of the directories belongs to a cluster
   public String found(List<NodeConfiguration> nodes) throws IOException {
     var consensus = MasterWiring.consensus();
@@ -86,11 +86,11 @@ public record ClusterDirectory(Path path) {
     return authority.clusterUuid();
   }
 
-  /// Makes this directory for a cluster that runs. If it fails, it can be repeated with the same
+  /// Creates this directory for a running cluster. After a failure it can be retried with the same
   /// token.
   ///
-  /// @param name of the administrator
-  /// @return the uuid of the cluster
+  /// @param name the administrator's name
+  /// @return the cluster UUID
   /// @throws StorageException.AlreadyExists if the directory has a configuration
   public String join(JoinToken token, String name, List<String> masters) throws IOException {
     requireAbsent(configuration());
@@ -119,7 +119,7 @@ public record ClusterDirectory(Path path) {
   private static void requireAbsent(Path place) throws StorageException {
     if (Files.exists(place)) {
       throw new StorageException.AlreadyExists(
-          "%s exists already; a new cluster needs new directories".formatted(place));
+          "%s already exists; a new cluster needs new directories".formatted(place));
     }
   }
 
@@ -129,7 +129,7 @@ public record ClusterDirectory(Path path) {
       for (var own : List.of(node.id(), node.endpoint(), node.dataDirectory())) {
         if (!seen.add(own)) {
           throw new StorageException.InvalidArgument(
-              "two nodes have %s; give each its own name, port and directory".formatted(own));
+              "two nodes use %s; each node needs a unique name, port and directory".formatted(own));
         }
       }
     }
@@ -138,7 +138,7 @@ public record ClusterDirectory(Path path) {
   private String configurationText() {
     return """
     # The cluster as a storage system, for commands, the console and policies. This file was written
-    # once and is yours; '%s' says whether it is right.
+    # once and can be edited; validate it with '%s'.
     state: %s
     audit:
       file: %s
@@ -146,7 +146,7 @@ public record ClusterDirectory(Path path) {
       - name: cluster
         kind: lumeofs
         credentials: %s
-    # The server has the metrics at /metrics; a port of their own is not needed.
+    # The server exposes metrics at /metrics, so no separate port is needed.
     metrics:
       port: 0
     """

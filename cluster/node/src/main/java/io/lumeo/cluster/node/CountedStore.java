@@ -12,8 +12,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongSupplier;
 
-/// A store that raises its [DiskCounter] when it is opened, when it is closed, and every few
-/// seconds while it is flushed. Thread-safe.
+/// An extent store that increments its [DiskCounter] on open, on close, and every few seconds while
+/// it is being flushed. Thread-safe.
 final class CountedStore implements ExtentStore {
   static final Duration INTERVAL = Duration.ofSeconds(5);
 
@@ -43,8 +43,8 @@ final class CountedStore implements ExtentStore {
 
   /// See [DiskCounter#compare].
   ///
-  /// @param counts what the masters know, by the ids of disks; gets what they are to keep of this
-  /// @return false if the disk was put back
+  /// @param counts the masters' counters by disk ID; updated with the new value for this disk
+  /// @return false if the disk was rolled back
   boolean compare(Map<Long, Long> counts) throws IOException {
     lock.lock();
     try {
@@ -65,7 +65,7 @@ final class CountedStore implements ExtentStore {
     store.growTo(capacityBytes);
   }
 
-  /// Only one of those who flush waits for the counter.
+  /// Only one of several concurrent flushes waits for the counter.
   @Override
   public void flush() throws IOException {
     store.flush();

@@ -14,26 +14,26 @@ import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Fills the disks of a stopped datanode from a backup of the data.
+/// Restores the disks of a stopped datanode from a data backup.
 ///
-/// The extents of a backup are frozen. So each is still what its generation says, or no volume
-/// refers to it any more and the masters delete it; what was written since is in younger extents,
-/// which repair brings.
+/// Backed-up extents are frozen, so each is either still valid for its generation or unreferenced,
+/// in which case the masters delete it. Later writes are in newer extents, which repair copies.
 public final class DatanodeRestore {
-  /// What was done.
+  /// The result of a restore.
   ///
   /// @param backup its directory or URL
-  /// @param kept the replicas that the datanode had already
+  /// @param kept the number of replicas that the datanode already had
   public record Result(String backup, int restored, int kept) {}
 
   private DatanodeRestore() {}
 
-  /// Proves the backup, and restores the replicas that the datanode had when it was taken. It
-  /// replaces only older and unfinished ones, and can be repeated after an interruption.
+  /// Verifies the backup and restores the replicas that the datanode held at the time. Only older
+  /// and incomplete replicas are replaced, so it can be rerun after an interruption.
   ///
-  /// @param all whether to restore those of all datanodes
-  /// @throws StorageException.Busy if the datanode runs
-  /// @throws StorageException.InvalidArgument if it is of another cluster, or a disk is another's
+  /// @param all whether to restore the replicas of all datanodes
+  /// @throws StorageException.Busy if the datanode is running
+  /// @throws StorageException.InvalidArgument if the backup belongs to another cluster, or a disk
+  ///     to another datanode
   public static Result run(
       DataBackup backup, NodeConfiguration node, boolean all, Progress progress)
       throws IOException {
@@ -48,13 +48,13 @@ public final class DatanodeRestore {
             .toList();
     if (!all && saved.state().node(node.id()).isEmpty()) {
       throw new StorageException.NotFound(
-          "the backup knows no datanode %s; give --all to restore every extent to it"
+          "datanode %s is not in the backup; use --all to restore every extent to it"
               .formatted(node.id()));
     }
     return restore(backup, node, wanted, progress);
   }
 
-  /// The same for these extents, whichever cluster the datanode is of.
+  /// Restores the given extents without checking the cluster.
   static Result restore(
       DataBackup backup, NodeConfiguration node, List<SavedExtent> wanted, Progress progress)
       throws IOException {
@@ -106,14 +106,15 @@ public final class DatanodeRestore {
     }
   }
 
-  /// One without a certificate joins the cluster that is restored from this backup.
+  /// A datanode without a certificate will join the cluster restored from this backup.
   private static void requireSameCluster(NodeConfiguration node, SavedMetadata.Description backup)
       throws IOException {
     if (Credentials.exist(node.certificates())) {
       var own = Credentials.load(node.certificates()).clusterUuid();
       if (!own.equals(backup.cluster())) {
         throw new StorageException.InvalidArgument(
-            "the backup is of the cluster %s, and %s is of %s; name a backup of that cluster"
+            ("the backup belongs to cluster %s, but %s belongs to cluster %s; use a backup"
+                + " of that cluster")
                 .formatted(backup.cluster(), node.id(), own));
       }
     }

@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 
-/// Puts a datanode together, and reports on it.
+/// Assembles and starts a datanode, and reports its health and metrics.
 final class DatanodeWiring implements NodeReport {
   private final Datanode datanode;
   private final HeartbeatWatch heartbeats;
@@ -94,7 +94,7 @@ final class DatanodeWiring implements NodeReport {
     var problems = new ArrayList<>(heartbeats.problems());
     problems.addAll(reverts.problems());
     if (datanode.status().disks().stream().allMatch(disk -> disk.failure() != null)) {
-      problems.add("it has no disk that works");
+      problems.add("all disks have failed");
     }
     return problems;
   }
@@ -108,38 +108,38 @@ final class DatanodeWiring implements NodeReport {
       usage.put(disk.name(), 100.0 * disk.usedBytes() / Math.max(1, disk.capacityBytes()));
       failed.put(disk.name(), disk.failure() == null ? 0.0 : 1.0);
     }
-    metrics.gauges("disk_usage_percent", "How full a disk is.", "disk", usage);
-    metrics.gauges("disk_failed", "1 for a disk that was taken out.", "disk", failed);
+    metrics.gauges("disk_usage_percent", "Disk usage in percent.", "disk", usage);
+    metrics.gauges("disk_failed", "1 if the disk has failed.", "disk", failed);
     var ticks = new TreeMap<String, Double>();
     disks
         .working()
         .forEach(disk -> ticks.put(disk.name(), (double) disk.store().snapshotTicksLeft()));
     metrics.gauges(
         "disk_snapshot_ticks_left",
-        "How many more extents a disk can copy on write.",
+        "Remaining copy-on-write extent operations on the disk.",
         "disk",
         ticks);
     metrics.gauge(
-        "wal_async", "1 if a client's flush need not wait for its disks.", asyncWal ? 1 : 0);
+        "wal_async", "1 if wal_sync_mode is async.", asyncWal ? 1 : 0);
     measureCaches(metrics);
     var total = datanode.counters();
-    metrics.gauge("chunk_count", "The replicas of extents that it holds.", total.replicas());
+    metrics.gauge("chunk_count", "Extent replicas stored on this datanode.", total.replicas());
     metrics.gauge(
-        "damaged_chunks", "Replicas with a checksum that does not match.", total.damagedReplicas());
+        "damaged_chunks", "Replicas with a checksum mismatch.", total.damagedReplicas());
     metrics.counter("read_bytes", "Bytes read for gateways.", total.readBytes());
     metrics.counter("write_bytes", "Bytes written for gateways.", total.writtenBytes());
     metrics.counter("repair_bytes", "Bytes copied here from other datanodes.", total.syncedBytes());
     metrics.gauge(
         "read_throughput_mbps",
-        "Megabytes read a second, over a minute.",
+        "Read throughput in MB/s over the last minute.",
         recent.perSecond(Counters::readBytes) / 1e6);
     metrics.gauge(
         "write_throughput_mbps",
-        "Megabytes written a second, over a minute.",
+        "Write throughput in MB/s over the last minute.",
         recent.perSecond(Counters::writtenBytes) / 1e6);
     metrics.gauge(
         "io_latency_ms",
-        "The mean time of a read, write or flush, over a minute.",
+        "Mean read, write and flush latency over the last minute.",
         recent.ratio(Counters::requestNanos, Counters::requests) / 1e6);
   }
 
@@ -152,7 +152,7 @@ final class DatanodeWiring implements NodeReport {
         misses += cached.counts().misses();
       }
     }
-    metrics.counter("read_cache_hits", "Small reads that the read cache answered.", hits);
-    metrics.counter("read_cache_misses", "Small reads that it did not.", misses);
+    metrics.counter("read_cache_hits", "Small reads served from the read cache.", hits);
+    metrics.counter("read_cache_misses", "Small reads that missed the read cache.", misses);
   }
 }

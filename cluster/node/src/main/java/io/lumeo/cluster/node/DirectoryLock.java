@@ -11,7 +11,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 
-/// Keeps a second process out of a directory, and leaves the number of this one in its file `pid`.
+/// An exclusive inter-process lock on a directory. The holder's PID is written to the file `pid`.
 public final class DirectoryLock implements Closeable {
   private final FileChannel channel;
   private final Path pidFile;
@@ -21,9 +21,9 @@ public final class DirectoryLock implements Closeable {
     this.pidFile = pidFile;
   }
 
-  /// Takes the lock. The directory is made, for its owner alone, if it is not there.
+  /// Acquires the lock, creating an owner-only directory if needed.
   ///
-  /// @throws StorageException.Busy if another has it
+  /// @throws StorageException.Busy if the lock is held
   public static DirectoryLock take(Path directory) throws IOException {
     makePrivate(directory);
     try (var trusted = TrustedDirectory.open(directory)) {
@@ -35,7 +35,7 @@ public final class DirectoryLock implements Closeable {
     try {
       if (!tryLock(channel)) {
         throw new StorageException.Busy(
-            "%s is in use by the process whose number is in %s; stop that one first"
+            "%s is in use by another process (PID in %s); stop it first"
                 .formatted(directory, directory.resolve("pid")));
       }
       return new DirectoryLock(

@@ -16,21 +16,21 @@ import java.util.OptionalLong;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/// Tells a disk that was put back from a copy, by a number that it, the data directory and [the
-/// masters][RevertCheck] keep.
+/// A monotonic counter that detects a disk restored from an older copy. It is stored on the disk,
+/// in the data directory and on [the masters][RevertCheck].
 ///
-/// The disk's is durable before the others are written, so no crash and no full disk leaves it
-/// behind. A file that is missing or fails its checksum proves nothing. For one thread at a time.
+/// The disk's value is made durable first, so neither a crash nor a full disk can leave it behind.
+/// A missing or corrupt file is ignored. Not thread-safe.
 final class DiskCounter implements Closeable {
   private static final System.Logger LOG = System.getLogger(DiskCounter.class.getName());
 
   private static final String ON_DISK = "store.counter";
 
-  /// Goes on with the disk's id, for names and directories may be swapped in the configuration.
+  /// Followed by the disk ID, since names and directories can be swapped in the configuration.
   private static final String IN_DATA_DIRECTORY = "disk-counter.";
 
-  /// A count for the masters is so far ahead that the starts and flushes of a copy, which has not
-  /// asked them yet, never reach it.
+  /// Large enough that the restarts and flushes of an old copy never reach the masters' value
+  /// before it contacts them.
   private static final long STEP_FOR_MASTERS = 1 << 24;
 
   private record Count(long id, long value) {
@@ -48,7 +48,7 @@ final class DiskCounter implements Closeable {
       }
     }
 
-    /// In place, which needs no new room.
+    /// Writes in place, which needs no free space.
     void write(RandomAccessFile file) throws IOException {
       var bytes = ByteBuffer.allocate(BYTES);
       bytes.putLong(id).putLong(value);
@@ -71,13 +71,13 @@ final class DiskCounter implements Closeable {
   private final boolean isNew;
   private long durable;
 
-  /// The highest count that the masters can have from this disk, unless it was put back.
+  /// The highest value that the masters can have for this disk, unless it was rolled back.
   private long told;
 
   private boolean putBack;
   private boolean failing;
 
-  /// Stays open: if the disk is unmounted, its mount point must not be counted on in its place.
+  /// Kept open, so that an unmounted disk's mount point is never written instead.
   private @Nullable RandomAccessFile onDisk;
 
   private DiskCounter(Path directory, Path witness, Count count) {
@@ -89,19 +89,20 @@ final class DiskCounter implements Closeable {
     told = count.value();
   }
 
-  /// Reads the counter of a disk whose store is not open.
+  /// Reads the counter of a disk whose store is closed.
   ///
-  /// @throws StorageException.Damaged if the store is behind. Whether it may be given up depends on
-  ///   what the other datanodes hold, which may all have been put back too; so nothing is changed
+  /// @throws StorageException.Damaged if the store was rolled back. Nothing is changed, because the
+  ///     other datanodes may have been rolled back too
   static DiskCounter check(Path dataDirectory, Path directory) throws IOException {
     if (isBehind(dataDirectory, directory)) {
       if (LoggedStore.exists(directory)) {
         throw new StorageException.Damaged(
-            "%s was put back to an earlier time, and may have old bytes".formatted(directory),
+            "%s was rolled back to an earlier state and may contain stale data".formatted(directory),
             RemedyAction.RESOLVE_DISKS
                 .of()
                 .withInstruction(
-                    "stop the datanode, and run '{command}' with --set-aside if other datanodes have its data, else with --accept"));
+                    "stop the datanode and run '{command}' with --set-aside if other"
+                        + " datanodes have its data, or otherwise with --accept"));
       }
       catchUp(dataDirectory, directory);
     }
@@ -111,12 +112,12 @@ final class DiskCounter implements Closeable {
     return new DiskCounter(directory, witness(dataDirectory, own), own);
   }
 
-  /// Whether the data directory knows a later count of a disk that is not open.
+  /// Whether the data directory has a higher value than the closed disk.
   static boolean isBehind(Path dataDirectory, Path directory) throws IOException {
     return later(dataDirectory, directory).isPresent();
   }
 
-  /// Makes a disk that is not open count as current, whatever it holds.
+  /// Marks a closed disk as current, regardless of its content.
   static void catchUp(Path dataDirectory, Path directory) throws IOException {
     var later = later(dataDirectory, directory);
     if (later.isPresent()) {
@@ -137,7 +138,7 @@ final class DiskCounter implements Closeable {
     return dataDirectory.resolve(IN_DATA_DIRECTORY + of.id());
   }
 
-  /// Makes a disk that is not open [new][#isNew]. Only for one that no master has heard of.
+  /// Marks a closed disk as [new][#isNew]. Only for disks unknown to the masters.
   static void forget(Path directory) throws IOException {
     Files.delete(directory.resolve(ON_DISK));
   }
@@ -146,15 +147,16 @@ final class DiskCounter implements Closeable {
     return count.id();
   }
 
-  /// Whether it had no count when it was read, so that nobody can know a later one.
+  /// Whether the disk had no counter, so that no higher value can exist.
   boolean isNew() {
     return isNew;
   }
 
-  /// Compares the disk with what the masters know. If it is behind, the next [#check] refuses it.
+  /// Compares the counter with the masters' value. If it is behind, the next [#check] rejects the
+  /// disk.
   ///
-  /// @param changed whether copies may have grown old since the last call
-  /// @return the count that the masters are to keep; empty if the disk was put back
+  /// @param changed whether the disk may have changed since the last call
+  /// @return the value for the masters to store; empty if the disk was rolled back
   OptionalLong compare(long known, boolean changed) throws IOException {
     if (known > told) {
       putBack = true;
@@ -170,8 +172,8 @@ final class DiskCounter implements Closeable {
     return OptionalLong.of(told);
   }
 
-  /// Makes every copy that was taken until now an old one. A failure is only logged, for a file
-  /// system that is full must still give its replicas.
+  /// Invalidates all earlier copies of the disk. A failure is only logged, because a full file
+  /// system must still serve its replicas.
   void raise() {
     raise(1);
   }
@@ -194,7 +196,7 @@ final class DiskCounter implements Closeable {
     } catch (IOException e) {
       if (!failing) {
         LOG.log(
-            Level.WARNING, "a copy of {0} that is put back may go unnoticed: {1}", directory, e);
+            Level.WARNING, "cannot update the counter of {0}, so a rollback may go unnoticed: {1}", directory, e);
       }
       failing = true;
     }

@@ -11,25 +11,26 @@ import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.List;
 
-/// Opens the directories of a datanode's disks, and refuses those that are not what they should be.
+/// Validates and opens the disk directories of a datanode.
 final class DiskDirectories {
   private static final System.Logger LOG = System.getLogger(DiskDirectories.class.getName());
 
   private static final long LEAST_CAPACITY_BYTES = 64 << 20;
 
-  /// The name of an empty file goes on with the datanode and its cluster. A name cannot be torn.
+  /// Prefix of an empty marker file named after the datanode and cluster. Unlike content, a name
+  /// cannot be torn.
   private static final String OWNER = "owner.";
 
-  /// In the data directory, an empty file of this name and a uuid for each cluster that the
-  /// datanode has run in. Masters that are restored without their certificates have a new uuid.
+  /// Prefix of the empty files in the data directory that record each cluster UUID the datanode has
+  /// belonged to. Masters restored without their certificates get a new UUID.
   private static final String MEMBER = "member-of.";
 
   private DiskDirectories() {}
 
-  /// Opens a disk unless its store is another datanode's, whose replicas this one would take for
-  /// its own or for garbage.
+  /// Opens a disk unless it belongs to another datanode, whose replicas would be adopted or deleted
+  /// as garbage.
   ///
-  /// @param cluster the uuid
+  /// @param cluster the cluster UUID
   static CountedStore openOwn(NodeConfiguration node, String cluster, Disk disk)
       throws IOException {
     requireOwn(node, cluster, disk);
@@ -44,14 +45,14 @@ final class DiskDirectories {
         }
       }
     } catch (IOException e) {
-      // A file system that is full must still give its replicas.
-      LOG.log(Level.WARNING, "the disk {0} is not marked as in use: {1}", disk.name(), e);
+      // A full file system must still serve its replicas.
+      LOG.log(Level.WARNING, "cannot mark disk {0} as in use: {1}", disk.name(), e);
     }
     return store;
   }
 
-  /// Refuses a store that is marked by another datanode, or in a cluster that is neither this one
-  /// nor one that the datanode has run in. Changes nothing.
+  /// Rejects a store owned by another datanode, or by a cluster that this datanode never belonged
+  /// to. Read-only.
   static void requireOwn(NodeConfiguration node, String cluster, Disk disk) throws IOException {
     if (!LoggedStore.exists(disk.directory())) {
       return;
@@ -65,7 +66,9 @@ final class DiskDirectories {
     for (var name : names(disk.directory())) {
       if (name.startsWith(OWNER) && !own.contains(name)) {
         throw new StorageException.InvalidArgument(
-            "%s is a disk of the datanode %s, and may hold the only replicas; mount it there, or, if this datanode takes that one's place in a restored cluster, delete only the file %s"
+            ("%s belongs to datanode %s and may hold the only replicas; mount it on that"
+                + " datanode, or delete only the file %s if this datanode replaces it in a"
+                + " restored cluster")
                 .formatted(
                     disk.directory(),
                     name.substring(OWNER.length()),
@@ -78,13 +81,13 @@ final class DiskDirectories {
     return OWNER + node.id() + "@" + cluster;
   }
 
-  /// The mount point of a disk that is not mounted is an empty directory, which must not be filled:
-  /// so the data directory remembers the disks elsewhere.
+  /// The data directory records external disks, so that the empty mount point of an unmounted disk
+  /// is never initialized.
   static CountedStore open(NodeConfiguration node, Disk disk) throws IOException {
     var note = node.dataDirectory().resolve(disk.name() + ".in-use");
     if (Files.exists(note) && !LoggedStore.exists(disk.directory())) {
       throw new StorageException.NotFound(
-          "%s is empty, and was not before; mount it, or delete %s if it is a new disk"
+          "%s is unexpectedly empty; mount the disk, or delete %s if it is a new disk"
               .formatted(disk.directory(), note));
     }
     DirectoryLock.makePrivate(disk.directory());
@@ -104,17 +107,16 @@ final class DiskDirectories {
     }
   }
 
-  /// Moves the files of a store that is not open into a directory beside them, and begins an empty
-  /// one.
+  /// Moves the files of a closed store aside and creates an empty store.
   ///
-  /// @return where they are now
+  /// @return the new location of the files
   static Path setAside(Disk disk) throws IOException {
     var kept = LoggedStore.setAside(disk.directory());
     LoggedStore.openOrSetAside(disk.directory(), capacityBytes(disk), Geometry.STANDARD).close();
     return kept;
   }
 
-  /// Refuses a directory that cannot be a new disk beside the others. Changes nothing.
+  /// Checks that a directory can be added as a new disk. Read-only.
   static void requireNew(NodeConfiguration node, Disk disk, List<Disk> others) throws IOException {
     var directory = real(disk.directory());
     for (var other : others) {
@@ -122,19 +124,20 @@ final class DiskDirectories {
       if (directory.startsWith(taken) || taken.startsWith(directory)) {
         throw refusal(
             disk,
-            "it overlaps the directory of disk %s; give each disk its own".formatted(other.name()));
+            "it overlaps the directory of disk %s; use a separate directory".formatted(other.name()));
       }
     }
     if (Files.exists(directory)) {
       requireEmpty(disk);
     } else if (!directory.startsWith(real(node.dataDirectory()))) {
-      throw refusal(disk, "there is no such directory; mount the disk there");
+      throw refusal(disk, "the directory does not exist; mount the disk there");
     }
     for (var other : others) {
       if (disk.capacityBytes() == 0 && device(directory).equals(device(other.directory()))) {
         throw refusal(
             disk,
-            "it is on the file system of disk %s, whose free space would count twice; mount its own, or give it a 'capacity'"
+            ("it shares a file system with disk %s, so free space would count twice; use a"
+                + " separate file system or set 'capacity'")
                 .formatted(other.name()));
       }
     }
@@ -142,22 +145,22 @@ final class DiskDirectories {
 
   private static void requireEmpty(Disk disk) throws IOException {
     if (!Files.isDirectory(disk.directory()) || !Files.isWritable(disk.directory())) {
-      throw refusal(disk, "it is no directory that the datanode may write; give it to its user");
+      throw refusal(disk, "it is not a writable directory; change its owner to the datanode's user");
     }
     if (LoggedStore.exists(disk.directory())) {
-      throw refusal(disk, "it holds the replicas of a datanode; name an empty directory");
+      throw refusal(disk, "it holds the replicas of a datanode; use an empty directory");
     }
     for (var name : names(disk.directory())) {
-      // Of a store there can only be what an earlier attempt has left.
+      // Store files can only be leftovers of an earlier attempt.
       if (!name.equals("lost+found") && !name.startsWith("store.") && !name.startsWith(OWNER)) {
-        throw refusal(disk, "it holds other files; name an empty directory");
+        throw refusal(disk, "it holds other files; use an empty directory");
       }
     }
   }
 
   private static StorageException refusal(Disk disk, String why) {
     return new StorageException.InvalidArgument(
-        "%s cannot be the disk %s: %s".formatted(disk.directory(), disk.name(), why));
+        "cannot use %s as disk %s: %s".formatted(disk.directory(), disk.name(), why));
   }
 
   private static List<String> names(Path directory) throws IOException {
@@ -169,7 +172,7 @@ final class DiskDirectories {
     }
   }
 
-  /// Without links, also if its end does not exist yet.
+  /// Resolves symbolic links, even if the path does not exist yet.
   private static Path real(Path path) throws IOException {
     var there = existing(path);
     return there.toRealPath().resolve(there.relativize(path.toAbsolutePath())).normalize();

@@ -24,12 +24,11 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// Shows that a backup of the data can be restored: makes a second cluster of it in this process, a
-/// master, a datanode and a gateway, and compares all that it holds with the backup.
+/// Tests that a data backup can be restored. It builds a temporary in-process cluster (one master,
+/// datanode and gateway) from the backup and compares its contents with the backup.
 ///
-/// It cannot talk to the first cluster. It has an authority of its own, so each refuses the other's
-/// certificates; it listens on loopback; and the restore forgets the datanodes that it has not
-/// heard.
+/// The drill is isolated from the original cluster: it has its own CA, listens on loopback, and
+/// drops the datanodes that do not report during the restore.
 public final class Drill {
   /// Only a hang exceeds it.
   private static final Duration PATIENCE = Duration.ofMinutes(30);
@@ -37,7 +36,7 @@ public final class Drill {
   private static final Duration PAUSE = Duration.ofMillis(200);
   private static final String DATANODE = "datanode-1";
 
-  /// Something that was done and found right.
+  /// A successfully completed step.
   public record Step(String what, Duration took) {}
 
   private final DataBackup backup;
@@ -60,11 +59,12 @@ public final class Drill {
             new LocalCluster.Shape(1, 1, 1, LocalCluster.randomLoopback()));
   }
 
-  /// Runs one, and leaves nothing behind unless the process is killed.
+  /// Runs a drill and cleans up afterwards, unless the process is killed.
   ///
-  /// @param scratch a directory with room for one replica of everything
-  /// @param steps is told of each as it ends
-  /// @throws StorageException.Damaged if the backup is, or the cluster differs from it
+  /// @param scratch a directory with enough free space for one replica of all data
+  /// @param steps receives each completed step
+  /// @throws StorageException.Damaged if the backup is damaged or the restored cluster differs from
+  ///     it
   public static void run(DataBackup backup, Path scratch, Consumer<Step> steps, Progress progress)
       throws IOException {
     var directory = Files.createTempDirectory(scratch, "drill");
@@ -73,15 +73,15 @@ public final class Drill {
     }
   }
 
-  /// The replicas are compared before there is a master, which goes on to expire and collect.
+  /// Compares the replicas before the master starts and resumes expiry and garbage collection.
   private void run() throws IOException {
     var datanode = roomyDatanode();
     var restored = DatanodeRestore.restore(backup, datanode, backup.extents(), progress);
-    // Or it would serve only when a master has confirmed its disk.
+    // Otherwise the datanode would wait for a master to confirm its disk.
     DiskCounter.forget(
         ((NodeConfiguration.DatanodeRole) datanode.role()).disks().getFirst().directory());
     done(
-        "proved the checksums and restored %d extents of %s"
+        "verified the checksums and restored %d extents (%s)"
             .formatted(restored.restored(), Words.roughBytes(backup.sizeBytes())));
     try (var admin = AdminClient.open(layout.directory().credentials());
         var _ = start(DATANODE)) {
@@ -92,11 +92,12 @@ public final class Drill {
       try (var _ = start("master-1")) {
         checks.requireNothingAmiss(restoreMaster(admin));
         done("restored the master from the state of " + saved.description().takenAt());
-        done("read %d files and proved their checksums".formatted(checks.verifyFiles()));
+        done("read %d files and verified their checksums".formatted(checks.verifyFiles()));
         try (var _ = start("gateway-1")) {
           int count = checks.readVolumes(requireNonNull(layout.nbdSockets().get("gateway-1")));
           done(
-              "compared the tables of %d volumes and snapshots, and read from each by NBD"
+              ("compared the extent tables of %d volumes and snapshots, and read from each"
+                  + " over NBD")
                   .formatted(count));
         }
       }
@@ -126,7 +127,7 @@ public final class Drill {
       without = report.heard().contains(DATANODE) ? others : without;
     } while (retries.goesOn());
     throw new StorageException.Failed(
-        "the master of the drill was not restored in " + Units.text(PATIENCE));
+        "restoring the drill's master timed out after " + Units.text(PATIENCE));
   }
 
   private Node start(String name) throws IOException {
@@ -137,7 +138,7 @@ public final class Drill {
     var failure = fatal.get();
     if (failure != null) {
       throw new StorageException.Failed(
-          "a node of the drill has failed: " + failure.getMessage(), failure);
+          "a node of the drill cluster failed: " + failure.getMessage(), failure);
     }
   }
 

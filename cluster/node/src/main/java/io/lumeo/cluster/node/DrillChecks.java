@@ -26,13 +26,13 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Stream;
 
-/// Holds the cluster of a [Drill] against its backup. Each check fails with
-/// [StorageException.Damaged] at the first difference.
+/// Compares the cluster of a [Drill] with its backup. Each check throws [StorageException.Damaged]
+/// at the first difference.
 record DrillChecks(DataBackup backup, ClusterState saved, AdminClient admin, Progress progress) {
   private static final Duration TIMEOUT = Duration.ofMinutes(1);
   private static final int PAGE = 1000;
 
-  /// The datanode proves its own checksums as it reads, and sends a block only if it differs.
+  /// The datanode verifies its checksums as it reads, and returns a block only if it differs.
   void compareReplicas(String address) throws IOException {
     var extents = backup.extents();
     int done = 0;
@@ -52,19 +52,19 @@ record DrillChecks(DataBackup backup, ClusterState saved, AdminClient admin, Pro
                 "block %d of extent %d differs".formatted(block, extent.pid()));
             surplus.clear(block);
           });
-      require(surplus.isEmpty(), "extent %d has data where it had none".formatted(extent.pid()));
+      require(surplus.isEmpty(), "extent %d has unexpected data".formatted(extent.pid()));
     }
   }
 
   /// A segment that an earlier restore holds is still held.
   void requireNothingAmiss(RestoreReport report) throws StorageException {
     var differing = report.volumes().stream().filter(it -> !Segment.isHidden(it.name())).toList();
-    require(differing.isEmpty(), "volumes differ from the state: " + differing);
+    require(differing.isEmpty(), "volumes differ from the metadata: " + differing);
     require(report.missingFiles().isEmpty(), "files are missing: " + report.missingFiles());
-    require(report.found().isEmpty(), "extents belong to no volume: " + report.found());
+    require(report.found().isEmpty(), "orphan extents: " + report.found());
   }
 
-  /// Reading proves the checksums that were taken at the upload. Gives their number.
+  /// Reads all files, which verifies their upload checksums, and returns their number.
   long verifyFiles() throws IOException {
     long count = 0;
     try (var files = ClusterFiles.open(admin)) {
@@ -84,7 +84,7 @@ record DrillChecks(DataBackup backup, ClusterState saved, AdminClient admin, Pro
     return count;
   }
 
-  /// Gives their number.
+  /// Verifies all volumes and returns their number.
   int readVolumes(Path socket) throws IOException {
     var volumes =
         saved.volumes(null, Integer.MAX_VALUE).stream()
@@ -97,7 +97,7 @@ record DrillChecks(DataBackup backup, ClusterState saved, AdminClient admin, Pro
       compareTable(volume, slots);
       if (!volume.trashed() && !VolumeInfo.isIncompleteCopy(volume.tags())) {
         try (var device = NbdClient.connect(UnixDomainSocketAddress.of(socket), volume.uuid())) {
-          require(device.sizeBytes() == volume.sizeBytes(), volume.name() + " has another size");
+          require(device.sizeBytes() == volume.sizeBytes(), volume.name() + " has a different size");
           compareFirstExtent(volume, slots, device);
         }
       }
@@ -111,11 +111,11 @@ record DrillChecks(DataBackup backup, ClusterState saved, AdminClient admin, Pro
       require(
           pids(page.stream().map(AdminRequest.ExtentInfo::slot))
               .equals(pids(slots.stream().skip(first).limit(PAGE))),
-          "the table of %s differs".formatted(volume.name()));
+          "the extent table of %s differs".formatted(volume.name()));
     }
   }
 
-  /// The first that was written, as a client gets it.
+  /// Compares the first written extent, as read by a client.
   private void compareFirstExtent(VolumeInfo volume, List<Slot> slots, BlockDevice device)
       throws IOException {
     var slot = slots.stream().filter(it -> it.generation() > 0).findFirst().orElse(null);
@@ -146,7 +146,8 @@ record DrillChecks(DataBackup backup, ClusterState saved, AdminClient admin, Pro
   private void require(boolean holds, String otherwise) throws StorageException {
     if (!holds) {
       throw new StorageException.Damaged(
-          "the cluster that was restored from %s is not right: %s; take a new backup, and drill again"
+          ("the cluster restored from %s failed verification: %s; take a new backup and"
+              + " repeat the drill")
               .formatted(backup.place(), otherwise));
     }
   }

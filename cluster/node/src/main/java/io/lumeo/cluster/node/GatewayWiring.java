@@ -19,7 +19,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 
-/// Puts a gateway together, and reports on it.
+/// Assembles and starts a gateway, and reports its health and metrics.
 final class GatewayWiring implements NodeReport {
   /// The path of a Unix socket has to fit `sockaddr_un`, with its final zero.
   private static final int MAX_SOCKET_PATH_BYTES = 107;
@@ -79,7 +79,7 @@ final class GatewayWiring implements NodeReport {
   static void requireFits(Path socket) throws StorageException {
     if (socket.toString().getBytes(StandardCharsets.UTF_8).length > MAX_SOCKET_PATH_BYTES) {
       throw new StorageException.InvalidArgument(
-          "the path of the socket, %s, is longer than %d bytes; choose a shorter one"
+          "socket path %s is longer than %d bytes; choose a shorter one"
               .formatted(socket, MAX_SOCKET_PATH_BYTES));
     }
   }

@@ -11,8 +11,8 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/// A network that notes whether the masters answer this node's heartbeats, and logs when that
-/// changes. For use on the event loop.
+/// A network decorator that tracks whether the masters acknowledge this node's heartbeats, and logs
+/// changes. Confined to the event loop.
 final class HeartbeatWatch implements Network {
   private static final System.Logger LOG = System.getLogger(HeartbeatWatch.class.getName());
 
@@ -23,7 +23,7 @@ final class HeartbeatWatch implements Network {
   private Counts counts = new Counts(0, 0);
   private long answeredNanos;
   private String leader = "";
-  private String lastFailure = "none was sent yet";
+  private String lastFailure = "none sent yet";
   private boolean warned;
   private boolean identified;
   private List<String> masters = List.of();
@@ -51,7 +51,7 @@ final class HeartbeatWatch implements Network {
     return reply;
   }
 
-  /// The addresses that the leader has last named to a datanode; none before that.
+  /// Returns the master addresses last sent by the leader to this datanode; initially empty.
   List<String> masters() {
     return masters;
   }
@@ -68,7 +68,7 @@ final class HeartbeatWatch implements Network {
   void measure(Metrics metrics) {
     metrics.gauge(
         "heartbeat_failure_ratio",
-        "The share of heartbeats that no leader answered, over a minute.",
+        "Fraction of heartbeats that failed over the last minute.",
         recent.ratio(Counts::failed, Counts::all));
   }
 
@@ -79,7 +79,7 @@ final class HeartbeatWatch implements Network {
     counts = new Counts(counts.all() + 1, counts.failed());
     answeredNanos = loop.nanos();
     if (warned || !address.equals(leader)) {
-      LOG.log(level, "heartbeat answered by the leader at {0}", address);
+      LOG.log(level, "heartbeat acknowledged by the leader at {0}", address);
     }
     leader = address;
     identified = true;
@@ -105,6 +105,6 @@ final class HeartbeatWatch implements Network {
   }
 
   private String complaint() {
-    return "no leader answers its heartbeats: " + lastFailure;
+    return "no leader acknowledges heartbeats: " + lastFailure;
   }
 }

@@ -14,13 +14,13 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
-/// A [LocalCluster] whose nodes all run in this process, with real TLS, Raft and disks: for tests,
-/// and to train the cache of classes. Nodes are called `master-1`, `datanode-1`, `gateway-1` and so
-/// on. For use by one thread.
+/// Runs all nodes of a [LocalCluster] in this process, with real TLS, Raft and disks, for tests and
+/// for training the class cache. Nodes are named `master-1`, `datanode-1`, `gateway-1` and so on.
+/// Not thread-safe.
 ///
-/// Nothing fails here unless it is stopped, and a leader that stops hands over. So that a busy
-/// machine causes no election, suspicion or lapse of a lease either, the masters have the longest
-/// election timeout once they have a leader, and all nodes share a [RunningTime].
+/// Nodes fail only when stopped, and a stopping leader transfers leadership. To keep a busy machine
+/// from causing elections, failure detection or lease expiry, masters use the maximum election
+/// timeout once they have a leader, and all nodes share a [RunningTime].
 public final class InProcessCluster implements Closeable {
   private static final System.Logger LOG = System.getLogger(InProcessCluster.class.getName());
 
@@ -38,19 +38,25 @@ public final class InProcessCluster implements Closeable {
     this.layout = layout;
   }
 
-  /// Makes a cluster in an empty directory, and returns when all of its nodes are up.
+  /// Creates a cluster in an empty directory and waits until all nodes are up.
+  ///
+  /// @throws IOException if it cannot be created or does not become ready
   public static InProcessCluster start(Path directory, int masters, int datanodes, int gateways)
       throws IOException {
     var shape = new LocalCluster.Shape(masters, datanodes, gateways, LocalCluster.randomLoopback());
     return start(LocalCluster.create(new ClusterDirectory(directory), shape));
   }
 
-  /// Starts one that was made before.
+  /// Starts an existing cluster.
+  ///
+  /// @throws IOException if a node fails to start or the cluster does not become ready
   public static InProcessCluster start(LocalCluster layout) throws IOException {
     return start(layout, Interceptor.NONE);
   }
 
-  /// The same, with something before each node.
+  /// Starts an existing cluster with a request interceptor.
+  ///
+  /// @throws IOException if a node fails to start or the cluster does not become ready
   public static InProcessCluster start(LocalCluster layout, Interceptor interceptor)
       throws IOException {
     var cluster = new InProcessCluster(layout, interceptor);
@@ -74,7 +80,7 @@ public final class InProcessCluster implements Closeable {
     return layout;
   }
 
-  /// What commands take as `--dir`.
+  /// Returns the directory to pass as `--dir`.
   public Path directory() {
     return layout.directory().path();
   }
@@ -89,12 +95,16 @@ public final class InProcessCluster implements Closeable {
     return Objects.requireNonNull(layout.nbdSockets().get("gateway-" + gateway));
   }
 
-  /// Starts a node again that was stopped.
+  /// Restarts a stopped node.
+  ///
+  /// @throws IOException if it fails to start
   public void start(String name) throws IOException {
     start(layout.node(name));
   }
 
   /// Starts a node, which may be a new one that joins with a token.
+  ///
+  /// @throws IOException if it fails to join or start
   public void start(NodeConfiguration node) throws IOException {
     running.put(
         node.id(),
@@ -119,11 +129,15 @@ public final class InProcessCluster implements Closeable {
   }
 
   /// Stops a node cleanly.
+  ///
+  /// @throws IOException if it does not stop cleanly
   public void stop(String name) throws IOException {
-    Objects.requireNonNull(running.remove(name), name + " does not run").close();
+    Objects.requireNonNull(running.remove(name), name + " is not running").close();
   }
 
   /// Waits until the leader counts all nodes of the layout as up.
+  ///
+  /// @throws IOException on timeout, or if a node has failed
   public void awaitReady() throws IOException {
     layout.awaitReady(START_TIMEOUT, failures::isEmpty);
   }

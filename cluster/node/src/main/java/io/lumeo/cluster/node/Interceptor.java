@@ -3,14 +3,14 @@ package io.lumeo.cluster.node;
 import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.Service;
 
-/// Stands before the nodes of an [InProcessCluster], so that a test can hold a request back.
+/// Intercepts requests to the nodes of an [InProcessCluster], so that tests can delay them.
 @FunctionalInterface
 public interface Interceptor {
   /// Lets every request through.
   Interceptor NONE = (_, _, service) -> service;
 
-  /// What takes the requests to a node that is starting.
+  /// Wraps the service of a starting node.
   ///
-  /// @param loop the only place where `service` may be called
+  /// @param loop the event loop on which `service` must be called
   Service around(String node, EventLoop loop, Service service);
 }

@@ -25,8 +25,8 @@ import org.snakeyaml.engine.v2.api.LoadSettings;
 import org.snakeyaml.engine.v2.exceptions.MarkedYamlEngineException;
 import org.snakeyaml.engine.v2.exceptions.YamlEngineException;
 
-/// A block of keys in a configuration file. It remembers which were asked for, so that [#finish]
-/// can refuse the others.
+/// Parses one mapping of a node's configuration file. It records the keys that were read, so that
+/// [#finish] can reject unknown ones.
 final class Keys {
   private static final Pattern NAME = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]{0,62}");
   private static final Pattern ADDRESS = Pattern.compile("(\\[.+]|[^\\s:]+):(\\d{1,5})");
@@ -40,7 +40,7 @@ final class Keys {
   private Keys(Path file, @Nullable Object tree, String what) throws StorageException {
     if (!(tree instanceof Map<?, ?> map)) {
       throw new StorageException.InvalidArgument(
-          "%s: %s is not a block of keys and values".formatted(file, what));
+          "%s: %s must be a mapping of keys to values".formatted(file, what));
     }
     this.file = file;
     this.values = map;
@@ -49,7 +49,7 @@ final class Keys {
   static Keys read(Path file) throws IOException {
     var text = Files.readAllBytes(file);
     return new Keys(
-        file, file.toString().endsWith(".json") ? json(file, text) : yaml(file, text), "it");
+        file, file.toString().endsWith(".json") ? json(file, text) : yaml(file, text), "the file");
   }
 
   Optional<String> text(String key) throws StorageException {
@@ -57,11 +57,11 @@ final class Keys {
       case null -> Optional.empty();
       case String text when !text.isBlank() -> Optional.of(text);
       case Number number -> Optional.of(number.toString());
-      default -> throw wrong(key, "must be a text that is not empty");
+      default -> throw wrong(key, "must be a non-empty string");
     };
   }
 
-  /// A required text that is safe in certificates, paths and logs.
+  /// Reads a required name that is safe in certificates, paths and logs.
   String name(String key) throws StorageException {
     var name = text(key).orElseGet(() -> missing(key, key));
     if (!NAME.matcher(name).matches()) {
@@ -88,7 +88,7 @@ final class Keys {
       return otherwise;
     }
     if (!text.matches("\\d{1,18}") || Long.parseLong(text) < least || Long.parseLong(text) > most) {
-      throw wrong(key, "must be a whole number from %d to %d, not %s".formatted(least, most, text));
+      throw wrong(key, "must be an integer from %d to %d, not %s".formatted(least, most, text));
     }
     return Long.parseLong(text);
   }
@@ -115,11 +115,11 @@ final class Keys {
     }
     throw wrong(
         key,
-        "must be a size of at least %s, in bytes or such as 10G, not %s"
+        "must be a size of at least %s (in bytes, or with a unit as in 10G), not %s"
             .formatted(Units.text(leastBytes), text));
   }
 
-  /// A list of `host:port`, or one text with commas.
+  /// Reads a list or comma-separated string of `host:port`.
   List<String> addresses(String key) throws StorageException {
     var addresses = texts(key);
     for (var address : addresses) {
@@ -128,8 +128,8 @@ final class Keys {
     return addresses;
   }
 
-  /// A list of IP addresses, or one text with commas; each as [InetAddress#getHostAddress] writes
-  /// it.
+  /// Reads a list or comma-separated string of IP addresses, normalized by
+  /// [InetAddress#getHostAddress].
   List<String> ipAddresses(String key) throws StorageException {
     try {
       return texts(key).stream().map(text -> InetAddress.ofLiteral(text).getHostAddress()).toList();
@@ -146,7 +146,7 @@ final class Keys {
     var parsed = parse(key, text);
     var address = new InetSocketAddress(parsed.getHostString(), parsed.getPort());
     if (address.isUnresolved()) {
-      throw wrong(key, "names a host that is not known: " + text);
+      throw wrong(key, "has a host name that cannot be resolved: " + text);
     }
     return Optional.of(address);
   }
@@ -165,14 +165,14 @@ final class Keys {
     return blocks;
   }
 
-  /// Notes that a required key is not there, and gives a value to go on with. It is told after the
-  /// unknown keys, one of which is often the same key misspelt.
+  /// Records a missing required key and returns a placeholder. Unknown keys are reported first,
+  /// since one is often a misspelling of it.
   <T> T missing(String key, T placeholder) {
     missing.add(key);
     return placeholder;
   }
 
-  /// Refuses the first key that nobody has asked for, or that is missing.
+  /// Throws for the first unknown or missing key.
   void finish() throws StorageException {
     for (var each : values.keySet()) {
       var key = String.valueOf(each);
@@ -180,8 +180,8 @@ final class Keys {
         throw wrong(
             key,
             Suggestions.meant(key, known)
-                .map("is not a key; did you mean '%s'?"::formatted)
-                .orElse("is not a key here; these are: " + String.join(", ", known)));
+                .map("is an unknown key; did you mean '%s'?"::formatted)
+                .orElse("is an unknown key; valid keys: " + String.join(", ", known)));
       }
     }
     if (!missing.isEmpty()) {
@@ -231,12 +231,12 @@ final class Keys {
           .loadFromString(new String(text, StandardCharsets.UTF_8));
     } catch (MarkedYamlEngineException e) {
       throw new StorageException.InvalidArgument(
-          "%s:%d: this is not YAML: %s"
+          "%s:%d: invalid YAML: %s"
               .formatted(
                   file, e.getProblemMark().map(at -> at.getLine() + 1).orElse(1), e.getProblem()));
     } catch (YamlEngineException e) {
       throw new StorageException.InvalidArgument(
-          "%s is not YAML: %s".formatted(file, e.getMessage()));
+          "%s: invalid YAML: %s".formatted(file, e.getMessage()));
     }
   }
 }

@@ -31,8 +31,8 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.BooleanSupplier;
 import java.util.function.UnaryOperator;
 
-/// A whole cluster on one machine: a [ClusterDirectory] with a configuration file and a data
-/// directory for each node. The nodes pretend to be on different machines, `machine-1` and so on.
+/// The layout of a single-machine cluster: a [ClusterDirectory] with a configuration file and data
+/// directory per node. The nodes use simulated host names, `machine-1` and so on.
 public final class LocalCluster {
   private static final List<Peer.Role> ROLES =
       List.of(Peer.Role.MASTER, Peer.Role.DATANODE, Peer.Role.GATEWAY);
@@ -45,9 +45,9 @@ public final class LocalCluster {
   private final ClusterDirectory directory;
   private final List<NodeConfiguration> nodes;
 
-  /// How many nodes a new cluster has, and where they listen.
+  /// The node counts and addresses of a new cluster.
   ///
-  /// @param address the IP address of a node, by its name
+  /// @param address maps a node name to its IP address
   public record Shape(int masters, int datanodes, int gateways, UnaryOperator<String> address) {
     /// With one address for all.
     public Shape(int masters, int datanodes, int gateways, String address) {
@@ -66,7 +66,9 @@ public final class LocalCluster {
     nodes = List.copyOf(found);
   }
 
-  /// Makes a cluster, on ports that are free now. Nothing is started.
+  /// Creates a cluster on free ports, without starting it.
+  ///
+  /// @throws StorageException if the directory is in use, its path is too long or no port is free
   public static LocalCluster create(ClusterDirectory directory, Shape shape) throws IOException {
     directory.requireUnused();
     GatewayWiring.requireFits(directory.path().resolve("gateway-1/nbd.sock"));
@@ -103,8 +105,10 @@ public final class LocalCluster {
     return cluster;
   }
 
-  /// Has the first gateway serve S3 from its next start on: at its address if that is of loopback,
-  /// else at 127.0.0.1.
+  /// Enables S3 on the first gateway from its next start, at its own address if that is loopback
+  /// and otherwise at 127.0.0.1.
+  ///
+  /// @throws IOException if no port is free or the configuration cannot be updated
   public LocalCluster withS3() throws IOException {
     var gateway = node("gateway-1");
     var address = gateway.address().startsWith("127.") ? gateway.address() : "127.0.0.1";
@@ -130,21 +134,21 @@ public final class LocalCluster {
     return urls;
   }
 
-  /// Reads one that was made before.
+  /// Opens an existing cluster.
   ///
-  /// @throws StorageException.InvalidArgument if the directory only manages a cluster elsewhere
+  /// @throws StorageException.InvalidArgument if the directory only administers a remote cluster
   public static LocalCluster open(ClusterDirectory directory) throws IOException {
     var cluster = new LocalCluster(directory);
     if (cluster.nodes.isEmpty()) {
       throw new StorageException.InvalidArgument(
-          "%s has the credentials of a cluster but not its nodes; name another directory"
+          "%s contains cluster credentials but no nodes; use another directory"
               .formatted(directory.path()));
     }
     return cluster;
   }
 
-  /// An address of the loopback network that no other cluster is likely to have, so that several
-  /// can be made at once without racing for ports.
+  /// Returns a random loopback address, so that clusters can be created concurrently without racing
+  /// for ports.
   public static String randomLoopback() {
     var random = ThreadLocalRandom.current();
     return "127.%d.%d.%d"
@@ -167,7 +171,7 @@ public final class LocalCluster {
     return nodes.stream().filter(node -> node.id().equals(name)).findFirst().orElseThrow();
   }
 
-  /// The words after `lumeo` that run a node.
+  /// Returns the `lumeo` arguments that run a node.
   public List<String> arguments(NodeConfiguration node) {
     return List.of(
         "cluster",
@@ -192,8 +196,10 @@ public final class LocalCluster {
     return GatewayWiring.uri(socket, volume);
   }
 
-  /// Makes the [directory's socket][ClusterDirectory#nbdSocket] lead to this gateway, as a floating
-  /// address would: clients that connect again arrive there.
+  /// Points the [directory's socket][ClusterDirectory#nbdSocket] at this gateway, like a floating
+  /// IP address, so that clients reconnect to it.
+  ///
+  /// @throws IOException if the link cannot be replaced
   public void routeTo(String gateway) throws IOException {
     var next = directory.path().resolve("nbd.sock.next");
     Files.deleteIfExists(next);
@@ -202,10 +208,9 @@ public final class LocalCluster {
     Files.move(next, directory.nbdSocket(), StandardCopyOption.ATOMIC_MOVE);
   }
 
-  /// The datanodes and gateways that the leader does not count as up, and the masters that it does
-  /// not hear. One that was once revoked is not expected.
+  /// Returns the nodes that the leader does not consider up, except those that were ever revoked.
   ///
-  /// @throws ClusterException if no leader answers
+  /// @throws ClusterException if no leader responds
   private List<String> absent(AdminClient admin) throws IOException {
     var status = admin.call(new AdminRequest.Status(false), STATUS_TIMEOUT, STATUS_TIMEOUT);
     var halted = status.haltReason();
@@ -238,10 +243,10 @@ public final class LocalCluster {
         .toList();
   }
 
-  /// Waits until the leader hears every master, and counts every other node as up.
+  /// Waits until the leader considers all nodes up.
   ///
-  /// @param wanted ends the wait when it turns false
-  /// @throws StorageException.Failed naming what is missing after `timeout`
+  /// @param wanted ends the wait when it returns false
+  /// @throws StorageException.Failed with the missing nodes after `timeout`
   public void awaitReady(Duration timeout, BooleanSupplier wanted) throws IOException {
     var retries = new RetryWindow(timeout, Duration.ofMillis(100));
     try (var admin = AdminClient.open(directory.credentials())) {
@@ -252,7 +257,7 @@ public final class LocalCluster {
           if (absent.isEmpty()) {
             return;
           }
-          why = "nothing is heard from " + String.join(", ", absent);
+          why = "no response from " + String.join(", ", absent);
         } catch (ClusterException e) {
           why = String.valueOf(e.getMessage());
         }
@@ -262,7 +267,7 @@ public final class LocalCluster {
     }
   }
 
-  /// A new leader takes every node for up until it has been silent for a while.
+  /// A new leader assumes that every node is up until its heartbeats time out.
   private boolean isServing(String gateway) {
     var socket = nbdSockets().get(gateway);
     if (socket == null) {
@@ -297,7 +302,7 @@ public final class LocalCluster {
         return port;
       }
     }
-    throw new StorageException.Busy("no port from %d on is free on %s".formatted(wanted, address));
+    throw new StorageException.Busy("no free port at or above %d on %s".formatted(wanted, address));
   }
 
   private static void write(ClusterDirectory directory, Map<String, Object> keys)

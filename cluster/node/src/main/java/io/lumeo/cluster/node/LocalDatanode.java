@@ -15,8 +15,8 @@ import java.util.List;
 import java.util.Objects;
 import java.util.function.LongConsumer;
 
-/// A running datanode, asked from its own machine with its own certificate. That takes neither an
-/// administrator's credentials nor the masters. For use by one thread.
+/// A client for a datanode on this machine. It uses the datanode's own certificate, so it needs
+/// neither administrator credentials nor the masters. Not thread-safe.
 public final class LocalDatanode implements AutoCloseable {
   private static final Duration TIMEOUT = Duration.ofMinutes(1);
   private static final Duration PAUSE = Duration.ofMillis(200);
@@ -26,16 +26,19 @@ public final class LocalDatanode implements AutoCloseable {
   private final NodeConfiguration configuration;
   private final AdminClient client;
 
-  /// Reads its certificate.
+  /// Creates a client.
+  ///
+  /// @throws IOException if the datanode's certificate cannot be read
   public LocalDatanode(NodeConfiguration configuration) throws IOException {
     this.configuration = configuration;
     this.client = AdminClient.ofNode(configuration.certificates(), configuration.masters());
   }
 
-  /// Has it prove every checksum, and waits for that.
+  /// Runs a scrub and waits for it to finish.
   ///
-  /// @param progress is told how many bytes are checked
-  /// @throws ClusterException `UNREACHABLE` if it does not run, or the scrub ends before its end
+  /// @param progress receives the number of bytes checked
+  /// @throws ClusterException `UNREACHABLE` if the datanode is not running or the scrub is
+  ///     interrupted
   public ScrubProgress scrub(LongConsumer progress) throws IOException {
     var first = ask(new DatanodeRequest.Scrub(ScrubAction.START));
     var last = first;
@@ -44,7 +47,7 @@ public final class LocalDatanode implements AutoCloseable {
       last = ask(new DatanodeRequest.Scrub(ScrubAction.NONE));
       progress.accept(last.checkedBytes());
     }
-    // One with nothing to read has ended at once.
+    // A scrub with nothing to read finishes immediately.
     if (last.lastFinished() == null
         || (first.running() && Objects.equals(last.lastFinished(), first.lastFinished()))) {
       throw new ClusterException(
@@ -55,20 +58,21 @@ public final class LocalDatanode implements AutoCloseable {
     return last;
   }
 
-  /// The damage that it knows of, a clause for each kind: disks that do not work, and replicas that
-  /// are not mended yet.
+  /// Describes known damage: failed disks and unrepaired replicas.
+  ///
+  /// @throws ClusterException if the datanode is unreachable
   public List<String> knownDamage() throws IOException {
     var status = ask(new DatanodeRequest.Inspect(List.of())).status();
     var damage = new ArrayList<String>();
     for (var wanted : ((NodeConfiguration.DatanodeRole) configuration.role()).disks()) {
       var disk = status.disks().stream().filter(it -> it.name().equals(wanted.name())).findFirst();
       if (disk.isEmpty() || disk.get().failure() != null) {
-        damage.add("disk %s does not work".formatted(wanted.name()));
+        damage.add("disk %s has failed".formatted(wanted.name()));
       }
     }
     long damaged = damagedReplicas(status.incarnation());
     if (damaged > 0) {
-      damage.add("replicas not mended yet: " + damaged);
+      damage.add("replicas not repaired yet: " + damaged);
     }
     return damage;
   }

@@ -18,9 +18,9 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 
-/// Stands before a master, and logs each change that it is asked for while it leads, with the
-/// certificate that asked. Commands, mounts, servers and gateways all pass here, so none of them
-/// can leave a change out. What a datanode tells of itself is none.
+/// A master service decorator that logs each change request received as leader, with the caller's
+/// certificate identity. All clients pass through it, so none can bypass the log. Datanode reports
+/// are not logged.
 record LoggedChanges(
     Service master, MasterStateMachine machine, BooleanSupplier leads, RequestLog log)
     implements Service {
@@ -74,7 +74,7 @@ record LoggedChanges(
       case AdminRequest.Revoke(var peer) -> audited(peer.id(), Map.of("role", peer.role()));
       case AdminRequest.AddToken it ->
           audited("", Map.of("role", it.role(), "validFor", it.validFor()));
-      // It changes little, but hands out the secrets of all keys.
+      // A backup is audited because it exposes the secrets of all access keys.
       case AdminRequest.Backup it when it.offset() == 0 -> audited(it.id(), Map.of());
       case AdminRequest.Restore(var without) when !without.isEmpty() ->
           audited("", Map.of("without", without));

@@ -18,11 +18,10 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
-/// Finds a backup that was unpacked in a master's `data_dir`, and begins a new Raft log for it.
+/// Restores a master from a backup unpacked in its `data_dir` by bootstrapping a new Raft log.
 ///
-/// A backup begins a log only once: a master that later loses its log must not take itself for a
-/// founding member again. So the state is renamed when the log is begun, and deleted when the
-/// masters are restored.
+/// A backup is used only once: a master that later loses its log must not bootstrap again. The
+/// state file is therefore renamed when the log is created, and deleted when the restore completes.
 record MasterRestore(NodeConfiguration configuration, Credentials credentials) {
   private static final System.Logger LOG = System.getLogger(MasterRestore.class.getName());
   private static final String BEGUN = SavedMetadata.STATE + ".begun";
@@ -48,7 +47,7 @@ record MasterRestore(NodeConfiguration configuration, Credentials credentials) {
     return Optional.of(new MetadataBackup(Geometry.STANDARD, image, revoked));
   }
 
-  /// Deletes the backup once the state has come from it. For use on the loop.
+  /// Deletes the backup once the state has been restored from it. Must run on the event loop.
   void tidyWhenRestored(EventLoop loop, MasterStateMachine machine) {
     if (machine.state().isBlank()) {
       loop.schedule(LOOK_AGAIN, () -> tidyWhenRestored(loop, machine));
@@ -57,11 +56,12 @@ record MasterRestore(NodeConfiguration configuration, Credentials credentials) {
           loop.blocking(() -> Files.deleteIfExists(directory().resolve(BEGUN))),
           _ -> {},
           failure ->
-              LOG.log(Level.WARNING, "the backup is not deleted: {0}", failure.getMessage()));
+              LOG.log(Level.WARNING, "cannot delete the restored backup: {0}", failure.getMessage()));
     } else {
       LOG.log(
           Level.ERROR,
-          "the backup in {0} is not used, as other masters have gone on without it; stop all, empty each one and unpack it there",
+          "ignoring the backup in {0} because other masters started without it; stop all"
+              + " masters, clear their state and unpack it on each",
           directory());
     }
   }
@@ -72,7 +72,8 @@ record MasterRestore(NodeConfiguration configuration, Credentials credentials) {
     Files.createDirectories(raft);
     if (hasLog(configuration)) {
       throw new StorageException.InvalidArgument(
-          "%s has a backup to restore, and a state of its own; to restore, move %s away on every master, else delete %s"
+          ("%s has both a backup to restore and existing state; move %s away on every"
+              + " master to restore, or delete %s")
               .formatted(configuration.id(), raft, directory()));
     }
     if (!entries(raft).isEmpty()) {
@@ -80,13 +81,15 @@ record MasterRestore(NodeConfiguration configuration, Credentials credentials) {
     }
     if (!isOfThisCluster(backup)) {
       throw new StorageException.InvalidArgument(
-          "the backup in %s is of the cluster %s, and %s is of %s; unpack one of this cluster"
+          ("the backup in %s belongs to cluster %s, but %s belongs to cluster %s; unpack a"
+              + " backup of that cluster")
               .formatted(
                   directory(), backup.cluster(), configuration.id(), credentials.clusterUuid()));
     }
     if (backup.masters().stream().noneMatch(member -> member.node().equals(configuration.id()))) {
       throw new StorageException.InvalidArgument(
-          "%s was no master when the backup was taken; delete %s, and it joins the others when they are restored"
+          ("%s was not a master when the backup was taken; delete %s so that it joins the"
+              + " others after the restore")
               .formatted(configuration.id(), directory()));
     }
     consensus.bootstrap(raft, backup.masters());

@@ -4,19 +4,19 @@ import io.lumeo.block.StorageException;
 import io.lumeo.cluster.backup.SavedMetadata;
 import java.io.IOException;
 
-/// Puts a backup where a stopped master finds it at its next start.
+/// Unpacks a backup into a stopped master's data directory, to be restored at its next start.
 public final class MasterUnpacking {
   private MasterUnpacking() {}
 
-  /// Replaces a backup that was unpacked before, and nothing else.
+  /// Installs the backup, replacing only a previously unpacked one.
   ///
-  /// @throws StorageException.Busy if the master runs
-  /// @throws StorageException.InvalidArgument if it has a state of its own
+  /// @throws StorageException.Busy if the master is running
+  /// @throws StorageException.InvalidArgument if it has existing state
   public static void run(SavedMetadata saved, NodeConfiguration master) throws IOException {
     try (var _ = DirectoryLock.take(master.dataDirectory())) {
       if (MasterRestore.hasLog(master)) {
         throw new StorageException.InvalidArgument(
-            "%s has a state of its own; to restore, move %s away on every master"
+            "%s has existing state; to restore, move %s away on every master"
                 .formatted(master.id(), master.raftDirectory()));
       }
       saved.writeInto(master.dataDirectory());

@@ -34,7 +34,7 @@ import java.util.List;
 import java.util.ServiceLoader;
 import java.util.concurrent.CompletableFuture;
 
-/// Puts a master together, and reports on it.
+/// Assembles and starts a master, and reports its health and metrics.
 final class MasterWiring implements NodeReport {
   private static final System.Logger LOG = System.getLogger(MasterWiring.class.getName());
   private static final Duration ADMISSION_TIMEOUT = Duration.ofMinutes(1);
@@ -87,7 +87,7 @@ final class MasterWiring implements NodeReport {
       master.start();
       versions.start();
       CertificateUpkeep.start(loop, network, credentials, List.of(configuration.endpoint()));
-      // Only a master that has never been a member asks: one that was removed stays out.
+      // Only a master that was never a member requests to join; a removed one stays out.
       if (log.status().members().isEmpty() && !configuration.masters().isEmpty()) {
         var others = new MasterClient(loop, network, configuration.masters());
         askForAdmission(loop, others, configuration.member(role));
@@ -124,14 +124,14 @@ final class MasterWiring implements NodeReport {
         .findFirst()
         .orElseThrow(() ->
             new StorageException.Unsupported(
-                "the libraries of a cluster are not on the class path; start it by bin/lumeo"));
+                "the cluster libraries are not on the class path; start with bin/lumeo"));
   }
 
   private static void askForAdmission(
       EventLoop loop, MasterClient others, ReplicatedLog.Member self) {
     loop.when(
         others.call(new AdminRequest.AddMaster(self), ADMISSION_TIMEOUT, ADMISSION_TIMEOUT),
-        _ -> LOG.log(Level.INFO, "{0} is one of the masters now", self.node()),
+        _ -> LOG.log(Level.INFO, "{0} joined the Raft group", self.node()),
         failure -> {
           LOG.log(Level.WARNING, "{0} is not a member yet: {1}", self.node(), failure.getMessage());
           loop.schedule(ADMISSION_PAUSE, () -> askForAdmission(loop, others, self));
@@ -142,10 +142,10 @@ final class MasterWiring implements NodeReport {
   public List<String> problems() {
     var status = log.status();
     if (status.members().stream().noneMatch(member -> member.node().equals(status.self()))) {
-      return List.of("it is not a member of the masters' group");
+      return List.of("not a member of the Raft group");
     }
     return status.leader() == null
-        ? List.of("it knows of no leader")
+        ? List.of("no leader is known")
         : master
             .rollbackWitness()
             .map(ClusterProblems::rollbackDetected)
@@ -159,39 +159,39 @@ final class MasterWiring implements NodeReport {
     var status = log.status();
     var figures = master.metrics();
     metrics.gauge("raft_term", "The current Raft term.", status.term());
-    metrics.gauge("raft_is_leader", "1 on the leading master.", log.leadingTerm() > 0 ? 1 : 0);
+    metrics.gauge("raft_is_leader", "1 if this master is the leader.", log.leadingTerm() > 0 ? 1 : 0);
     metrics.gauge("raft_applied_index", "The last log entry applied.", status.appliedIndex());
     metrics.gauge(
-        "raft_silent_members", "Masters that the leader does not hear.", status.silent().size());
+        "raft_silent_members", "Masters that the leader cannot reach.", status.silent().size());
     metrics.gauge("metadata_count", "Volumes, snapshots and extents.", figures.metadataCount());
     metrics.gauge(
         "file_metadata_ratio",
-        "The share that files take of the memory that a master gives them; at 1 new ones are refused.",
+        "Fraction of the file metadata memory limit in use; new files are rejected at 1.",
         figures.fileMemoryRatio());
-    metrics.counter("api_requests", "Requests answered.", figures.requests());
+    metrics.counter("api_requests", "Requests handled.", figures.requests());
     metrics.gauge(
-        "api_latency_ms", "The recent mean time to answer a request.", figures.apiLatencyMillis());
+        "api_latency_ms", "Recent mean request latency.", figures.apiLatencyMillis());
     metrics.gauge(
         "heartbeat_failure_ratio",
-        "The recent share of heartbeats that were due and did not reach the leader.",
+        "Recent fraction of expected heartbeats that did not reach the leader.",
         figures.heartbeatFailureRatio());
     if (log.leadingTerm() > 0) {
       measureCluster(metrics);
     }
   }
 
-  /// Only the leader tells these, so that no old figure raises an alarm or is counted twice.
+  /// Only the leader exports these, so that stale values neither raise alerts nor count twice.
   private void measureCluster(Metrics metrics) {
     var state = machine.state();
     metrics.gauge(
-        "degraded_extents", "Extents with fewer replicas up than wanted.", state.degradedExtents());
+        "degraded_extents", "Under-replicated extents.", state.degradedExtents());
     metrics.gauge(
         "unavailable_extents",
-        "Extents with no replica up.",
+        "Extents with no available replica.",
         master.isServing() ? state.unavailableExtents() : state.extentCount());
     var space = state.space();
-    metrics.gauge("capacity_bytes", "The size of all disks that work.", space.validBytes());
-    metrics.gauge("allocated_bytes", "What volumes have been given of it.", space.allocatedBytes());
-    metrics.gauge("reserve_bytes", "What is kept free for repair.", space.reserveBytes());
+    metrics.gauge("capacity_bytes", "Total capacity of all healthy disks.", space.validBytes());
+    metrics.gauge("allocated_bytes", "Capacity allocated to volumes.", space.allocatedBytes());
+    metrics.gauge("reserve_bytes", "Capacity reserved for repair.", space.reserveBytes());
   }
 }

@@ -38,8 +38,8 @@ import java.util.function.Supplier;
 
 /// A running master, datanode or gateway.
 ///
-/// Its parts are closed in the opposite order of their start: what takes requests first, then the
-/// event loop, then the disks.
+/// Components are closed in reverse start order: listeners first, then the event loop, then the
+/// disks.
 public final class Node implements Closeable {
   private static final System.Logger LOG = System.getLogger(Node.class.getName());
   private static final Duration STOP_TIMEOUT = Duration.ofSeconds(30);
@@ -69,7 +69,7 @@ public final class Node implements Closeable {
             logWriter(parts));
   }
 
-  /// The first part, and so the last to stop. It then writes what waits.
+  /// Registered first and thus closed last, when it writes the queued entries.
   private static Executor logWriter(Parts parts) {
     var writer =
         new ThreadPoolExecutor(
@@ -83,15 +83,15 @@ public final class Node implements Closeable {
     parts.<AutoCloseable>own(() -> {
       writer.shutdown();
       if (!writer.awaitTermination(STOP_TIMEOUT.toSeconds(), TimeUnit.SECONDS)) {
-        throw new IOException("the last requests are not logged; look at the disk of 'log_dir'");
+        throw new IOException("timed out writing the request log; check the disk that holds 'log_dir'");
       }
     });
     return writer;
   }
 
-  /// Starts a node. One that has no certificate yet first joins with its token.
+  /// Starts a node, first joining with its token if it has no certificate.
   ///
-  /// @param onFatal is told of a failure after which the node must not go on
+  /// @param onFatal called on an unrecoverable failure
   /// @throws StorageException.Busy if its directory or a port is in use
   public static Node start(NodeConfiguration configuration, Consumer<Throwable> onFatal)
       throws IOException {
@@ -118,7 +118,7 @@ public final class Node implements Closeable {
     }
   }
 
-  /// Stops cleanly. Every part is closed, even if one before it fails.
+  /// Stops the node cleanly. All components are closed even if one fails.
   @Override
   public void close() throws IOException {
     parts.close();
@@ -153,7 +153,7 @@ public final class Node implements Closeable {
     var holder = credentials.peer();
     if (!holder.equals(configuration.peer())) {
       throw new StorageException.InvalidArgument(
-          "%s belongs to the %s %s; give %s a 'data_dir' of its own"
+          "%s belongs to the %s %s; use a separate 'data_dir' for %s"
               .formatted(
                   configuration.dataDirectory(),
                   Records.word(holder.role()),
@@ -171,7 +171,8 @@ public final class Node implements Closeable {
           RemedyAction.CREATE_JOIN_TOKEN
               .of()
               .withInstruction(
-                  "give it 'master_address' and a 'join_token' from '{command}', or found a cluster with '%s'"
+                  ("set 'master_address' and a 'join_token' from '{command}', or create a"
+                      + " cluster with '%s'")
                       .formatted(RemedyAction.CREATE_CLUSTER.of().command())));
     }
     Enrollment.join(
@@ -179,15 +180,15 @@ public final class Node implements Closeable {
         configuration.peer(),
         configuration.masters(),
         configuration.certificates());
-    LOG.log(Level.INFO, "{0} has joined; its token is spent", configuration.id());
+    LOG.log(Level.INFO, "{0} joined the cluster; its join token is no longer valid", configuration.id());
   }
 
-  /// What it runs by now.
+  /// Returns the configuration currently in effect.
   NodeConfiguration configuration() {
     return configuration;
   }
 
-  /// Takes note of what has changed while it runs.
+  /// Records a configuration change applied at runtime.
   void reconfigure(NodeConfiguration.Role role) {
     configuration = Records.with(configuration, "role", role);
   }
@@ -200,12 +201,12 @@ public final class Node implements Closeable {
     return requests;
   }
 
-  /// Closes `part` with the node.
+  /// Registers a resource to be closed with the node.
   <T extends AutoCloseable> T own(T part) {
     return parts.own(part);
   }
 
-  /// Has the node wait for `step` when it is closed. A step that needs other nodes may never end.
+  /// Registers a shutdown step. It is awaited with a timeout, since it may depend on other nodes.
   void atStop(Supplier<CompletableFuture<Done>> step) {
     parts.<AutoCloseable>own(() -> {
       try {
@@ -214,7 +215,7 @@ public final class Node implements Closeable {
         throw ClusterException.of(e);
       } catch (TimeoutException _) {
         throw new IOException(
-            "what was written could not be flushed within " + Units.text(STOP_TIMEOUT));
+            "flushing pending writes timed out after " + Units.text(STOP_TIMEOUT));
       }
     });
   }
@@ -223,9 +224,9 @@ public final class Node implements Closeable {
     return own(new SerialLoop(configuration.id(), clock, onFatal));
   }
 
-  /// Takes requests on the node's port, and serves the REST API there.
+  /// Serves the cluster protocol and the REST API on the node's port.
   ///
-  /// @param ofRole the routes beside those that every node has
+  /// @param ofRole the role-specific routes
   void listen(
       EventLoop loop,
       Credentials credentials,

@@ -14,16 +14,16 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// What the configuration file of a master, datanode or gateway says.
+/// The parsed configuration of a master, datanode or gateway.
 ///
-/// @param file where it was read
-/// @param address the host name or IP address at which other nodes reach this one
-/// @param listen the address that its ports are bound to
-/// @param host the machine; replicas of an extent prefer different ones
-/// @param masters where it asks first, each `host:port`; may be empty for a master
+/// @param file the source file
+/// @param address the host name or IP address advertised to other nodes
+/// @param listen the bind address
+/// @param host the machine name; replicas are spread across machines
+/// @param masters the seed addresses, each `host:port`; may be empty for a master
 /// @param joinToken needed until the node has its certificate
-/// @param logDirectory null if it logs to standard error only
-/// @param apiTrustedAddresses IP addresses whose requests to the REST API need no certificate
+/// @param logDirectory null to log to standard error only
+/// @param apiTrustedAddresses IP addresses that may use the REST API without a certificate
 public record NodeConfiguration(
     Path file,
     String id,
@@ -43,15 +43,16 @@ public record NodeConfiguration(
   private static final int MAX_PORT = 65_535;
   private static final int MAX_THREADS = 10_000;
 
-  /// The index of so much takes a fifth of a datanode's heap.
+  /// The index for a cache of this size uses a fifth of a datanode's heap.
   private static final long MAX_CACHE_BYTES = 16L << 30;
 
-  /// The settings that only one role has.
+  /// Role-specific settings.
   public sealed interface Role {}
 
   /// The settings of a master.
   ///
-  /// @param firstElectionTimeout holds after a start; a file gives one value for both
+  /// @param firstElectionTimeout applies right after startup; the file sets one value for both
+  ///     timeouts
   public record MasterRole(
       int raftPort, Duration electionTimeout, Duration firstElectionTimeout, long maxLogBytes)
       implements Role {}
@@ -117,14 +118,14 @@ public record NodeConfiguration(
               case MASTER -> master(keys, port);
               case DATANODE -> datanode(keys, data);
               case GATEWAY -> gateway(keys, data);
-              case ADMIN, ANONYMOUS -> throw new IllegalArgumentException(role + " is no node");
+              case ADMIN, ANONYMOUS -> throw new IllegalArgumentException(role + " is not a node role");
             },
             keys.ipAddresses("api_trusted_addresses"));
     keys.finish();
     return configuration;
   }
 
-  /// The settings that give a promise up, of which the operator is told at each start.
+  /// Returns the warnings logged at startup for settings that weaken durability or security.
   public List<String> notes() {
     var notes = new ArrayList<String>();
     if (role instanceof DatanodeRole datanode && datanode.asyncWal()) {
@@ -133,13 +134,13 @@ public record NodeConfiguration(
     }
     if (!apiTrustedAddresses.isEmpty()) {
       notes.add(
-          "whoever can connect from %s is an administrator of the REST API"
+          "all clients connecting from %s have administrator access to the REST API"
               .formatted(String.join(", ", apiTrustedAddresses)));
     }
     return notes;
   }
 
-  /// Who it is to the others.
+  /// Returns the node's identity.
   public Peer peer() {
     return new Peer(
         switch (role) {
@@ -150,7 +151,7 @@ public record NodeConfiguration(
         id);
   }
 
-  /// Where the others send requests: `host:port`.
+  /// Returns the advertised `host:port`.
   public String endpoint() {
     return endpoint(port);
   }
@@ -176,7 +177,8 @@ public record NodeConfiguration(
     return role == Peer.Role.MASTER ? 9000 : role == Peer.Role.DATANODE ? 10_001 : 10_101;
   }
 
-  /// A third of the time after which silence is suspect, at most: one late beat must not do it.
+  /// The heartbeat interval is at most a third of the suspect timeout, so that one late heartbeat
+  /// is harmless.
   private static Timings timings(Keys keys) throws StorageException {
     var standard = Timings.STANDARD;
     long millis =
@@ -205,7 +207,7 @@ public record NodeConfiguration(
     long cacheBytes = keys.size("read_cache_size", 0, 0);
     if (cacheBytes > MAX_CACHE_BYTES) {
       throw keys.wrong(
-          "read_cache_size", "can be at most 16G; the kernel caches with the rest of the memory");
+          "read_cache_size", "must be at most 16G; the kernel page cache uses the remaining memory");
     }
     var disks = new ArrayList<Disk>();
     for (var disk : keys.blocks("disks")) {
@@ -213,7 +215,7 @@ public record NodeConfiguration(
       var directory = disk.path("path").orElse(data.resolve(name));
       if (disks.stream()
           .anyMatch(it -> it.name().equals(name) || it.directory().equals(directory))) {
-        throw disk.wrong("name", "or 'path' is that of another disk; give each its own");
+        throw disk.wrong("name", "and 'path' must be unique for each disk");
       }
       disks.add(
           new Disk(name, directory, disk.size("capacity", 64 << 20, 0), disk.flag("performance")));
@@ -237,7 +239,8 @@ public record NodeConfiguration(
     if (tcp != null && !tcp.getAddress().isLoopbackAddress()) {
       throw keys.wrong(
           "nbd_address",
-          "is beyond this machine, where NBD would be open to all; listen on 127.0.0.1, and run a gateway on each machine that uses volumes");
+          "must be a loopback address because NBD is unauthenticated; listen on 127.0.0.1"
+              + " and run a gateway on each machine that uses volumes");
     }
     return new GatewayRole(socket, tcp, S3Endpoint.read(keys).orElse(null));
   }

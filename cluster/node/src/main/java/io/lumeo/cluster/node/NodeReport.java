@@ -2,9 +2,9 @@ package io.lumeo.cluster.node;
 
 import java.util.List;
 
-/// What a node tells monitoring of itself. Called on its event loop.
+/// Supplies a node's health and metrics. Called on its event loop.
 interface NodeReport {
-  /// Why it cannot do its work; empty if it is healthy.
+  /// Returns the reasons why the node is unhealthy; empty if it is healthy.
   List<String> problems();
 
   void measure(Metrics metrics);

@@ -23,8 +23,8 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
-/// The disks of a running datanode: those of its start, and those added since. Its configuration
-/// file alone says which there are, so a restart finds the same. Thread-safe.
+/// Manages the disks of a running datanode. The configuration file is the only source of the disk
+/// list, so a restart opens the same disks. Thread-safe.
 final class OpenDisks {
   private static final System.Logger LOG = System.getLogger(OpenDisks.class.getName());
 
@@ -40,11 +40,11 @@ final class OpenDisks {
   private DatanodeRole role;
   private boolean closed;
 
-  /// Opens them; they are closed with the node. One that cannot be opened counts as failed, and the
-  /// masters repair what it held.
+  /// Opens the disks, which are closed with the node. A disk that cannot be opened is marked
+  /// failed, and the masters re-replicate its data.
   ///
-  /// @param cluster the uuid
-  /// @throws IOException if none can be opened
+  /// @param cluster the cluster UUID
+  /// @throws IOException if no disk can be opened
   OpenDisks(Node node, String cluster, DatanodeRole role) throws IOException {
     this.node = node;
     this.cluster = cluster;
@@ -58,7 +58,7 @@ final class OpenDisks {
         if (working.isEmpty() && disk.equals(role.disks().getLast())) {
           throw e;
         }
-        LOG.log(Level.ERROR, "the disk {0} is left out: {1}", disk.name(), e.getMessage());
+        LOG.log(Level.ERROR, "skipping disk {0}: {1}", disk.name(), e.getMessage());
         var why =
             StorageException.OutOfSpace.isCauseOf(e)
                 ? DatanodeStatus.Disk.OUT_OF_SPACE
@@ -73,7 +73,7 @@ final class OpenDisks {
     return List.copyOf(working);
   }
 
-  /// The stores of those that work, by the disks' names.
+  /// Returns the stores of the working disks, by disk name.
   Map<String, CountedStore> counted() {
     return Collections.unmodifiableMap(counted);
   }
@@ -82,15 +82,15 @@ final class OpenDisks {
     return List.copyOf(failed);
   }
 
-  /// Reads the configuration file again, opens the disks that are new in it, and grows those whose
-  /// capacity it raises. If one of their directories is refused, none is opened. If one fails to
-  /// open, those before it stay, and the failure names them.
+  /// Rereads the configuration file, opens new disks and applies capacity increases. If any new
+  /// directory is invalid, none is opened. If a disk fails to open, the earlier ones stay in use
+  /// and the error lists them.
   ///
-  /// @param user is given each disk that is opened
+  /// @param user receives each opened disk
   synchronized DatanodeRoutes.AddedDisks addNew(Consumer<Datanode.Disk> user) throws IOException {
     if (closed) {
       throw new StorageException.Busy(
-          "the datanode is stopping; it opens its disks when it starts");
+          "the datanode is stopping; new disks will be opened at its next start");
     }
     var running = node.configuration();
     var wanted = ((DatanodeRole) NodeConfiguration.read(running.file(), Peer.Role.DATANODE).role());
@@ -112,7 +112,7 @@ final class OpenDisks {
       } catch (IOException e) {
         var added = names(fresh.subList(0, fresh.indexOf(disk)));
         throw new StorageException.Failed(
-            "the disk %s cannot be opened: %s; added so far: %s; mend it, and add the rest again"
+            "cannot open disk %s: %s; added so far: %s; fix the problem and retry"
                 .formatted(
                     disk.name(),
                     e.getMessage(),
@@ -123,7 +123,7 @@ final class OpenDisks {
           Records.with(
               role, "disks", Stream.concat(role.disks().stream(), Stream.of(disk)).toList());
       node.reconfigure(role);
-      LOG.log(Level.INFO, "the disk {0} in {1} is added", disk.name(), disk.directory());
+      LOG.log(Level.INFO, "added disk {0} at {1}", disk.name(), disk.directory());
     }
     var grown = new ArrayList<Disk>();
     for (var disk : wanted.disks()) {
@@ -135,7 +135,7 @@ final class OpenDisks {
     return new DatanodeRoutes.AddedDisks(names(fresh), names(grown), names(changed));
   }
 
-  /// False unless the disk is open, and a larger capacity is all that is new about it.
+  /// Grows an open disk if a larger capacity is its only change; otherwise returns false.
   private boolean grow(Disk wanted) throws IOException {
     var store = counted.get(wanted.name());
     var disks = new ArrayList<>(role.disks());
@@ -152,18 +152,19 @@ final class OpenDisks {
     node.reconfigure(role);
     LOG.log(
         Level.INFO,
-        "the disk {0} has grown to {1}",
+        "extended disk {0} to {1}",
         wanted.name(),
         Words.bytes(store.capacityBytes()));
     return true;
   }
 
-  /// Who writes `disks` for the first time may forget the one that the datanode has had without.
+  /// A user who adds `disks` for the first time may forget the implicit default disk.
   private void requireKept(List<Disk> wanted) throws StorageException {
     for (var disk : working) {
       if (!names(wanted).contains(disk.name())) {
         throw new StorageException.InvalidArgument(
-            "the disk %s is missing under 'disks', and would be lost at the next start; name it beside the new ones"
+            ("disk %s is missing under 'disks' and would be dropped at the next start; list"
+                + " it along with the new disks")
                 .formatted(disk.name()));
       }
     }

@@ -6,12 +6,12 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 
-/// What is closed together, in the opposite order of its start. For use by one thread at a time.
+/// Closes a group of resources in reverse order of registration. Not thread-safe.
 final class Parts implements Closeable {
   private final String whole;
   private final Deque<AutoCloseable> parts = new ArrayDeque<>();
 
-  /// @param whole what they are parts of, for messages
+  /// @param whole the owner's name, for error messages
   Parts(String whole) {
     this.whole = whole;
   }
@@ -21,7 +21,7 @@ final class Parts implements Closeable {
     return part;
   }
 
-  /// Every part is closed, even if one before it fails.
+  /// Closes all resources, even if one fails.
   @Override
   public void close() throws IOException {
     var failures = new ArrayList<Exception>();
@@ -35,7 +35,7 @@ final class Parts implements Closeable {
     if (!failures.isEmpty()) {
       var failure =
           new IOException(
-              "%s has not stopped cleanly: %s".formatted(whole, failures.getFirst().getMessage()));
+              "%s did not stop cleanly: %s".formatted(whole, failures.getFirst().getMessage()));
       failures.forEach(failure::addSuppressed);
       throw failure;
     }

@@ -26,15 +26,15 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
-/// What a master knows of the versions that other nodes run. It asks the other masters every
-/// second, since Raft does not tell, and all nodes when it is asked for the status.
+/// Tracks the software versions of other nodes on a master. It polls the other masters every
+/// second, since Raft does not report versions, and all nodes on a status request.
 ///
-/// For use on the event loop.
+/// Confined to the event loop.
 final class PeerVersions {
   private static final System.Logger LOG = System.getLogger(PeerVersions.class.getName());
   private static final Duration PERIOD = Duration.ofSeconds(1);
 
-  /// How long a status waits for nodes that count as up. Then it has what they ran before.
+  /// How long a status request waits for live nodes before it uses their last known versions.
   private static final Duration PATIENCE = Duration.ofMillis(300);
 
   private final EventLoop loop;
@@ -45,7 +45,7 @@ final class PeerVersions {
 
   private record Listed(String address, boolean up) {}
 
-  /// @param onFatal is told if the leader runs a version that this master cannot follow
+  /// @param onFatal called if the leader runs an incompatible version
   PeerVersions(EventLoop loop, TlsNetwork network, ReplicatedLog log, Consumer<Throwable> onFatal) {
     this.loop = loop;
     this.network = network;
@@ -73,7 +73,7 @@ final class PeerVersions {
         .orElse(ProtocolVersion.CURRENT);
   }
 
-  /// The same service, whose status tells the versions.
+  /// Wraps the service to add versions to status responses.
   Service addedTo(Service master) {
     return (from, request) ->
         master
@@ -119,7 +119,7 @@ final class PeerVersions {
         status, Map.of("versions", List.copyOf(versions), "problems", List.copyOf(problems)));
   }
 
-  /// Never fails: that a node is away is told elsewhere.
+  /// Never fails: unreachable nodes are reported elsewhere.
   private CompletableFuture<Done> ask(String node, String address) {
     var asked = new CompletableFuture<Done>();
     loop.when(

@@ -6,7 +6,7 @@ import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.util.Optional;
 
-/// Finds out whether TCP ports are free, by taking them for a moment.
+/// Checks whether TCP ports are free by binding them briefly.
 public final class Ports {
   private Ports() {}
 
@@ -17,7 +17,7 @@ public final class Ports {
 
   /// Checks the ports of a node.
   ///
-  /// @throws StorageException.Busy naming the one that cannot be had
+  /// @throws StorageException.Busy if one cannot be bound
   public static void requireFree(NodeConfiguration node) throws StorageException {
     requireFree(node, "port", node.port());
     if (node.role() instanceof NodeConfiguration.MasterRole master) {
@@ -30,7 +30,8 @@ public final class Ports {
     var why = whyNotFree(node.listen(), port);
     if (why.isPresent()) {
       throw new StorageException.Busy(
-          "%s cannot listen on %s:%d: %s; stop what listens there, or see to 'address' and '%s' in its configuration"
+          ("%s cannot listen on %s:%d: %s; free the port, or check 'address' and '%s' in"
+              + " its configuration")
               .formatted(node.id(), node.listen(), port, why.get(), key));
     }
   }

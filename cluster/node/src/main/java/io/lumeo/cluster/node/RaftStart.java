@@ -21,11 +21,11 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 
-/// Opens the log of a master, and begins it anew if it is damaged or gone.
+/// Opens a master's Raft log, recreating it if it is damaged or missing.
 ///
-/// A member that has lost entries or a vote could elect a leader that lacks what was committed. So
-/// before it begins empty, the others must have removed it from their group, by a majority of their
-/// own. It is then admitted as any new master is, once it has caught up.
+/// A member that has lost entries or a vote could help elect a leader that lacks committed entries.
+/// Before it starts empty, a quorum of the other masters must therefore remove it from the group.
+/// It then rejoins like a new master, after catching up.
 record RaftStart(
     NodeConfiguration configuration,
     Consensus.Settings settings,
@@ -36,7 +36,7 @@ record RaftStart(
   private static final Duration ATTEMPT = Duration.ofSeconds(5);
   private static final Duration PATIENCE = Duration.ofMinutes(2);
 
-  /// A log, and what it is applied to.
+  /// A log and its state machine.
   record Opened(Consensus.Log log, MasterStateMachine state) {}
 
   /// Must not be called on the loop.
@@ -51,7 +51,7 @@ record RaftStart(
     } catch (StorageException.Damaged damage) {
       LOG.log(Level.ERROR, "the Raft state is damaged: {0}", damage.getMessage());
       if (others().isEmpty()) {
-        throw cannotMend(damage, "its configuration names no other master in 'peers'");
+        throw cannotMend(damage, "'peers' lists no other master");
       }
       try {
         leaveGroup();
@@ -60,7 +60,7 @@ record RaftStart(
       }
       LOG.log(
           Level.WARNING,
-          "{0} joins the masters again; delete {1} when it is a member",
+          "{0} is rejoining the Raft group; delete {1} once it is a member",
           configuration.id(),
           consensus.setAside(settings.directory()));
       return openAsItIs(consensus);
@@ -74,17 +74,17 @@ record RaftStart(
     return new Opened(log, state);
   }
 
-  /// Operators look for the state in `metadata`, beside `raft`; Ratis keeps it deep within that.
+  /// Operators expect the state in `metadata`, next to `raft`; Ratis stores it deep inside `raft`.
   private void linkMetadata(Path snapshots) {
     var directory = configuration.dataDirectory().toAbsolutePath();
     var link = directory.resolve("metadata");
     try {
       if (Files.notExists(link)) {
-        Files.deleteIfExists(link); // one that leads nowhere
+        Files.deleteIfExists(link); // dangling link
         Files.createSymbolicLink(link, directory.relativize(snapshots.toAbsolutePath()));
       }
     } catch (IOException e) {
-      LOG.log(Level.WARNING, "cannot link " + link + " to the snapshots; nothing needs it", e);
+      LOG.log(Level.WARNING, "cannot link " + link + " to the snapshot directory; continuing without the link", e);
     }
   }
 
@@ -97,7 +97,8 @@ record RaftStart(
   private void leaveGroup() throws IOException {
     LOG.log(
         Level.INFO,
-        "{0} has no usable Raft state, and waits for a leader to admit it; if most masters have lost theirs, see: {1}",
+        "{0} has no usable Raft state and is waiting for a leader to admit it; if most"
+            + " masters have lost their state, see: {1}",
         configuration.id(),
         RemedyAction.EXPLAIN_MASTER_EXPORT.of().command());
     var masters = new MasterClient(loop, network, others());
@@ -119,10 +120,11 @@ record RaftStart(
 
   private StorageException cannotMend(StorageException damage, String why) {
     return new StorageException.Damaged(
-        "%s, and %s cannot get its state from other masters: %s; start it again when most of them run"
+        ("%s, and %s cannot recover its state from other masters: %s; restart it when they"
+            + " have a quorum")
             .formatted(damage.getMessage(), configuration.id(), why),
         RemedyAction.EXPLAIN_MASTER_EXPORT
             .of()
-            .withInstruction("if most have lost theirs, recover from a remaining one: {command}"));
+            .withInstruction("if most masters have lost their state, recover from a remaining one: {command}"));
   }
 }

@@ -21,11 +21,11 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/// A node's audit log and access log, as lines of JSON. A file is opened for each line, so it can
-/// be rotated without a signal. What is audited goes to the node's ordinary log too. No caller
-/// waits for the disk: what the writer cannot keep up with is only counted.
+/// Writes a node's audit and access logs as JSON lines. The file is reopened for each line, so it
+/// can be rotated without a signal. Audit entries also go to the node's regular log. Callers never
+/// wait for the disk: excess entries are dropped and counted.
 final class RequestFiles implements RequestLog {
-  /// Whoever reaches a port could otherwise fill the disk.
+  /// Keeps unauthenticated clients from filling the disk.
   static final int STRANGERS_A_MINUTE = 100;
 
   /// Entries of one kind that wait for the writer.
@@ -33,12 +33,12 @@ final class RequestFiles implements RequestLog {
 
   private static final int STRANGERS_CHARACTERS = 80;
 
-  /// In JSON.
+  /// Characters that take more than one byte in JSON.
   private static final Pattern NOT_ONE_BYTE = Pattern.compile("[^ -~]|[\"\\\\]");
 
   private static final System.Logger LOG = System.getLogger(RequestFiles.class.getName());
 
-  /// What JSON allows in a text, and a terminal or a reader of lines would obey.
+  /// Characters that are valid in JSON strings but affect terminals or line-based readers.
   private static final Pattern UNSAFE = Pattern.compile("[\\p{Cc}\\p{Cf}\\p{Zl}\\p{Zp}]");
 
   private final @Nullable Path directory;
@@ -52,10 +52,10 @@ final class RequestFiles implements RequestLog {
   private Instant minute = Instant.MIN;
   private int strangers;
 
-  // Of the writer.
+  // Confined to the writer thread.
   private Instant warnedAt = Instant.MIN;
 
-  /// Each kind has its own, so that reads cannot crowd out what is audited.
+  /// A queue limit per log, so that access entries cannot displace audit entries.
   private record Backlog(Semaphore places, AtomicLong omitted) {
     Backlog() {
       this(new Semaphore(MAX_WAITING), new AtomicLong());
@@ -97,7 +97,7 @@ final class RequestFiles implements RequestLog {
     });
   }
 
-  /// Short, and not in the log that is kept for a year.
+  /// Truncates an anonymous entry and keeps it out of the long-lived audit log.
   private static Entry ofStranger(Entry entry) {
     var details = new LinkedHashMap<String, Object>(entry.details());
     details.replaceAll((_, value) -> value instanceof String text ? brief(text) : value);
@@ -130,7 +130,7 @@ final class RequestFiles implements RequestLog {
     } catch (IOException e) {
       if (now.isAfter(warnedAt.plusSeconds(60))) {
         warnedAt = now;
-        LOG.log(Level.WARNING, "requests are left out of {0}: {1}", file, e.getMessage());
+        LOG.log(Level.WARNING, "cannot write to {0}, dropping entries: {1}", file, e.getMessage());
       }
       return false;
     }

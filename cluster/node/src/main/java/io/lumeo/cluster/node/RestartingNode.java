@@ -15,10 +15,10 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// A [Node] that outlasts a full disk. Ratis cannot go on with a log that it once failed to write,
-/// and no node can start without a little room. So a node that fails while its data directory is
-/// full is closed, and started again as soon as there is room. So is a datanode that [was put
-/// back][RevertCheck], with the disks that were not. Any other failure is fatal.
+/// Runs a [Node] and restarts it after recoverable failures. Ratis cannot continue after a failed
+/// log write, and every node needs some free space to start, so a node that fails on a full disk is
+/// closed and restarted once space is available. A datanode with [rolled-back disks][RevertCheck]
+/// is restarted without them. Any other failure is fatal.
 ///
 /// Thread-safe.
 public final class RestartingNode implements Closeable {
@@ -44,7 +44,9 @@ public final class RestartingNode implements Closeable {
     this.onFatal = onFatal;
   }
 
-  /// As [Node#start]; on a full disk it returns, and the node starts later.
+  /// Starts a node like [Node#start]. If the disk is full, it returns and starts the node later.
+  ///
+  /// @throws IOException if the node fails to start for another reason
   public static RestartingNode start(NodeConfiguration configuration, Consumer<Throwable> onFatal)
       throws IOException {
     var started = new RestartingNode(configuration, onFatal);
@@ -62,7 +64,7 @@ public final class RestartingNode implements Closeable {
   }
 
   private synchronized void startOrWait() throws IOException {
-    // One failure brings others, also after the disk has room again.
+    // One failure triggers others, even after space is freed.
     var failed = new AtomicBoolean();
     try {
       node =
@@ -82,7 +84,7 @@ public final class RestartingNode implements Closeable {
 
   private boolean startsAgain(Throwable failure) {
     if (failure instanceof RevertCheck.Reverted) {
-      LOG.log(Level.ERROR, "{0}; it starts again without that", failure.getMessage());
+      LOG.log(Level.ERROR, "{0}; restarting without the affected disks", failure.getMessage());
       restarts.execute(this::closeFailed);
       return true;
     }
@@ -95,7 +97,7 @@ public final class RestartingNode implements Closeable {
     }
     LOG.log(
         Level.ERROR,
-        "the disk of {0} is full ({1}); {2} waits, and goes on by itself when there is room",
+        "the disk of {0} is full ({1}); {2} will restart automatically when space is available",
         configuration.dataDirectory(),
         failure.getMessage(),
         configuration.id());
@@ -107,7 +109,7 @@ public final class RestartingNode implements Closeable {
     try (var failed = node) {
       node = null;
       if (failed != null) {
-        configuration = failed.configuration(); // with the disks that it has got meanwhile
+        configuration = failed.configuration(); // includes disks added at runtime
       }
     } catch (IOException e) {
       LOG.log(Level.WARNING, e.getMessage());
@@ -145,7 +147,7 @@ public final class RestartingNode implements Closeable {
     try {
       return Files.getFileStore(configuration.dataDirectory()).getUsableSpace() >= ROOM_BYTES;
     } catch (IOException _) {
-      return true; // it is not for lack of room, and a start says what is wrong with the directory
+      return true; // not a space problem; the start will report the real error
     }
   }
 }

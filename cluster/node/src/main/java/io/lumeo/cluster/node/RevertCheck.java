@@ -29,27 +29,27 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/// Stands before a datanode, and lets it serve only when the masters have confirmed that none of
-/// its disks is older than they know it. They keep each [DiskCounter], for a machine that is
-/// reverted as a whole cannot tell by itself. For use on the loop.
+/// A datanode service decorator that holds requests until the masters confirm that no disk was
+/// rolled back. The masters store each [DiskCounter], because a machine that is reverted as a whole
+/// cannot detect this itself. Confined to the event loop.
 final class RevertCheck implements Service {
   private static final System.Logger LOG = System.getLogger(RevertCheck.class.getName());
 
   /// Longer than an election, and than a busy leader takes.
   private static final Duration OVERDUE = Duration.ofSeconds(30);
 
-  /// Counts of disks that are away are kept too, as far as a property has room.
+  /// Counters of absent disks are kept too, up to the size limit of a property.
   private static final int MOST_COUNTS = 400;
 
   private static final Pattern COUNT = Pattern.compile("(\\p{XDigit}{16})=(\\p{XDigit}{16})");
 
-  /// Ends a datanode that was put back. Its next start refuses those disks.
+  /// Stops a datanode with rolled-back disks. Its next start rejects them.
   static final class Reverted extends IOException {
     private static final long serialVersionUID = 1;
 
     private Reverted(String node, List<String> disks) {
       super(
-          "%s was put back to an earlier time: the masters know a later state of %s"
+          "%s was rolled back to an earlier state: the masters have recorded a newer state of %s"
               .formatted(node, String.join(", ", disks)));
     }
   }
@@ -65,7 +65,7 @@ final class RevertCheck implements Service {
   private final ArrayDeque<CompletableFuture<Done>> waiting = new ArrayDeque<>();
   private boolean open;
 
-  /// Why the last check came to no end, and since when none has; null if it did.
+  /// The error of the last check; null if it succeeded.
   private @Nullable String lastFailure;
 
   private long failingSinceNanos;
@@ -89,7 +89,7 @@ final class RevertCheck implements Service {
     open = disks.values().stream().allMatch(CountedStore::isNew);
   }
 
-  /// Asks the masters now, and then every few seconds.
+  /// Checks with the masters now and then every few seconds.
   void check() {
     loop.when(
         ask(new FileRequest.GetProperty(DatanodeProperties.counters(node))),
@@ -101,11 +101,11 @@ final class RevertCheck implements Service {
     if (lastFailure == null || loop.nanos() - failingSinceNanos < OVERDUE.toNanos()) {
       return List.of();
     }
-    var effect = open ? "a revert would go unnoticed" : "it serves nothing";
-    return List.of("no leader confirms its disks, so %s: %s".formatted(effect, lastFailure));
+    var effect = open ? "a rollback would go unnoticed" : "requests are not served";
+    return List.of("no leader has confirmed that the disks are current, so %s: %s".formatted(effect, lastFailure));
   }
 
-  /// Masters from a backup answer nothing before they have listed all replicas.
+  /// Masters being restored serve no requests until they have listed all replicas.
   @Override
   public CompletableFuture<? extends Record> handle(Peer from, Request<?> request) {
     if (open
@@ -126,7 +126,8 @@ final class RevertCheck implements Service {
       turn.completeExceptionally(
           new ClusterException(
               Code.UNREACHABLE,
-              "datanode %s serves when the masters have confirmed that its disks are current; see that it reaches their leader"
+              ("datanode %s is waiting for the masters to confirm that its disks are"
+                  + " current; check its connection to the leader")
                   .formatted(node)));
       waiting.removeIf(CompletableFuture::isDone);
     }
@@ -181,8 +182,8 @@ final class RevertCheck implements Service {
     return behind;
   }
 
-  /// Before the first write, so that a copy from before this start is always known. If that fails
-  /// the disks are current all the same, and the next round tells it.
+  /// Publishes the counters before the first write, so that any copy from before this start is
+  /// detected. After a failure the disks are still current, and the next check retries.
   private void tell(@Nullable String known, String counts) {
     var change = new FileChange.SetProperty(DatanodeProperties.counters(node), known, counts);
     CompletableFuture<?> told =

@@ -7,14 +7,14 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// Carries out what an operator has decided about the disks that a datanode refuses because they
-/// were put back to an earlier time. Nothing is deleted.
+/// Applies an operator's resolution to the disks that a datanode rejects because they were rolled
+/// back. Nothing is deleted.
 public final class RevertedDisks {
-  /// What becomes of such a disk.
+  /// The ways to handle a rolled-back disk.
   public enum Decision {
-    /// It serves what it holds.
+    /// Serve the disk's data as it is.
     ACCEPT,
-    /// Its files are kept beside an empty store, which repair fills.
+    /// Move the files aside and start an empty store, which repair fills.
     SET_ASIDE
   }
 
@@ -25,9 +25,9 @@ public final class RevertedDisks {
 
   private RevertedDisks() {}
 
-  /// Leaves the other disks alone. It can be repeated after an interruption.
+  /// Resolves all rolled-back disks. It can be rerun after an interruption.
   ///
-  /// @throws io.lumeo.block.StorageException.Busy if the datanode runs
+  /// @throws io.lumeo.block.StorageException.Busy if the datanode is running
   public static List<Resolved> resolve(NodeConfiguration node, Decision decision)
       throws IOException {
     var resolved = new ArrayList<Resolved>();

@@ -3,12 +3,11 @@ package io.lumeo.cluster.node;
 import io.lumeo.cluster.protocol.Timings;
 import java.util.function.LongSupplier;
 
-/// A clock in nanoseconds that leaves out the times in which its process stood still, as in a long
-/// garbage collection on a busy machine. Running nodes read it at least once a heartbeat, so a
-/// longer gap between two readings counts as one heartbeat.
+/// A nanosecond clock that excludes process pauses, such as long garbage collections. Running nodes
+/// read it at least once per heartbeat, so a longer gap counts as one heartbeat interval.
 ///
-/// Only for a cluster whose masters are in this process too: a gateway with this clock would
-/// outlive its lease at masters with another. Thread-safe.
+/// Safe only if the masters run in the same process: otherwise a gateway could outlive its lease.
+/// Thread-safe.
 final class RunningTime implements LongSupplier {
   private static final long LONGEST_GAP_NANOS = Timings.STANDARD.heartbeat().toNanos();
 

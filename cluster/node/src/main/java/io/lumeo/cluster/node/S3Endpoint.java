@@ -7,10 +7,10 @@ import java.util.Locale;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/// Where a gateway serves S3.
+/// The S3 listener settings of a gateway.
 ///
-/// @param domain whose subdomains are buckets, in lower case; null for path style only
-/// @param certificates null for plain HTTP, which is for loopback only
+/// @param domain the lowercase base domain for virtual-hosted buckets; null for path style only
+/// @param certificates null for plain HTTP, which is allowed only on loopback
 public record S3Endpoint(
     InetSocketAddress address, @Nullable String domain, @Nullable Certificates certificates) {
   static Optional<S3Endpoint> read(Keys keys) throws StorageException {
@@ -18,12 +18,13 @@ public record S3Endpoint(
     var chain = keys.path("s3_certificate");
     var key = keys.path("s3_key");
     if (chain.isPresent() != key.isPresent() || (chain.isPresent() && address.isEmpty())) {
-      throw keys.wrong("s3_certificate", "and 's3_key' go together, and need 's3_address'");
+      throw keys.wrong("s3_certificate", "and 's3_key' must be set together and require 's3_address'");
     }
     if (chain.isEmpty() && address.filter(it -> !it.getAddress().isLoopbackAddress()).isPresent()) {
       throw keys.wrong(
           "s3_address",
-          "is beyond this machine, where all could read what is sent; give 's3_certificate' and 's3_key', or listen on 127.0.0.1");
+          "requires TLS unless it is a loopback address; set 's3_certificate' and"
+              + " 's3_key', or listen on 127.0.0.1");
     }
     var domain = keys.text("s3_domain").map(it -> it.toLowerCase(Locale.ROOT)).orElse(null);
     if (domain != null
@@ -36,7 +37,7 @@ public record S3Endpoint(
     return address.map(it -> new S3Endpoint(it, domain, certificates));
   }
 
-  /// What clients take as their endpoint.
+  /// Returns the endpoint URL for clients.
   public String url() {
     var host = address.getHostString();
     return "%s://%s:%d"

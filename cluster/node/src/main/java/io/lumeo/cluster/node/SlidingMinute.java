@@ -7,8 +7,7 @@ import java.util.Deque;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 
-/// Turns counters into rates: samples them every few seconds, and compares the present with the
-/// sample of a minute ago. For use on the event loop.
+/// Computes counter rates over a one-minute sliding window. Confined to the event loop.
 final class SlidingMinute<T> {
   private static final Duration PERIOD = Duration.ofSeconds(5);
   private static final int SAMPLES = 12;
@@ -24,7 +23,7 @@ final class SlidingMinute<T> {
     this.counters = counters;
   }
 
-  /// Takes the first sample; must come before any question.
+  /// Starts sampling; must be called before any query.
   void start() {
     samples.addLast(new Sample<>(loop.nanos(), counters.get()));
     if (samples.size() > SAMPLES) {
@@ -37,7 +36,7 @@ final class SlidingMinute<T> {
     return increase(counter) / Math.max(1, (loop.nanos() - samples.getFirst().nanos()) / 1e9);
   }
 
-  /// By how much one counter has risen for each step of another; 0 if that has not risen.
+  /// Returns the increase of one counter divided by the increase of another (at least 1).
   double ratio(ToLongFunction<T> counter, ToLongFunction<T> steps) {
     return increase(counter) / Math.max(1, increase(steps));
   }

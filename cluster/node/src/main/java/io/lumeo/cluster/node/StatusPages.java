@@ -13,8 +13,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
-/// What every node tells monitoring: `/metrics` and `/api/v1/health`. Anybody may ask, so nothing
-/// here names a volume or changes anything.
+/// The monitoring routes of every node: `/metrics` and `/api/v1/health`. They are unauthenticated,
+/// so they are read-only and reveal no volume names.
 final class StatusPages {
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
   private static final String PROMETHEUS = "text/plain; version=0.0.4; charset=utf-8";
@@ -37,13 +37,13 @@ final class StatusPages {
 
   List<Route> routes() {
     return List.of(
-        Route.of("GET", "/metrics", "The figures of this node.", _ -> onLoop(this::metrics))
+        Route.of("GET", "/metrics", "Get this node's Prometheus metrics.", _ -> onLoop(this::metrics))
             .giving(Shape.other(PROMETHEUS))
             .open(),
         Route.of(
                 "GET",
                 "/api/v1/health",
-                "Whether this node can do its work; with status 503 if not.",
+                "Get this node's health; returns 503 if it is unhealthy.",
                 _ -> onLoop(() -> health(report.problems())))
             .giving(Shape.one(Health.class))
             .open());
@@ -63,7 +63,7 @@ final class StatusPages {
   private Answer onLoop(Supplier<Answer> page) {
     return CompletableFuture.supplyAsync(page, loop)
         .completeOnTimeout(
-            health(List.of("its event loop does not answer")),
+            health(List.of("the event loop is not responding")),
             TIMEOUT.toMillis(),
             TimeUnit.MILLISECONDS)
         .join();

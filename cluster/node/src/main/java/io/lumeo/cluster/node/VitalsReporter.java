@@ -16,12 +16,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 
-/// A network that adds a datanode's [Vitals] to its heartbeats. For use on the event loop.
+/// A network decorator that adds [Vitals] to a datanode's heartbeats. Confined to the event loop.
 final class VitalsReporter implements Network {
-  /// A mean of fewer calls says more of those calls than of the disk.
+  /// A mean over fewer calls is not representative.
   private static final int LEAST_CALLS = 200;
 
-  /// The shortest of so many round trips is that of the network, and of no pause.
+  /// The minimum of this many round trips filters out process pauses.
   private static final int ROUND_TRIPS = 30;
 
   private final EventLoop loop;
@@ -45,7 +45,7 @@ final class VitalsReporter implements Network {
   }
 
   @Override
-  @SuppressWarnings("unchecked") // one heartbeat for another
+  @SuppressWarnings("unchecked") // the replacement is also a heartbeat
   public <R extends Record> CompletableFuture<R> call(
       String address, Request<R> request, Duration timeout) {
     if (!(request instanceof MasterRequest.Heartbeat beat)) {
@@ -55,7 +55,7 @@ final class VitalsReporter implements Network {
     var reply =
         network.call(
             address, (Request<R>) new MasterRequest.Heartbeat(beat.status(), vitals()), timeout);
-    // A failure is the sender's to tell.
+    // The sender reports failures.
     loop.when(reply, _ -> answered(loop.nanos() - sent), _ -> {});
     return reply;
   }

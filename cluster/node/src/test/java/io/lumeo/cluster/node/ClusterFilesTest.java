@@ -183,7 +183,7 @@ class ClusterFilesTest {
     files.setProperty("keys/ab", null, "2");
 
     assertThatThrownBy(() -> files.setProperty("keys/a", null, "3"))
-        .hasMessageContaining("changed");
+        .hasMessageContaining("modified concurrently");
     files.setProperty("keys/a", "1", null);
 
     assertThat(files.property("keys/a")).isEmpty();

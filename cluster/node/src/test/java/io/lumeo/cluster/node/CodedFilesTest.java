@@ -30,9 +30,9 @@ import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// A file that is coded 4+2 on real datanodes that are then destroyed.
+/// Tests a 4+2 erasure-coded file on real datanodes that are then destroyed.
 class CodedFilesTest {
-  /// With its recovery notes the file fills exactly two rows of the stripe. A third row would add
+  /// With its span headers, the file fills exactly two rows of the stripe. A third row would add
   /// two parity blocks for a few bytes.
   private static final int SIZE_BYTES = (2 << 20) - (64 << 10) - 5;
 

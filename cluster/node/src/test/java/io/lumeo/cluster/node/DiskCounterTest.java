@@ -17,7 +17,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// A disk that is put back is refused, and no other is.
+/// Tests that rolled-back disks, and only those, are rejected.
 class DiskCounterTest {
   @TempDir Path data;
   @TempDir Path disk;
@@ -140,7 +140,7 @@ class DiskCounterTest {
   }
 
   private void assertRefused() {
-    assertThatThrownBy(this::replicas).hasMessageContaining("was put back");
+    assertThatThrownBy(this::replicas).hasMessageContaining("was rolled back");
   }
 
   private CountedStore open() throws IOException {

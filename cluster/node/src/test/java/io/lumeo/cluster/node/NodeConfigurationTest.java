@@ -81,20 +81,20 @@ class NodeConfigurationTest {
       quoteCharacter = '"',
       textBlock =
           """
-          DATANODE | adress: a                          | 'adress' is not a key; did you mean 'address'?
-          MASTER   | election_timeout: 5001             | must be a whole number from 100 to 5000
-          DATANODE | election_timeout: 500              | 'election_timeout' is not a key here; these are: address,
-          DATANODE | port: 70000                        | 'port' must be a whole number from 1 to 65535, not 70000
+          DATANODE | adress: a                          | 'adress' is an unknown key; did you mean 'address'?
+          MASTER   | election_timeout: 5001             | must be an integer from 100 to 5000
+          DATANODE | election_timeout: 500              | 'election_timeout' is an unknown key; valid keys: address,
+          DATANODE | port: 70000                        | 'port' must be an integer from 1 to 65535, not 70000
           DATANODE | wal_sync_mode: never               | 'wal_sync_mode' must be 'sync' or 'async'
-          DATANODE | read_cache_size: 17G               | 'read_cache_size' can be at most 16G
+          DATANODE | read_cache_size: 17G               | 'read_cache_size' must be at most 16G
           MASTER   | api_trusted_addresses: localhost   | must be IP addresses
           DATANODE | disks: [{path: /d}]                | 'name' is missing
-          DATANODE | disks: [{name: a}, {name: a}]      | that of another disk
+          DATANODE | disks: [{name: a}, {name: a}]      | must be unique for each disk
           DATANODE | disks: [{name: a, capacity: much}] | 'capacity' must be a size of at least 64
           DATANODE | disks: [{name: ../a}]              | 'name' must be up to 63 letters
           MASTER   | peers: [m1]                        | 'peers' must be written as host:port, not 'm1'
-          GATEWAY  | nbd_address: 0.0.0.0:10809         | NBD would be open to all
-          GATEWAY  | node_id: twice                     | this is not YAML
+          GATEWAY  | nbd_address: 0.0.0.0:10809         | NBD is unauthenticated
+          GATEWAY  | node_id: twice                     | invalid YAML
           """)
   void aMistakeIsNamed(Peer.Role role, String line, String message) {
     var text = "node_id: n\ndata_dir: d\nmaster_address: m:1\n" + line;

@@ -35,7 +35,7 @@ class NodeProbeTest {
     assertThat(examine(probe, node.id(), node.endpoint())).contains("check the port");
     try (var _ = Node.start(node, _ -> {})) {
       assertThat(examine(probe, "datanode-2", node.endpoint()))
-          .contains("datanode-1 answers in its place; check the address");
+          .contains("datanode-1 responds at its address; check the address");
       assertThat(examine(new NodeProbe(uuid, nextWeek, Timeouts.HANG), node.id(), node.endpoint()))
           .contains("check the clock");
       assertThat(
@@ -45,10 +45,10 @@ class NodeProbeTest {
                   node.endpoint()))
           .contains("another cluster; check the certificate");
 
-      // What fails on its way to the masters, only the node itself can tell.
-      awaitReason(probe, node, "it runs, and says: .*check the port.*");
+      // Only the node itself can report failures on its path to the masters.
+      awaitReason(probe, node, "it is running and reports: .*check the port.*");
       try (var _ = Node.start(other.node("master-1"), _ -> {})) {
-        awaitReason(probe, node, "it runs, and says: .*check the certificate.*");
+        awaitReason(probe, node, "it is running and reports: .*check the certificate.*");
       }
     }
   }

@@ -180,7 +180,7 @@ class NodeTest {
     var gateway = LocalCluster.create(new ClusterDirectory(directory), shape).node("gateway-1");
 
     try (var _ = Node.start(gateway, _ -> {})) {
-      assertThat(get(gateway, "/api/v1/health")).startsWith("503").contains("no leader answers");
+      assertThat(get(gateway, "/api/v1/health")).startsWith("503").contains("no leader acknowledges");
       assertThatThrownBy(() -> Node.start(gateway, _ -> {})).hasMessageContaining("is in use");
       assertThatThrownBy(() ->
               Node.start(
@@ -210,7 +210,7 @@ class NodeTest {
     Files.move(disk.directory(), directory.resolve("unmounted"));
     Files.createDirectory(disk.directory());
 
-    assertThatThrownBy(() -> Node.start(datanode, _ -> {})).hasMessageContaining("mount it");
+    assertThatThrownBy(() -> Node.start(datanode, _ -> {})).hasMessageContaining("mount the disk");
     assertThat(disk.directory()).isEmptyDirectory();
   }
 

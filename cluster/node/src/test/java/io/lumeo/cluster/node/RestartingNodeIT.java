@@ -56,7 +56,7 @@ class RestartingNodeIT {
     assertThat(fatal).isEmpty();
   }
 
-  /// It takes room in the log, whatever the state machine makes of it.
+  /// Uses space in the log, whether or not the state machine accepts it.
   private static AdminRequest.Submit bulky() {
     var change =
         new VolumeChange.Update("none", null, List.of("x".repeat(20_000)), List.of(), null, null);

@@ -10,27 +10,28 @@ import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// What commands, the server and the console ask of the masters. Any master answers a question; one
-/// that cannot confirm that it leads does so only if asked with `stale`, and marks its answer.
+/// An administrative request from the CLI, the server or the console to the masters. A master that
+/// cannot confirm its leadership answers a query only if `stale` is set, and marks the reply as
+/// stale.
 public sealed interface AdminRequest<R extends Record> extends Request<R> {
-  /// Makes a change, and first drains the volumes whose content it needs.
+  /// Applies a change after draining the volumes whose content it reads.
   ///
-  /// @param id unique, so that a repeat changes nothing and succeeds
+  /// @param id a unique idempotency key; a retry succeeds without effect
   record Submit(String id, VolumeChange change) implements AdminRequest<Done> {}
 
-  /// A page of volumes and snapshots, ascending by uuid.
+  /// Lists a page of volumes and snapshots in uuid order.
   record ListVolumes(@Nullable String after, int limit, boolean stale)
       implements AdminRequest<Volumes> {}
 
-  /// Those of these volumes and snapshots that exist.
+  /// Looks up volumes and snapshots; unknown uuids are skipped.
   record GetVolumes(List<String> uuids) implements AdminRequest<Volumes> {}
 
-  /// Volumes and snapshots at one moment.
+  /// A consistent list of volumes and snapshots.
   ///
-  /// @param sequence how many [VolumeChange]s have been made so far; nothing else raises it
+  /// @param sequence the number of [VolumeChange]s applied so far; nothing else increments it
   record Volumes(List<VolumeInfo> volumes, long sequence, boolean stale) {}
 
-  /// A page of the extents of a volume.
+  /// Lists a page of a volume's extents.
   record ListExtents(String volume, int first, int limit) implements AdminRequest<Extents> {}
 
   record Extents(List<ExtentInfo> extents) {}
@@ -48,41 +49,42 @@ public sealed interface AdminRequest<R extends Record> extends Request<R> {
       long costBytes,
       List<String> located) {}
 
-  /// The first 10,000 extents of a volume that cannot be read, because no replica is to be had.
+  /// Lists the first 10,000 extents of a volume that are unreadable because no replica is
+  /// available.
   record ListUnreadable(String volume) implements AdminRequest<Extents> {}
 
-  /// Lets a volume that is not in use go on without some of those. Whoever sends it vouches that
-  /// their datanodes, if they are down, are stopped and not just cut off from the masters. Refused
-  /// if one of the extents has a replica again.
+  /// Makes a detached volume usable again without some of its unreadable extents. The caller
+  /// guarantees that any of their datanodes that are down are stopped, not just partitioned from
+  /// the masters. Rejected if one of the extents has a replica again.
   ///
   /// @param pids at most [#MOST_PIDS]
-  /// @param discard whether they read as zeroes from now on; if not, they fail until a replica is
-  ///   back
+  /// @param discard whether the extents read as zeroes from now on; otherwise I/O to them fails
+  ///     until a replica returns
   record Salvage(String volume, List<Long> pids, boolean discard) implements AdminRequest<Done> {
     public static final int MOST_PIDS = 1000;
   }
 
-  /// A page of the extents that a datanode must hold, ascending by pid.
+  /// Lists a page of the extents assigned to a datanode, in pid order.
   record ListChunks(String node, long afterPid, int limit) implements AdminRequest<Chunks> {}
 
   record GetChunk(long pid) implements AdminRequest<Chunk> {}
 
   record Chunks(List<Chunk> chunks) {}
 
-  /// An extent by itself, whichever volumes refer to it.
+  /// An extent, independent of the volumes that reference it.
   ///
   /// @param generation 0 if it was never written
-  /// @param replicas how many it should have
+  /// @param replicas the target replica count
   /// @param located the datanodes that must hold a replica
-  /// @param current those of them that are up to date
+  /// @param current the subset of `located` that is up to date
   record Chunk(
       long id, long generation, int replicas, List<String> located, List<String> current) {}
 
-  /// What a volume costs and why, and what a snapshot, a clone, a deletion or a lost disk would
-  /// change.
+  /// Explains a volume's space usage and the effect of a snapshot, a clone, a deletion or a disk
+  /// failure.
   record Explain(String volume) implements AdminRequest<Explanation> {}
 
-  /// What a change would do to space; fails as its [Submit] would.
+  /// Estimates the effect of a change on space usage. Fails if a [Submit] of the change would.
   record Preview(VolumeChange change) implements AdminRequest<Explanation.Effect> {}
 
   record Status(boolean stale) implements AdminRequest<ClusterStatus> {}
@@ -90,84 +92,83 @@ public sealed interface AdminRequest<R extends Record> extends Request<R> {
   /// Runs the space scan now, after fetching the datanodes' reports.
   record Scan() implements AdminRequest<Done> {}
 
-  /// Chooses how space is booked.
+  /// Selects the space accounting profile.
   ///
-  /// @param replay false for the strict profile; the other exists to show what goes wrong without
-  ///   it
+  /// @param replay false for the strict profile; the replay profile exists only to demonstrate the
+  ///     errors that the strict one prevents
   record SetSpaceProfile(boolean replay) implements AdminRequest<Done> {}
 
-  /// Passes a [DatanodeRequest.Scrub] on to a datanode.
+  /// Forwards a [DatanodeRequest.Scrub] to a datanode.
   record ScrubNode(String node, DatanodeRequest.ScrubAction action)
       implements AdminRequest<DatanodeRequest.ScrubProgress> {}
 
   record SetMode(String node, NodeMode mode) implements AdminRequest<Done> {}
 
-  /// Forgets a datanode or gateway. Refused while it holds the only current replica of anything.
+  /// Removes a datanode or gateway. Rejected while it holds the only current replica of an extent.
   record RemoveNode(String node) implements AdminRequest<Done> {}
 
-  /// Starts or stops moving replicas until the datanodes are evenly full.
+  /// Starts or stops moving replicas to even out datanode utilization.
   record Rebalance(boolean running) implements AdminRequest<Done> {}
 
-  /// Limits the speed of repair.
+  /// Limits the repair rate.
   ///
-  /// @param bytesPerSecond of repair, per receiving datanode; 0 for no limit
+  /// @param bytesPerSecond the limit per receiving datanode; 0 for no limit
   record LimitRepair(long bytesPerSecond) implements AdminRequest<Done> {}
 
   record AddMaster(ReplicatedLog.Member member) implements AdminRequest<Done> {}
 
-  /// Refused if the others would be left without a majority that answers.
+  /// Removes a master. Rejected if the remaining masters would have no reachable quorum.
   record RemoveMaster(String node) implements AdminRequest<Done> {}
 
-  /// Revokes all certificates that were issued to `peer` so far, and the tokens with which it could
-  /// get another. Refused for an administrator that asks it for itself, and for a master that is a
-  /// member.
+  /// Revokes all certificates issued to `peer`, and the tokens with which it could obtain another.
+  /// An administrator cannot revoke itself, and a master cannot be revoked while it is a member.
   record Revoke(Peer peer) implements AdminRequest<Enrollments> {}
 
-  /// Who has joined or was revoked. Every node may ask, and the leader does not confirm that it
-  /// leads: an old answer is only incomplete.
+  /// Lists the peers that have joined or were revoked. Any node may send this. The leader does not
+  /// confirm its leadership, because a stale reply is merely incomplete.
   ///
-  /// @param knownRevocations the [Enrolled#digest] of the last list that the sender got, or -1; if
-  ///   that is still right, nobody is listed
+  /// @param knownRevocations the [Enrolled#digest] of the last list that the sender received, or
+  ///     -1; if it still matches, the reply lists no peers
   record ListEnrolled(long knownRevocations) implements AdminRequest<Enrollments> {}
 
   /// The reply to [Revoke] and [ListEnrolled].
   ///
-  /// @param masters their addresses
+  /// @param masters the masters' addresses
   record Enrollments(List<Enrolled> enrolled, List<String> masters) {}
 
-  /// Makes a one-time token with which one node of this role joins.
+  /// Creates a one-time join token for one node of the given role.
   ///
-  /// @param secretHash the SHA-256 of its secret, in hex
+  /// @param secretHash the SHA-256 of the token's secret, in hex
   record AddToken(String secretHash, Peer.Role role, Duration validFor)
       implements AdminRequest<Done> {}
 
-  /// The requests about backups.
+  /// A backup or restore request.
   sealed interface OfBackups<R extends Record> extends AdminRequest<R> {}
 
-  /// A part of the masters' state as it was at one moment, which is that of the first request with
-  /// this `id`. Fails with `STALE` if the leader has changed since, or minutes have passed.
+  /// Reads part of the masters' state as of the first request with this `id`. Fails with `STALE` if
+  /// the leader has changed since then, or after a few minutes.
   ///
-  /// @param freeze whether that moment is also to be one of all volumes: their extents are closed
-  ///   and never change again, and none is deleted until a [HoldBackup] ends that
+  /// @param freeze whether to also freeze all volumes at that point: their extents are closed and
+  ///     become immutable, and none is deleted until a [HoldBackup] releases them
   record Backup(String id, boolean freeze, long offset) implements OfBackups<BackupPart> {}
 
   record BackupPart(long totalBytes, MemorySegment bytes) {}
 
-  /// Renews or ends the hold of a [Backup] on its extents. One that is not renewed ends after two
-  /// minutes, and then this fails with `STALE`.
+  /// Renews or releases a [Backup]'s hold on its extents. A hold expires two minutes after its last
+  /// renewal, after which this fails with `STALE`.
   record HoldBackup(String id, boolean goesOn) implements OfBackups<Done> {}
 
-  /// Tells of the restore that runs or ran last; `NOT_FOUND` if there was none.
+  /// Returns the report of the current or last restore. Fails with `NOT_FOUND` if there was none.
   ///
-  /// @param without datanodes that it is not to wait for, nor for their disks
+  /// @param without datanodes that the restore should not wait for, including their disks
   record Restore(List<String> without) implements OfBackups<RestoreReport> {}
 
-  /// Makes a volume of what a restore has found, of each slot the newest extent.
+  /// Creates a volume from a group of orphan extents, using the newest extent of each slot.
   ///
   /// @param over the uuid of a snapshot that fills the other slots, or null for zeroes
   record Adopt(String found, String uuid, String name, @Nullable String over)
       implements OfBackups<Done> {}
 
-  /// Deletes what a restore has found, or all that a datanode holds that has missed it.
+  /// Deletes a group of orphan extents, or all replicas on a datanode that missed the restore.
   record Discard(String found) implements OfBackups<Done> {}
 }

@@ -12,30 +12,30 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 import org.jspecify.annotations.Nullable;
 
-/// Why a request failed. The message says what happened, to what, why, and what to do.
+/// The failure of a cluster request. The message names the object, the cause and the remedy.
 public final class ClusterException extends IOException implements ProblemSource {
   private static final long serialVersionUID = 1;
 
-  /// What a program can act on.
+  /// A machine-readable error code.
   public enum Code {
-    /// No answer; the request may or may not have been carried out.
+    /// No reply arrived; the request may or may not have been executed.
     UNREACHABLE,
-    /// This master does not lead, or stopped leading; a change may or may not have been committed.
+    /// This master is not, or no longer, the leader; a change may or may not have been committed.
     NOT_LEADER,
-    /// Not now; ask again.
+    /// Temporarily unavailable; retry later.
     BUSY,
     /// The sender's lease has ended.
     LEASE_LOST,
-    /// A newer generation or decision has superseded the one in the request.
+    /// A newer generation or command has superseded the one in the request.
     STALE,
     /// The replica has no write session in this generation, as after a restart.
     NO_SESSION,
-    /// The replica has not got the writes before this request; send them again.
+    /// The replica is missing earlier writes; resend them.
     OUT_OF_ORDER,
     NOT_FOUND,
     ALREADY_EXISTS,
     INVALID,
-    /// A guard forbids it.
+    /// A safety check rejected the request.
     REFUSED,
     DENIED,
     NO_SPACE,
@@ -53,14 +53,14 @@ public final class ClusterException extends IOException implements ProblemSource
     this(code, message, null, List.of(remedies));
   }
 
-  /// Creates one with a hint.
+  /// Creates an exception with a leader hint.
   ///
-  /// @param leader with `NOT_LEADER`, the address of the master that is believed to lead
+  /// @param leader for `NOT_LEADER`, the address of the presumed leader
   public ClusterException(Code code, String message, @Nullable String leader) {
     this(code, message, leader, List.of());
   }
 
-  /// Creates one from all fields of a failure reply.
+  /// Creates an exception from all fields of an error reply.
   public ClusterException(
       Code code, String message, @Nullable String leader, List<Remedy> remedies) {
     super(Remedy.appendTo(message, remedies));
@@ -69,9 +69,9 @@ public final class ClusterException extends IOException implements ProblemSource
     this.leader = leader;
   }
 
-  /// What a future failed with, in the terms of the protocol.
+  /// Converts the failure of a future to a protocol error.
   ///
-  /// @throws IllegalStateException if it is no [IOException], and so a bug
+  /// @throws IllegalStateException if the cause is not an [IOException], which indicates a bug
   public static ClusterException of(Throwable thrown) {
     var cause = thrown;
     while ((cause instanceof CompletionException || cause instanceof ExecutionException)
@@ -85,11 +85,11 @@ public final class ClusterException extends IOException implements ProblemSource
       case StorageException.Damaged _ -> new ClusterException(Code.DAMAGED, message);
       case StorageException.NotFound _ -> new ClusterException(Code.NOT_FOUND, message);
       case IOException _ -> new ClusterException(Code.FAILED, message);
-      default -> throw new IllegalStateException("a request failed in a way that it cannot", cause);
+      default -> throw new IllegalStateException("request failed with an unexpected exception", cause);
     };
   }
 
-  /// A future that has failed with such an exception.
+  /// Returns a future that has failed with the given error.
   public static <T> CompletableFuture<T> failure(Code code, String message, Remedy... remedies) {
     return CompletableFuture.failedFuture(new ClusterException(code, message, remedies));
   }
@@ -107,7 +107,7 @@ public final class ClusterException extends IOException implements ProblemSource
     return leader;
   }
 
-  /// These are answers, not bugs: a stack trace would only cost time.
+  /// Omits the stack trace to save time: these exceptions are expected replies, not bugs.
   @Override
   public synchronized Throwable fillInStackTrace() {
     return this;

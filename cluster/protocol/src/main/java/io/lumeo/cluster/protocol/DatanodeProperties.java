@@ -1,13 +1,15 @@
 package io.lumeo.cluster.protocol;
 
-/// The property in which the masters keep something for a datanode. It may read and set only that.
+/// Keys of the properties that the masters store for datanodes. A datanode may access only its own
+/// property.
 public final class DatanodeProperties {
-  /// How the keys of all [#counters] begin.
+  /// The prefix of all [#counters] keys.
   public static final String COUNTERS = "disk-counters/";
 
   private DatanodeProperties() {}
 
-  /// The key of the counters by which the datanode knows disks that were put back from a copy.
+  /// Returns the key of the counters that a datanode uses to detect disks restored from an older
+  /// image.
   public static String counters(String node) {
     return COUNTERS + node;
   }

@@ -8,23 +8,25 @@ import java.util.BitSet;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// What gateways, masters and other datanodes ask of a datanode. Offsets are bytes within an
-/// extent.
+/// A request from a gateway, a master or another datanode to a datanode. Offsets are in bytes
+/// within an extent.
 ///
-/// A *decision* is a number from the masters' one counter; a *generation* is the decision that
-/// began it. A replica durably keeps the highest decision that it has obeyed, and answers older
-/// ones with `STALE`. A *session* is the volatile right of one gateway to write a replica in one
-/// generation. Its writes are numbered from 1, and applied in that order, each once.
+/// The masters number their metadata commands with a single counter, the *command index*. A
+/// *generation* is the index of the command that started it. A replica persists the highest command
+/// index that it has applied, and rejects lower ones with `STALE`. A *session* is the in-memory
+/// right of one gateway to write a replica in one generation. Its writes are numbered from 1 and
+/// applied in order, exactly once.
 public sealed interface DatanodeRequest<R extends Record> extends Request<R> {
-  /// The sequence of a [Read] outside a session.
+  /// The sequence number of a [Read] outside a session.
   long CLOSED = -1;
 
   // From gateways
 
-  /// A change in a session. One that was applied before is acknowledged again.
+  /// A modification within a session. A duplicate is acknowledged again.
   ///
-  /// Fails with `STALE`, `NO_SESSION`, `OUT_OF_ORDER`, `NOT_FOUND`, `DAMAGED` or `FAILED`. With
-  /// `NO_SPACE` nothing of it was applied, and the session refuses it and all later ones for good.
+  /// Fails with `STALE`, `NO_SESSION`, `OUT_OF_ORDER`, `NOT_FOUND`, `DAMAGED` or `FAILED`. After
+  /// `NO_SPACE`, nothing was applied, and the session permanently rejects this and all later
+  /// mutations.
   sealed interface Mutation extends DatanodeRequest<Done> {
     long pid();
 
@@ -35,16 +37,16 @@ public sealed interface DatanodeRequest<R extends Record> extends Request<R> {
     long offset();
   }
 
-  /// Writes bytes.
+  /// Writes data.
   ///
-  /// @param flush whether to do what a [Flush] of this sequence does before answering
+  /// @param flush whether to also [Flush] up to this sequence number before replying
   record Write(
       long pid, long generation, long sequence, long offset, MemorySegment data, boolean flush)
       implements Mutation {}
 
-  /// Makes a range read as zeroes.
+  /// Zeroes a range.
   ///
-  /// @param punch whether blocks that are wholly inside are given back
+  /// @param punch whether to free the blocks that lie entirely within the range
   record Zero(
       long pid, long generation, long sequence, long offset, long lengthBytes, boolean punch)
       implements Mutation {}
@@ -52,25 +54,25 @@ public sealed interface DatanodeRequest<R extends Record> extends Request<R> {
   /// Makes the session's changes up to `sequence` durable. Fails as a [Mutation] does.
   record Flush(long pid, long generation, long sequence) implements DatanodeRequest<Done> {}
 
-  /// Reads bytes whose checksums are proved.
+  /// Reads data and verifies its checksums.
   ///
-  /// @param sequence the session of `generation` must be live and have applied this much; or
-  ///   [#CLOSED], and then the replica must be complete and of at least this generation
+  /// @param sequence the sequence number that the live session of `generation` must have reached;
+  ///     or [#CLOSED], which requires a complete replica of at least this generation
   record Read(long pid, long generation, long sequence, long offset, int lengthBytes)
       implements DatanodeRequest<Data> {}
 
   record Data(MemorySegment bytes) {}
 
-  /// Which blocks hold data, under the conditions of a [Read].
+  /// Returns the blocks that hold data. Has the same preconditions as a [Read].
   record Allocation(long pid, long generation, long sequence) implements DatanodeRequest<Blocks> {}
 
-  /// Which blocks may differ between two closed extents that are both complete here.
+  /// Returns the blocks that may differ between two closed extents, both complete on this datanode.
   record Difference(long pid, long generation, long otherPid, long otherGeneration)
       implements DatanodeRequest<Blocks> {}
 
-  /// A set of blocks.
+  /// A set of block numbers.
   ///
-  /// @param words as `BitSet.toLongArray` gives them
+  /// @param words in the format of `BitSet.toLongArray`
   record Blocks(List<Long> words) {
     public static Blocks of(BitSet blocks) {
       return new Blocks(Arrays.stream(blocks.toLongArray()).boxed().toList());
@@ -83,39 +85,39 @@ public sealed interface DatanodeRequest<R extends Record> extends Request<R> {
 
   // From other datanodes
 
-  /// What a sync has to look at, under the conditions of a [#CLOSED] read.
+  /// Returns the blocks that a resync must compare. Has the same preconditions as a [#CLOSED] read.
   ///
-  /// @param since from an earlier reply of this datanode, or null
+  /// @param since the cursor from an earlier reply of this datanode, or null
   record Survey(long pid, long generation, @Nullable Mark since)
       implements DatanodeRequest<Surveyed> {}
 
   /// The reply to a [Survey].
   ///
-  /// @param changed the blocks that changed after `since`; null if that is not known
+  /// @param changed the blocks that changed after `since`; null if unknown
   record Surveyed(
       Mark mark, Blocks mapped, @Nullable Blocks changed, @Nullable ReplicaLabel label) {}
 
-  /// A moment in the life of one replica.
+  /// A position in the change history of one replica.
   record Mark(long log, long tick) {}
 
-  /// Reads one block, under the conditions of a [#CLOSED] read.
+  /// Reads one block. Has the same preconditions as a [#CLOSED] read.
   ///
-  /// @param sha256 in hex, of what the sender has; if the block is the same, no bytes are sent
+  /// @param sha256 the hex hash of the sender's block; if it matches, no data is returned
   record Fetch(long pid, long generation, int block, @Nullable String sha256)
       implements DatanodeRequest<Data> {}
 
   // From masters
 
-  /// Fences replicas: ends their sessions and syncs, waits for what is under way, makes the content
-  /// durable, and then durably stores a new generation. Idempotent; a repeat leaves the session be.
+  /// Fences replicas: ends their sessions and resyncs, waits for in-flight I/O, flushes, and then
+  /// persists a new generation. Idempotent; a retry does not affect the session.
   record Prepare(List<Preparation> extents) implements DatanodeRequest<Prepared> {}
 
   /// The new generation of one replica.
   ///
   /// @param base the replica must be complete and of at least this generation; 0 for an extent that
-  ///   was never opened, which is made if it is not here
-  /// @param origin with base 0, the extent that it is made a child of, or 0 for an empty one
-  /// @param originGeneration the parent must be complete here, and of at least this generation
+  ///     was never opened, which is created if absent
+  /// @param origin if `base` is 0, the parent of the new extent, or 0 for an empty extent
+  /// @param originGeneration the local parent must be complete and of at least this generation
   record Preparation(
       long pid,
       long generation,
@@ -126,7 +128,7 @@ public sealed interface DatanodeRequest<R extends Record> extends Request<R> {
       boolean pinned,
       Session session,
       @Nullable ReplicaLabel label) {
-    /// One that leaves the label as it is.
+    /// Creates an entry that leaves the label unchanged.
     public Preparation(
         long pid,
         long generation,
@@ -140,13 +142,13 @@ public sealed interface DatanodeRequest<R extends Record> extends Request<R> {
     }
   }
 
-  /// Which session a [Preparation] begins.
+  /// The kind of session that a [Preparation] starts.
   enum Session {
     NONE,
     /// On a closed extent: all replicas begin with the same content.
     FRESH,
-    /// On an open extent: replicas may differ until the gateway has sent its unflushed changes
-    /// again, which it does before its first flush.
+    /// On an open extent: replicas may differ until the gateway has resent its unflushed changes,
+    /// which it does before its first flush.
     REPLAY
   }
 
@@ -155,26 +157,30 @@ public sealed interface DatanodeRequest<R extends Record> extends Request<R> {
   /// @param extents in the order of the request
   record Prepared(List<PrepareResult> extents) {}
 
-  /// The outcome for one replica.
+  /// The result for one replica.
   ///
-  /// @param failure null if it is prepared
-  /// @param position how far its last session came; null after a restart, a sync that changed it,
-  ///   or a `REPLAY` session without a flush. Replicas at equal positions have equal content.
+  /// @param failure null on success
+  /// @param position the last position of the previous session; null after a restart, a resync that
+  ///     changed the replica, or a `REPLAY` session without a flush. Replicas at equal positions
+  ///     have equal content.
   record PrepareResult(
       long pid, ClusterException.@Nullable Code failure, @Nullable Position position) {}
 
   record Position(long generation, long sequence) {}
 
-  /// Starts, or asks after, making a replica equal to others; only blocks that differ are copied.
-  /// Answered when the sync ends, or after about a second with its progress. A sync is identified
-  /// by `pid`, `decision` and `round`; a later one replaces it, and one that nobody asks after
-  /// stops.
+  /// Starts or polls the resync of a replica, which copies only the blocks that differ. The
+  /// datanode replies when the resync ends, or after about a second with its progress. A resync is
+  /// identified by its pid, command index and round. A later one replaces it, and it stops when it
+  /// is no longer polled.
   ///
   /// @param generation sources must be complete and of at least this generation
-  /// @param origin if the replica is not here, but this extent is, it begins as its child
-  /// @param sources addresses. With `RECONCILE` each block comes from the first that can read it,
-  ///   and the receiver may be among them; with `FINAL` they are equal and all may be used at once
-  /// @param bytesPerSecond the limit of all syncs of this datanode that have one, or 0 for none
+  /// @param origin if the replica is absent but this extent is present, the replica starts as its
+  ///     child
+  /// @param sources addresses. With `RECONCILE`, each block comes from the first source that can
+  ///     read it, and the receiver may be a source; with `FINAL`, the sources are identical and may
+  ///     be read concurrently
+  /// @param bytesPerSecond the limit shared by all throttled resyncs of this datanode, or 0 for
+  ///     none
   record Sync(
       long pid,
       long decision,
@@ -187,74 +193,75 @@ public sealed interface DatanodeRequest<R extends Record> extends Request<R> {
       List<String> sources,
       long bytesPerSecond)
       implements DatanodeRequest<SyncProgress> {
-    /// The same from other sources.
+    /// Returns a copy with different sources.
     public Sync from(List<String> others) {
       return new Sync(
           pid, decision, round, mode, generation, origin, thin, pinned, others, bytesPerSecond);
     }
   }
 
-  /// What a [Sync] is for.
+  /// The purpose of a [Sync].
   enum SyncMode {
-    /// Copies from an extent that is being written. The replica stays `SYNCING`, and remembers how
-    /// far its source was, so that the next round looks only at what has changed since.
+    /// Copies from an extent that is being written. The replica stays `SYNCING` and remembers the
+    /// source's cursor, so the next round examines only later changes.
     PRECOPY,
-    /// Copies from a closed extent. In the end the replica is durable and complete at `generation`.
+    /// Copies from a closed extent. Afterwards the replica is durable and complete at `generation`.
     FINAL,
-    /// Changes a current replica in place, which stays complete: after a gateway's crash, or to
-    /// mend damage. In the end it is durable.
+    /// Updates a current replica in place, after a gateway crash or to repair damage. The replica
+    /// stays complete and is durable afterwards.
     RECONCILE
   }
 
-  /// How far a sync is.
+  /// The progress of a resync.
   ///
-  /// @param copiedBytes in this round
+  /// @param copiedBytes the bytes copied in this round
   record SyncProgress(boolean done, long copiedBytes, long remainingBytes) {}
 
   /// A [Sync] of a fragment, which may have [#COMPUTED] among its sources.
   record SyncFragment(Sync sync, Stripe stripe, @Nullable ReplicaLabel label)
       implements DatanodeRequest<SyncProgress> {
-    /// In place of an address: the blocks are computed from the rest of the stripe.
+    /// A pseudo-address: the blocks are reconstructed from the rest of the stripe.
     public static final String COMPUTED = "the stripe";
   }
 
-  /// Reads rows of all fragments and of the original, from `first` on and for about a heartbeat,
-  /// and compares them. Fails if one cannot be read.
+  /// Compares the fragments with the original, starting at row `first`, for about one heartbeat
+  /// interval. Fails if any of them cannot be read.
   record CheckRows(Stripe stripe, int first) implements DatanodeRequest<Checked> {}
 
   /// The reply to [CheckRows].
   ///
-  /// @param next the first row that it has not looked at
+  /// @param next the first row that has not been verified
   record Checked(boolean consistent, int next) {}
 
-  /// Deletes replicas, except those that have obeyed a later decision.
+  /// Deletes replicas, except those that have applied a later command.
   record Delete(long decision, List<Long> pids) implements DatanodeRequest<Done> {}
 
-  /// Makes replicas thin or thick, except those whose provisioning is of a later decision.
+  /// Makes replicas thin or thick, except those provisioned by a later command.
   record Provision(long decision, List<Long> pids, boolean thin, boolean pinned)
       implements DatanodeRequest<Done> {}
 
-  /// A page of the replicas that changed after `sinceVersion`, ascending by pid. With version 0 all
-  /// that are here; otherwise those that went are listed as `ABSENT`.
+  /// Lists a page of the replicas that changed after `sinceVersion`, in pid order. Version 0 lists
+  /// all present replicas; otherwise removed replicas are included as `ABSENT`.
   ///
-  /// @param incarnation that the version is of; `STALE` if it is another, or the version too old
+  /// @param incarnation the incarnation that the version belongs to; fails with `STALE` if it
+  ///     differs or the version is too old
   record ListReplicas(long incarnation, long sinceVersion, long afterPid, int limit)
       implements DatanodeRequest<Reports> {}
 
-  /// Reports on these replicas, whether they are here or not.
+  /// Returns a report for each of these replicas, present or not.
   record Inspect(List<Long> pids) implements DatanodeRequest<Reports> {}
 
-  /// Reports on replicas.
+  /// A list of replica reports.
   ///
-  /// @param status at the moment of these reports
+  /// @param status the datanode's status at the time of the reports
   record Reports(DatanodeStatus status, List<ReplicaReport> replicas) {}
 
   /// The state of one replica.
   ///
-  /// @param provisioned the decision of the last [Provision] that it obeyed, or 0
-  /// @param heldBlocks its blocks that no older extent on its disk shares
-  /// @param sharedBlocks those of the held ones that a younger extent shares, and would inherit
-  /// @param mappedBlocks all its blocks that hold data
+  /// @param provisioned the command index of the last applied [Provision], or 0
+  /// @param heldBlocks the blocks that no older extent on the same disk shares
+  /// @param sharedBlocks the held blocks that a newer extent shares and would inherit
+  /// @param mappedBlocks all blocks that hold data
   record ReplicaReport(
       long pid,
       ReplicaState state,
@@ -266,7 +273,7 @@ public sealed interface DatanodeRequest<R extends Record> extends Request<R> {
       int sharedBlocks,
       int mappedBlocks,
       @Nullable ReplicaLabel label) {
-    /// Of a replica without a label.
+    /// Creates a report for a replica without a label.
     public ReplicaReport(
         long pid,
         ReplicaState state,
@@ -291,44 +298,45 @@ public sealed interface DatanodeRequest<R extends Record> extends Request<R> {
     }
   }
 
-  /// Asks for the numbers above which masters from a backup must begin.
+  /// Returns the counter values that restored masters must start above.
   record AskHighest() implements DatanodeRequest<Highest> {}
 
-  /// The highest decision and pid that a datanode knows of, be it from replicas that are gone.
+  /// The highest command index and pid that a datanode has seen, including those of deleted
+  /// replicas.
   record Highest(long decision, long pid) {}
 
-  /// Reads or raises a datanode's *history marker*: a decision that the masters committed for this
-  /// datanode before they sent it. Masters that lack that record have been rolled back.
+  /// Reads or advances a datanode's *history marker*: a command index that the masters committed
+  /// for this datanode before sending it. Masters that lack that record have been rolled back.
   ///
-  /// @param node fails with `NOT_FOUND` if the receiver is another datanode
+  /// @param node the expected receiver; any other datanode fails with `NOT_FOUND`
   /// @param marker stored before the reply if it is higher than the datanode's; 0 only reads
   record CheckHistory(String node, long marker) implements DatanodeRequest<SeenHistory> {}
 
   /// The reply to a [CheckHistory].
   ///
-  /// @param incarnation of the process that answers
-  /// @param decision the highest that one of its replicas has obeyed
+  /// @param incarnation identifies the replying process
+  /// @param decision the highest command index that any of its replicas has applied
   record SeenHistory(long incarnation, long marker, long decision) {}
 
-  /// Asks whether a datanode is alive.
+  /// Checks whether a datanode is alive.
   ///
-  /// @param other null, or the address of another datanode that the receiver is to ask
+  /// @param other the address of another datanode that the receiver should probe, or null
   record Ping(@Nullable String other) implements DatanodeRequest<Done> {}
 
-  /// Proves every checksum of one replica, and answers when that is done.
+  /// Verifies every checksum of one replica, and replies when finished.
   record Verify(long pid) implements DatanodeRequest<Verified> {}
 
   record Verified(long checkedBytes, long damagedBlocks) {}
 
-  /// Tells how far the scrub is, which proves every checksum.
+  /// Controls the scrub, which verifies every checksum, and returns its progress.
   record Scrub(ScrubAction action) implements DatanodeRequest<ScrubProgress> {}
 
-  /// What a [Scrub] does first.
+  /// The action that a [Scrub] request performs before it replies.
   enum ScrubAction {
     NONE,
-    /// Starts one, unless one runs.
+    /// Starts a scrub unless one is running.
     START,
-    /// Ends the one that runs, after the extent that it is at.
+    /// Stops the running scrub after its current extent.
     STOP
   }
 

@@ -1,6 +1,6 @@
 package io.lumeo.cluster.protocol;
 
-/// The reply that says only that a request succeeded.
+/// An empty reply that acknowledges a successful request.
 public record Done() {
   public static final Done DONE = new Done();
 }

@@ -8,32 +8,35 @@ import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 
-/// The single logical thread that a master, gateway or datanode runs on, and its only source of
-/// time and chance. Tasks never overlap, so the code on a loop needs no locks; it must never block.
+/// The single logical thread of a master, gateway or datanode, and its only source of time and
+/// randomness. Tasks never overlap, so code on the loop needs no locks, but it must never block.
 ///
 /// All methods may be called from any thread.
 public interface EventLoop extends Executor {
-  /// A monotonic clock. Its rate may differ by up to a tenth between machines.
+  /// Returns the monotonic time in nanoseconds. Clock rates may differ by up to 10% between
+  /// machines.
   long nanos();
 
-  /// The time of day, for display only: it may jump.
+  /// Returns the wall-clock time. For display only, because it may jump.
   Instant now();
 
-  /// For use on the loop.
+  /// Returns the random generator, which may be used only on the loop.
   RandomGenerator random();
 
   /// Runs `task` on the loop after `delay`.
   Timer schedule(Duration delay, Runnable task);
 
-  /// Runs `task`, which may wait for a disk, beside the loop and beside other such tasks. The
-  /// result completes on the loop.
+  /// Runs a blocking `task` off the loop, concurrently with other such tasks. The result completes
+  /// on the loop.
   <T> CompletableFuture<T> blocking(Callable<T> task);
 
-  /// Ends the process because of a bug: after something that cannot happen, going on risks data.
+  /// Terminates the process because of a bug: continuing after a broken invariant could corrupt
+  /// data.
   void fatal(Throwable bug);
 
-  /// Calls one of two actions when `future` completes. Unlike with the methods of the future, a bug
-  /// in either, or a failure that is no [IOException], is not lost but [#fatal].
+  /// Calls one of two callbacks when `future` completes. Unlike the future's own methods, this does
+  /// not swallow errors: an exception from a callback, or a failure other than an [IOException], is
+  /// [#fatal].
   default <T> void when(
       CompletableFuture<T> future,
       Consumer<? super T> success,
@@ -54,7 +57,7 @@ public interface EventLoop extends Executor {
 
   /// A scheduled task.
   interface Timer {
-    /// Keeps it from running, if it has not yet.
+    /// Cancels the task if it has not run yet.
     void cancel();
   }
 }

@@ -17,22 +17,22 @@ import java.util.List;
 import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
 
-/// What those who read and write files ask of the leading master. No request holds bytes of a file.
-/// Questions are answered only by a master that has confirmed that it leads; those that have
-/// `stale` set also by any other, which marks its answer as possibly old.
+/// A metadata request from a file client to the leader. Requests never contain file data. Only a
+/// master that has confirmed its leadership answers queries, unless `stale` is set: then any master
+/// answers, and marks the reply as possibly stale.
 public sealed interface FileRequest<R extends Record> extends Request<R> {
-  /// Makes a change.
+  /// Applies a change.
   ///
-  /// @param id random, so that a repeat changes nothing and gets the same answer
+  /// @param id a random idempotency key; a retry has no effect and gets the same reply
   record Change(long id, FileChange change) implements FileRequest<Changed> {}
 
   /// The reply to a [Change].
   ///
-  /// @param id of what it made
-  /// @param version that of this id, if it is one and still exists
+  /// @param id the id of the created object
+  /// @param version the version with this id, if the object is a version and still exists
   record Changed(long id, Instant at, @Nullable FileVersion version) {}
 
-  // Questions
+  // Queries
 
   record Head(String path) implements FileRequest<Found> {}
 
@@ -42,16 +42,17 @@ public sealed interface FileRequest<R extends Record> extends Request<R> {
 
   record ListFiles(FileQuery query, boolean stale) implements FileRequest<FilePage> {}
 
-  /// A page of the spans of a version, from the one that holds the byte at `position` on. A leader
-  /// that has the version answers without confirming that it leads, so the places may be old.
+  /// Lists a page of a version's spans, starting with the one that contains `position`. A leader
+  /// that knows the version replies without confirming its leadership, so the locations may be
+  /// stale.
   record Locate(long version, long position) implements FileRequest<Located> {}
 
-  /// Spans, and the segments that they are in.
+  /// A page of spans and their segments.
   ///
-  /// @param position of the first in its file
+  /// @param position the file offset of the first span
   record Located(long position, List<Span> spans, List<Segment> segments) {}
 
-  /// An upload, and a page of its parts.
+  /// Returns a multipart upload and a page of its parts.
   record GetUpload(long id, int afterPart) implements FileRequest<Parts> {}
 
   record Parts(@Nullable Upload upload, List<Upload.Part> parts) {}
@@ -69,12 +70,12 @@ public sealed interface FileRequest<R extends Record> extends Request<R> {
 
   record Property(@Nullable String value) {}
 
-  /// A page of the properties whose keys begin with `prefix`, from the key `from` on.
+  /// Lists a page of the properties whose keys begin with `prefix`, starting at key `from`.
   record ListProperties(String prefix, String from, int limit) implements FileRequest<Properties> {}
 
   /// The reply to a [ListProperties].
   ///
-  /// @param next where the next page begins, or null
+  /// @param next the first key of the next page, or null
   record Properties(SortedMap<String, String> values, @Nullable String next) {}
 
   record GetTotals() implements FileRequest<FileTotals> {}
@@ -83,7 +84,7 @@ public sealed interface FileRequest<R extends Record> extends Request<R> {
 
   record GetHealth(long version) implements FileRequest<FileHealth> {}
 
-  /// Those of some thousand versions after this one that are not healthy.
+  /// Lists the unhealthy versions among the next few thousand after `afterId`.
   record ListImpaired(long afterId) implements FileRequest<Impaired> {}
 
   /// The reply to a [ListImpaired].
@@ -93,40 +94,43 @@ public sealed interface FileRequest<R extends Record> extends Request<R> {
 
   record GetCoding() implements FileRequest<CodingStatus> {}
 
-  /// Seals the segments that are to be coded and that nobody writes, though they are not full.
+  /// Seals idle segments that are to be erasure-coded, even if they are not full.
   record SealForCoding() implements FileRequest<Done> {}
 
-  /// Proves every block of a fragment now, and computes those again that are damaged. Fails with
-  /// `BUSY` if it has no replica that answers: repair rebuilds it then.
+  /// Verifies every block of a fragment and reconstructs the damaged ones. Fails with `BUSY` if no
+  /// replica responds; background repair then rebuilds the fragment.
   record MendFragment(long pid) implements FileRequest<Mended> {}
 
   /// The reply to a [MendFragment].
   ///
-  /// @param computedBytes 0 if it was sound
+  /// @param computedBytes the bytes reconstructed; 0 if the fragment was intact
   record Mended(String node, long computedBytes) {}
 
   // Writing
 
-  /// A segment with room that nobody writes; made if there is none. The caller attaches its volume.
+  /// Returns an idle segment with free space, creating one if necessary. The caller attaches its
+  /// volume.
   record TakeSegment(Redundancy redundancy, List<Long> avoid) implements FileRequest<Taken> {}
 
   /// The id of a segment, or 0 for none.
   record Taken(long segment) {}
 
-  /// Asked after attaching its volume: from then on only this writer moves the segment's end.
+  /// Sent after attaching the segment's volume. From then on, only this writer advances the
+  /// segment's end.
   record BeginAppending(long segment) implements FileRequest<Segment> {}
 
-  /// Says that the writer of these drafts lives.
+  /// Keeps pending uploads alive.
   record KeepDrafts(List<Long> drafts) implements FileRequest<Done> {}
 
-  // Garbage
+  // Garbage collection
 
-  /// Purges what has expired, seals sparse segments and deletes empty ones, now.
+  /// Runs garbage collection now: purges expired versions, seals sparse segments and deletes empty
+  /// ones.
   record Collect() implements FileRequest<FileTotals> {}
 
-  /// A sealed segment that is mostly garbage, and that nobody compacts.
+  /// Claims a sealed segment that is mostly garbage and is not being compacted.
   record TakeSparse() implements FileRequest<Taken> {}
 
-  /// A page of the spans of a segment; none if it is gone.
+  /// Lists a page of a segment's spans; empty if the segment was deleted.
   record ListSpans(long segment, int fromOffset) implements FileRequest<Located> {}
 }

@@ -2,14 +2,14 @@ package io.lumeo.cluster.protocol;
 
 import java.util.List;
 
-/// What masters ask of a gateway.
+/// A request from a master to a gateway.
 public sealed interface GatewayRequest<R extends Record> extends Request<R> {
-  /// Flushes and closes open extents, and answers when they are closed. Writes that come meanwhile
-  /// open them again, which the master delays for as long as it needs them closed.
+  /// Flushes and closes open extents, and replies when they are closed. New writes reopen them,
+  /// which the master delays as long as it needs them closed.
   ///
-  /// @param pids empty for all of the volume's
+  /// @param pids the extents to close; empty for all extents of the volume
   record Drain(Lease lease, List<Long> pids) implements GatewayRequest<Done> {}
 
-  /// Gives a lease back if no client uses the volume; fails with `BUSY` if one does.
+  /// Releases a lease. Fails with `BUSY` if a client is using the volume.
   record Recall(Lease lease) implements GatewayRequest<Done> {}
 }

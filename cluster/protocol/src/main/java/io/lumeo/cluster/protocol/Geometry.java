@@ -1,10 +1,11 @@
 package io.lumeo.cluster.protocol;
 
-/// The sizes that a cluster cuts volumes into. Real clusters use [#STANDARD]; the simulator uses
-/// tiny ones.
+/// The block and extent sizes of a cluster. Production uses [#STANDARD]; the simulator uses tiny
+/// sizes.
 ///
-/// @param blockBytes the unit of thin allocation and of copying between replicas
-/// @param extentBlocks the blocks of an extent, the unit of placement, replication and repair
+/// @param blockBytes the unit of thin allocation and of resync
+/// @param extentBlocks the blocks per extent; an extent is the unit of placement, replication and
+///     repair
 public record Geometry(int blockBytes, int extentBlocks) {
   /// Extents of 256 MiB in blocks of 256 KiB.
   public static final Geometry STANDARD = new Geometry(256 << 10, 1024);
@@ -13,7 +14,7 @@ public record Geometry(int blockBytes, int extentBlocks) {
     return (long) blockBytes * extentBlocks;
   }
 
-  /// How many slots the table of a volume of this size has.
+  /// Returns the number of slots in the extent table of a volume of this size.
   public int slots(long sizeBytes) {
     return Math.toIntExact(Math.ceilDiv(sizeBytes, extentBytes()));
   }

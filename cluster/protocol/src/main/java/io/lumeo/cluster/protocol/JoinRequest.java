@@ -2,20 +2,20 @@ package io.lumeo.cluster.protocol;
 
 import org.jspecify.annotations.Nullable;
 
-/// How a node gets its certificate from a master. Keys are in PEM.
+/// A node's request to a master for a certificate. Keys are PEM-encoded.
 public sealed interface JoinRequest extends Request<JoinRequest.Issued> {
-  /// Spends a token. A repeat with the same node and key succeeds.
+  /// Redeems a join token. A retry with the same node and key succeeds.
   record Join(String secret, Peer node, String publicKey) implements JoinRequest {}
 
-  /// Asks for a new certificate for the sender.
+  /// Requests a new certificate for the sender.
   ///
-  /// @param revocations what its present certificate bears; see
-  ///   [io.lumeo.cluster.protocol.status.Enrolled]
+  /// @param revocations the revocation count in its current certificate; see
+  ///     [io.lumeo.cluster.protocol.status.Enrolled]
   record Reissue(String publicKey, int revocations) implements JoinRequest {}
 
-  /// A new certificate.
+  /// A newly issued certificate.
   ///
-  /// @param certificate in PEM
-  /// @param authorityKey for a master, which issues certificates too: the authority's key in PEM
+  /// @param certificate PEM-encoded
+  /// @param authorityKey the PEM-encoded CA key; only for masters, which also issue certificates
   record Issued(String certificate, @Nullable String authorityKey) {}
 }

@@ -2,6 +2,6 @@ package io.lumeo.cluster.protocol;
 
 /// A gateway's exclusive right to a volume.
 ///
-/// @param volume its uuid
-/// @param epoch the number of the decision that granted it
+/// @param volume the volume's uuid
+/// @param epoch the index of the command that granted the lease
 public record Lease(String volume, long epoch) {}

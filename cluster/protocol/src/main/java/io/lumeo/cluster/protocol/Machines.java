@@ -14,8 +14,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/// The machines that fragments can be spread over, and whether they are enough for a code. One that
-/// is down or in maintenance counts: it is expected back.
+/// The zones and hosts available for placing erasure-coded fragments. Hosts that are down or in
+/// maintenance are included, because they are expected to return.
 ///
 /// @param byZone the hosts of each zone
 public record Machines(Map<String, Set<String>> byZone) {
@@ -27,23 +27,24 @@ public record Machines(Map<String, Set<String>> byZone) {
             .collect(groupingBy(DatanodeStatus::zone, mapping(DatanodeStatus::host, toSet()))));
   }
 
-  /// What an operator must know who chooses this code; empty if all is well.
+  /// Returns a warning if the cluster has too few hosts or zones for this scheme.
   public Optional<String> shortage(Redundancy.Coding code) {
     if (count() < fragments(code)) {
       return Optional.of(
-          "%d+%d needs %d machines, and the cluster has %d; until then the files stay replicated"
+          ("%d+%d needs %d machines, but the cluster has %d; files stay replicated until"
+              + " you add more")
               .formatted(code.data(), code.parity(), fragments(code), count()));
     }
     return zoneShortage(code).map(Problem::message);
   }
 
-  /// The same for [ClusterStatus#problems], if it is about zones. Who has only one does not expect
-  /// to outlive it, and is not told for ever.
+  /// Returns a problem for [ClusterStatus#problems] if there are too few zones. A single-zone
+  /// cluster is not expected to survive a zone failure, so it gets no permanent warning.
   public Optional<Problem> problem(Redundancy.Coding code) {
     return byZone.size() < 2 || count() < fragments(code) ? Optional.empty() : zoneShortage(code);
   }
 
-  /// A zone may be lost if it has no more fragments than there is parity.
+  /// A stripe survives the loss of a zone that holds no more fragments than it has parity.
   private Optional<Problem> zoneShortage(Redundancy.Coding code) {
     int safe = byZone.values().stream().mapToInt(it -> Math.min(it.size(), code.parity())).sum();
     if (safe >= fragments(code)) {

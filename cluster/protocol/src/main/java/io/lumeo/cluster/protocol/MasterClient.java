@@ -5,8 +5,8 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/// Sends requests to the leading master: follows its hints, and tries the others in turn. For use
-/// on the event loop.
+/// A client that sends requests to the leader. It follows leader hints, and otherwise tries the
+/// masters in turn. Confined to the event loop.
 public final class MasterClient {
   private static final Duration PAUSE = Duration.ofMillis(50);
   private static final Duration HEDGE_PAUSE = Duration.ofMillis(100);
@@ -18,7 +18,7 @@ public final class MasterClient {
 
   /// Creates a client.
   ///
-  /// @param addresses of one or more masters
+  /// @param addresses the addresses of one or more masters
   public MasterClient(EventLoop loop, Network network, List<String> addresses) {
     this.loop = loop;
     this.network = network;
@@ -26,7 +26,7 @@ public final class MasterClient {
     this.leader = addresses.getFirst();
   }
 
-  /// Takes the members that the leader has named.
+  /// Replaces the masters' addresses with those reported by the leader. An empty list is ignored.
   public void update(List<String> members) {
     if (!members.isEmpty()) {
       addresses = List.copyOf(members);
@@ -37,7 +37,7 @@ public final class MasterClient {
     return addresses;
   }
 
-  /// Asks until a leader answers or `timeout` has passed, so the request must be idempotent.
+  /// Retries until a leader replies or `timeout` expires, so the request must be idempotent.
   ///
   /// @param attempt how long to wait for one master
   public <R extends Record> CompletableFuture<R> call(
@@ -45,9 +45,9 @@ public final class MasterClient {
     return new Call<>(request, null, attempt, timeout).start();
   }
 
-  /// As [#call], but a hedged request: once a master has been silent for `hedge`, the others are
-  /// asked too, one at a time, and the first leader to answer wins. So a leader that is cut off
-  /// costs an election and not a whole `attempt`, and one that is only slow keeps all its time.
+  /// Like [#call], but hedged: if a master has not replied within the hedge delay, the others are
+  /// tried too, one at a time, and the first leader to reply wins. A partitioned leader thus delays
+  /// the call only for an election, while a slow leader still gets the full attempt timeout.
   public <R extends Record> CompletableFuture<R> callHedged(
       Request<R> request, Duration hedge, Duration attempt, Duration timeout) {
     return new Call<>(request, hedge, attempt, timeout).start();
@@ -83,7 +83,7 @@ public final class MasterClient {
 
     private void send() {
       if (result.isDone()) {
-        return; // another master has answered during the pause
+        return; // another master replied during the delay
       }
       var asked = leader;
       var answer = network.call(asked, request, attempt);
@@ -110,7 +110,7 @@ public final class MasterClient {
       }
     }
 
-    /// Goes on for as long as `silent` owes its answer.
+    /// Keeps trying other masters until `silent` replies.
     private void askAnother(String silent, CompletableFuture<R> owed, String previous) {
       var next = after(previous);
       var other = next.equals(silent) ? after(next) : next;
@@ -124,8 +124,8 @@ public final class MasterClient {
             result.complete(answer);
           },
           failure -> {
-            // A refusal is left to the first call: this master may only be out of order. A new
-            // leader is busy at first, and is asked again.
+            // Only the original call may fail the request, because this master may just be faulty.
+            // A new leader is busy at first, so retry.
             if (!isFinal(failure) || failure.code() == ClusterException.Code.BUSY) {
               loop.schedule(HEDGE_PAUSE, () -> askAnother(silent, owed, other));
             }

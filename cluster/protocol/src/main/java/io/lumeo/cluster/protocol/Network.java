@@ -3,13 +3,15 @@ package io.lumeo.cluster.protocol;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
-/// Sends requests to other processes of the cluster.
+/// The transport that sends requests to other cluster processes.
 public interface Network {
-  /// Never blocks. Requests to one address leave in the order of the calls. The result completes on
-  /// the caller's [EventLoop], and never before this call has returned if it is made there.
+  /// Sends a request without blocking. Requests to one address are sent in call order. The result
+  /// completes on the caller's [EventLoop]; if called on that loop, never before this method
+  /// returns.
   ///
-  /// It fails with the receiver's [ClusterException], or with `UNREACHABLE` when the connection
-  /// breaks or `timeout` passes; the request may then have been carried out, or still be.
+  /// The result fails with the receiver's [ClusterException], or with `UNREACHABLE` if the
+  /// connection breaks or `timeout` expires. In that case the request may have been executed, or
+  /// may be executed later.
   ///
   /// @param address `host:port`
   <R extends Record> CompletableFuture<R> call(

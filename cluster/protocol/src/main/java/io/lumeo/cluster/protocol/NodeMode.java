@@ -1,10 +1,11 @@
 package io.lumeo.cluster.protocol;
 
-/// What an operator wants of a datanode.
+/// The administrative mode of a datanode.
 public enum NodeMode {
   IN_SERVICE,
-  /// May be stopped for a while: it gets no new extents, and is not replaced while it is away.
+  /// The datanode may be stopped temporarily: it gets no new extents, and its replicas are not
+  /// replaced while it is down.
   MAINTENANCE,
-  /// Its replicas are moved to others, so that it can be removed.
+  /// Its replicas are being moved to other datanodes so that it can be removed.
   DECOMMISSIONING
 }

@@ -1,18 +1,18 @@
 package io.lumeo.cluster.protocol;
 
-/// Who sent a request, as its certificate says.
+/// The identity of a request's sender, taken from its certificate.
 public record Peer(Role role, String id) {
-  /// The administrator that a cluster is founded with.
+  /// The administrator that is created with the cluster.
   public static final Peer FIRST_ADMIN = new Peer(Role.ADMIN, "admin");
 
-  /// What a certificate entitles to.
+  /// The role that a certificate grants.
   public enum Role {
     MASTER,
     DATANODE,
     GATEWAY,
     /// A command line or server that manages the cluster.
     ADMIN,
-    /// Has no certificate, and may only ask for one.
+    /// A client without a certificate, which may only request one.
     ANONYMOUS
   }
 }

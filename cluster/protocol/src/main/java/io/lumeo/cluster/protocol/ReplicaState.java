@@ -1,13 +1,13 @@
 package io.lumeo.cluster.protocol;
 
-/// What a datanode says of its replica of an extent.
+/// The state of a replica, as reported by its datanode.
 public enum ReplicaState {
-  /// Holds all of its generation.
+  /// Holds all data of its generation.
   COMPLETE,
   /// Complete, but some blocks fail their checksum.
   DAMAGED,
-  /// Is being copied here, and answers no reads.
+  /// Is being resynced and serves no reads.
   SYNCING,
-  /// Is not here: never made, deleted, or on a disk that failed.
+  /// Does not exist: never created, deleted, or on a failed disk.
   ABSENT
 }

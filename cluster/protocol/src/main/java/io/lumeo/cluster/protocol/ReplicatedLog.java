@@ -7,43 +7,45 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/// The masters' consensus: Raft in production. Called on the master's event loop, where its results
-/// complete; they fail with `NOT_LEADER` or `UNREACHABLE`, and then a command may still be applied.
+/// The masters' consensus log, implemented with Raft in production. Confined to the master's event
+/// loop, on which results also complete. They fail with `NOT_LEADER` or `UNREACHABLE`, in which
+/// case a command may still be applied.
 public interface ReplicatedLog {
-  /// The most that one command may have.
+  /// The maximum size of a command.
   int MAX_COMMAND_BYTES = 64 << 10;
 
-  /// Commits a command and gives what this master's [StateMachine] answered. Commands that are
-  /// proposed one after another, without waiting, may be committed in any order.
+  /// Commits a command and returns the result of the local [StateMachine]. Concurrent proposals may
+  /// be committed in any order.
   CompletableFuture<Object> propose(byte[] command);
 
-  /// Succeeds if a majority confirms, after this call, that this master leads, and it has applied
-  /// all that was committed before. It costs an entry in the log.
+  /// Succeeds once a majority has confirmed, after this call, that this master is the leader, and
+  /// it has applied all previously committed entries. Costs one log entry.
   CompletableFuture<Done> confirmLeadership();
 
-  /// The term in which this master believes to lead and has applied all of earlier terms; else 0.
+  /// Returns the current term if this master considers itself the leader and has applied all
+  /// entries of earlier terms; otherwise 0.
   long leadingTerm();
 
   Status status();
 
-  /// The members of whom a majority must vote for the next leader, as far as this master knows.
-  /// Empty in the middle of a change of members, when it takes two majorities.
+  /// Returns the voting members known to this master. Empty during a membership change, when two
+  /// majorities are required.
   List<Member> voters();
 
-  /// Changes the members.
+  /// Changes the membership.
   CompletableFuture<Done> reconfigure(List<Member> members);
 
-  /// A master.
+  /// A member of the Raft group.
   ///
-  /// @param address where it takes requests
-  /// @param raftAddress where it talks to other masters
+  /// @param address the address for client requests
+  /// @param raftAddress the address for Raft traffic
   record Member(String node, String address, String raftAddress) {}
 
-  /// The group as one master sees it.
+  /// One master's view of the Raft group.
   ///
-  /// @param leader the node that is believed to lead, or null. It is forgotten before this master
-  ///   votes in a later term
-  /// @param silent the members that the leader has not heard from lately; empty on a follower
+  /// @param leader the presumed leader, or null. It is cleared before this master votes in a later
+  ///     term
+  /// @param silent the members that have not responded to the leader recently; empty on a follower
   record Status(
       String self,
       @Nullable String leader,
@@ -52,13 +54,18 @@ public interface ReplicatedLog {
       List<Member> members,
       List<String> silent) {}
 
-  /// What the log is applied to. Called on the master's event loop.
+  /// The state machine that committed entries are applied to. Called on the master's event loop.
   interface StateMachine {
     Object apply(byte[] command);
 
+    /// Writes a snapshot of the state.
+    ///
+    /// @throws IOException if the stream cannot be written
     void save(OutputStream snapshot) throws IOException;
 
-    /// Replaces the state by one that was saved.
+    /// Replaces the state with a snapshot.
+    ///
+    /// @throws IOException if the snapshot is unreadable or damaged
     void load(InputStream snapshot) throws IOException;
   }
 }

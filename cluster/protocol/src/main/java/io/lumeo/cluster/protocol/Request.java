@@ -1,11 +1,11 @@
 package io.lumeo.cluster.protocol;
 
-/// A message that is answered by an `R`. Requests and replies are immutable records of the types
-/// that `io.lumeo.common.json.Records` binds; a `MemorySegment` in one is on the heap and never
-/// changed.
+/// An RPC request whose reply has type `R`. Requests and replies are immutable records of types
+/// that `io.lumeo.common.json.Records` can bind; any `MemorySegment` in them is on the heap and
+/// never modified.
 ///
-/// A request may be lost, arrive late, twice or out of order, and so may its reply. It does not
-/// outlive a restart of its receiver.
+/// Requests and replies may be lost, delayed, duplicated or reordered. A request does not survive a
+/// restart of its receiver.
 public sealed interface Request<R extends Record>
     permits DatanodeRequest,
         GatewayRequest,

@@ -3,22 +3,23 @@ package io.lumeo.cluster.protocol;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/// Where a node notes who has asked what of it. Thread-safe.
+/// A node's audit and access log. Thread-safe.
 @FunctionalInterface
 public interface RequestLog {
-  /// Which of a node's two logs takes an entry.
+  /// The log that an entry is written to.
   enum Kind {
-    /// Changes of the cluster, its volumes, rules, keys and buckets.
+    /// Changes to the cluster and its volumes, rules, keys and buckets.
     AUDIT,
-    /// What is done with files and objects.
+    /// Operations on files and objects.
     ACCESS
   }
 
-  /// A request that has been answered. It holds no secret.
+  /// A completed request. Contains no secrets.
   ///
-  /// @param who the kind and name of the certificate or key that was proved; null for a stranger
-  /// @param via `s3`, `rest`, or `rpc` for the cluster's own protocol
-  /// @param result the status of HTTP; for `rpc`, `done` or the code of the failure
+  /// @param who the kind and name of the verified certificate or key; null for an unauthenticated
+  ///     client
+  /// @param via `s3`, `rest`, or `rpc` for the cluster protocol
+  /// @param result the HTTP status; for `rpc`, `done` or the error code
   /// @param details values that `Records` can map
   record Entry(
       Kind kind,
@@ -29,6 +30,7 @@ public interface RequestLog {
       String result,
       Map<String, ?> details) {}
 
-  /// Notes one. It never fails or waits: a full disk must not keep an operator from making room.
+  /// Logs an entry. Never fails or blocks: a full disk must not prevent an operator from freeing
+  /// space.
   void add(Entry entry);
 }

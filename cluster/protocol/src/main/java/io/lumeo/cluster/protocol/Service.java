@@ -2,11 +2,11 @@ package io.lumeo.cluster.protocol;
 
 import java.util.concurrent.CompletableFuture;
 
-/// Answers the requests that reach a process.
+/// A handler for the RPC requests that a process receives.
 public interface Service {
-  /// Called on the [EventLoop] of the process. The network has checked that the role of `from` may
-  /// send this kind of request.
+  /// Handles a request on the process's [EventLoop]. The transport has already checked that the
+  /// role of `from` may send it.
   ///
-  /// @return the request's reply, or a failure with a [ClusterException]
+  /// @return the reply, or a future failed with a [ClusterException]
   CompletableFuture<? extends Record> handle(Peer from, Request<?> request);
 }

@@ -2,10 +2,10 @@ package io.lumeo.cluster.protocol;
 
 import java.util.List;
 
-/// A row of a volume's table, as a gateway needs it.
+/// An entry in a volume's extent table, as sent to a gateway.
 ///
-/// @param index the slot holds the bytes from `index` times the extent size on
-/// @param generation 0 if the extent was never opened, and so reads as zeroes
-/// @param shared whether other volumes may refer to the extent, so that a write makes a child
-/// @param current the replicas that are up to date; none if they are all lost
+/// @param index the slot starts at byte offset `index` times the extent size
+/// @param generation 0 if the extent was never opened and so reads as zeroes
+/// @param shared whether other volumes may reference the extent, so that a write creates a child
+/// @param current the up-to-date replicas; empty if all are lost
 public record Slot(int index, long pid, long generation, boolean shared, List<Replica> current) {}

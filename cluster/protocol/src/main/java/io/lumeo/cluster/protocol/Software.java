@@ -5,14 +5,14 @@ import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Objects;
 
-/// Which Lumeo a node runs.
+/// The release and protocol version that a node runs.
 ///
-/// @param release such as `0.1.0`
+/// @param release for example `0.1.0`
 public record Software(String release, ProtocolVersion protocol) {
-  /// This build.
+  /// The version of this build.
   public static final Software CURRENT = new Software(readRelease(), ProtocolVersion.CURRENT);
 
-  /// `0.1.0 (protocol 1.1)`
+  /// Formats the version like `0.1.0 (protocol 1.1)`.
   @Override
   public String toString() {
     return "%s (protocol %s)".formatted(release, protocol);

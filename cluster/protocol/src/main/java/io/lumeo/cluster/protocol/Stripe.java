@@ -4,21 +4,21 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// The erasure-coded form of an extent that never changes, and where its fragments are.
+/// The erasure-coded form of an immutable extent, with the locations of its fragments.
 ///
-/// The blocks of the extent are dealt out to the data fragments in turn: block b is block b / k of
-/// fragment b mod k. The blocks of all fragments with the same number are a *row*, which is coded
-/// by itself. A last row that is not full ends in holes.
+/// Blocks are distributed round-robin over the data fragments: block b is block b / k of fragment b
+/// mod k. The blocks with the same number in all fragments form a *row*, which is encoded
+/// independently. A partial last row is padded with holes.
 ///
-/// @param data k, how many fragments hold the data, and how many of any kind give it back
-/// @param blocks of the extent that it stands for
-/// @param fragments by number, first the data and then the parity; each is an extent
-/// @param original the replicated extent while the fragments are being made of it, and then null
+/// @param data k, the number of data fragments; any k fragments can reconstruct the data
+/// @param blocks the number of blocks in the original extent
+/// @param fragments the data fragments followed by the parity fragments; each is an extent
+/// @param original the replicated extent while it is being encoded; null afterwards
 public record Stripe(int data, int blocks, List<Slot> fragments, @Nullable Slot original) {
-  /// The most fragments that a cluster cuts an extent into.
+  /// The maximum number of fragments per stripe.
   public static final int MAX_FRAGMENTS = 32;
 
-  /// m, how many fragments may be lost.
+  /// Returns m, the number of fragments that may be lost.
   public int parity() {
     return fragments.size() - data;
   }
@@ -27,12 +27,12 @@ public record Stripe(int data, int blocks, List<Slot> fragments, @Nullable Slot 
     return Math.ceilDiv(blocks, data);
   }
 
-  /// How many blocks of a fragment are not holes.
+  /// Returns the number of blocks in a fragment, excluding padding.
   public int blocksOf(int fragment) {
     return fragment < data ? Math.ceilDiv(blocks - fragment, data) : rows();
   }
 
-  /// The same, as if a fragment had no replica.
+  /// Returns a copy in which the given fragment has no replica.
   public Stripe without(int fragment) {
     var others = new ArrayList<>(fragments);
     var old = fragments.get(fragment);
@@ -40,7 +40,7 @@ public record Stripe(int data, int blocks, List<Slot> fragments, @Nullable Slot 
     return new Stripe(data, blocks, others, original);
   }
 
-  /// As in `6+3`.
+  /// Returns the scheme, such as `6+3`.
   public String code() {
     return data + "+" + parity();
   }

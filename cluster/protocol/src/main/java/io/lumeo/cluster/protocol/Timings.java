@@ -2,13 +2,15 @@ package io.lumeo.cluster.protocol;
 
 import java.time.Duration;
 
-/// The timeouts of a cluster.
+/// The timeouts and intervals of a cluster.
 ///
-/// @param heartbeat how often a datanode or gateway reports to the leading master
-/// @param suspect after this much silence a datanode is probed, directly and through another
-/// @param down after this much silence a datanode that failed the probes is declared down
-/// @param lease how long a gateway may read, counted from when it sent the renewal
-/// @param replica how long a gateway waits for one replica that the others have overtaken
+/// @param heartbeat how often a datanode or gateway reports to the leader
+/// @param suspect the time without a heartbeat after which a datanode is probed, directly and
+///     through a peer
+/// @param down the time without a response after which a datanode that failed the probes is
+///     declared down
+/// @param lease how long a gateway may read, measured from when it sent the renewal
+/// @param replica how long a gateway waits for a replica that lags behind the others
 /// @param scan how often the masters run the space scan and garbage collection
 public record Timings(
     Duration heartbeat,

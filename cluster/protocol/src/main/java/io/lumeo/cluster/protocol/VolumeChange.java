@@ -4,15 +4,15 @@ import java.util.List;
 import java.util.SortedSet;
 import org.jspecify.annotations.Nullable;
 
-/// A change to the volumes of a cluster. Volumes and snapshots are named by uuid, which the caller
-/// chooses for new ones; their names are unique in the cluster. Sizes are bytes.
+/// A change to a cluster's volumes. Volumes and snapshots are identified by uuid, which the caller
+/// chooses at creation. Names are unique within the cluster. Sizes are in bytes.
 public sealed interface VolumeChange {
-  /// How a volume is kept.
+  /// The replication and provisioning options of a volume.
   ///
   /// @param replicas 1 to 3
-  /// @param minReplicas with fewer current replicas, writes wait
-  /// @param preferLocal a host or datanode that is to hold a replica, or null
-  /// @param pinned whether it is kept wholly in the performance tier
+  /// @param minReplicas writes block while fewer replicas are current
+  /// @param preferLocal a host or datanode that should hold a replica, or null
+  /// @param pinned whether the volume is kept entirely in the performance tier
   record Options(
       int replicas, int minReplicas, boolean thick, @Nullable String preferLocal, boolean pinned) {}
 
@@ -21,26 +21,26 @@ public sealed interface VolumeChange {
 
   record Grow(String volume, long sizeBytes) implements VolumeChange {}
 
-  /// Snapshots of one or more volumes at the same instant.
+  /// Snapshots one or more volumes atomically.
   record Snapshot(List<SnapshotOf> snapshots) implements VolumeChange {}
 
   record SnapshotOf(String volume, String uuid, String name, SortedSet<String> tags) {}
 
-  /// A writable volume that shares the extents of another.
+  /// Creates a writable volume that shares the extents of another.
   ///
   /// @param source a volume or snapshot
-  /// @param thick null for as the source is
+  /// @param thick null to inherit from the source
   record Clone(
       String source, String uuid, String name, @Nullable Boolean thick, SortedSet<String> tags)
       implements VolumeChange {}
 
-  /// Gives a volume that is not in use the content of a snapshot.
+  /// Rolls a detached volume back to a snapshot.
   record Rollback(String volume, String snapshot) implements VolumeChange {}
 
-  /// Changes what is not null.
+  /// Updates the attributes that are not null.
   ///
-  /// @param trashed a volume in the trash is not served, and keeps no extent thick
-  /// @param frozen true makes a volume that is not in use a snapshot, as the end of a copy does
+  /// @param trashed a volume in the trash is not served and keeps no extent thick
+  /// @param frozen true converts a detached volume to a snapshot, as at the end of a copy
   record Update(
       String volume,
       @Nullable String name,
@@ -50,13 +50,13 @@ public sealed interface VolumeChange {
       @Nullable Boolean frozen)
       implements VolumeChange {}
 
-  /// Deletes a volume that is not in use, or a snapshot, for good.
+  /// Permanently deletes a snapshot or a detached volume.
   record Delete(String volume) implements VolumeChange {}
 
-  /// Changes nothing, and fails with `STALE` unless the volume has exactly these tags. First in a
-  /// [Batch], it keeps a deletion from overtaking a hold or a restore from the trash.
+  /// A precondition that fails with `STALE` unless the volume has exactly these tags. At the start
+  /// of a [Batch], it prevents a deletion from racing with a hold or a restore from the trash.
   record RequireTags(String volume, SortedSet<String> tags) implements VolumeChange {}
 
-  /// Several changes: all of them, or none.
+  /// Applies several changes atomically.
   record Batch(List<VolumeChange> changes) implements VolumeChange {}
 }

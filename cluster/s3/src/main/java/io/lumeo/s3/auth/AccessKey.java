@@ -5,13 +5,12 @@ import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// An access key of S3 and what it may do, without its secret.
+/// An S3 access key and its permissions, without the secret.
 ///
-/// @param role a viewer reads and lists; an operator also writes, deletes and makes buckets; an
-///   administrator also deletes buckets and versions, and enables or suspends versioning
-/// @param prefixes the beginnings of the paths that it may use, each `BUCKET/` or longer; empty for
-///   all
-/// @param expiresAt null for never
+/// @param role a viewer reads and lists; an operator also writes, deletes and creates buckets; an
+///     administrator also deletes buckets and versions, and enables or suspends versioning
+/// @param prefixes the allowed path prefixes, each `BUCKET/` or longer; empty for all
+/// @param expiresAt null if the key never expires
 public record AccessKey(
     String name,
     String id,
@@ -19,12 +18,12 @@ public record AccessKey(
     List<String> prefixes,
     Instant createdAt,
     @Nullable Instant expiresAt) {
-  /// Whether it may use all paths that begin so.
+  /// Whether the key may access all paths with this prefix.
   public boolean covers(String path) {
     return prefixes.isEmpty() || prefixes.stream().anyMatch(path::startsWith);
   }
 
-  /// Whether it may use some path of a bucket.
+  /// Whether the key may access at least part of the bucket.
   public boolean touches(String bucket) {
     return prefixes.isEmpty() || prefixes.stream().anyMatch(it -> it.startsWith(bucket + "/"));
   }

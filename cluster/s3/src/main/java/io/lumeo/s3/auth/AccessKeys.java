@@ -26,10 +26,11 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/// The access keys of a cluster. The masters keep them and are asked at every request, so a key
-/// works, and ends, on all gateways at once. They keep the secrets too: a signature cannot be
-/// proved from a hash of one. A restore of the masters suspends all keys, since any may have been
-/// revoked after the backup. All but proving a request needs an administrator's certificate.
+/// Stores S3 access keys on the masters. Keys are looked up on every request, so creation and
+/// revocation take effect immediately on all gateways. Secrets are stored too, because a signature
+/// cannot be verified from a hash. Restoring the masters suspends all keys, since any may have been
+/// revoked after the backup. Every operation except request verification requires an administrator
+/// certificate.
 ///
 /// Thread-safe.
 public final class AccessKeys {
@@ -56,17 +57,17 @@ public final class AccessKeys {
     this.clock = clock;
   }
 
-  /// Makes a key.
+  /// Creates a key.
   ///
   /// @param limits each `BUCKET` or `BUCKET/PREFIX`; empty for all buckets
-  /// @param validFor null for ever
-  /// @throws StorageException.AlreadyExists if a key has the name
-  /// @throws StorageException.InvalidArgument for a bad name or limit
+  /// @param validFor null for no expiry
+  /// @throws StorageException.AlreadyExists if the name is in use
+  /// @throws StorageException.InvalidArgument if the name or a limit is invalid
   public Issued create(String name, Role role, List<String> limits, @Nullable Duration validFor)
       throws IOException {
     if (!NAME.matcher(name).matches()) {
       throw new StorageException.InvalidArgument(
-          "'%s' is no name for a key; use up to 63 letters, digits, dots, hyphens and underscores"
+          "invalid key name '%s': use up to 63 letters, digits, dots, hyphens and underscores"
               .formatted(name));
     }
     var prefixes = new ArrayList<String>();
@@ -75,7 +76,7 @@ public final class AccessKeys {
     }
     if (all().stream().anyMatch(key -> key.name().equals(name))) {
       throw new StorageException.AlreadyExists(
-          "there is a key '%s' already; choose another name, or revoke that one".formatted(name));
+          "key '%s' already exists; choose another name or revoke the existing key".formatted(name));
     }
     var id = MARK + Secrets.next().substring(0, ID_DIGITS).toUpperCase(Locale.ROOT);
     var now = clock.instant().truncatedTo(ChronoUnit.SECONDS);
@@ -92,7 +93,9 @@ public final class AccessKeys {
     return issued;
   }
 
-  /// By name, also those that have expired or are suspended.
+  /// Returns all keys sorted by name, including expired and suspended ones.
+  ///
+  /// @throws IOException if the keys cannot be read from the masters
   public List<AccessKey> all() throws IOException {
     var keys = new ArrayList<AccessKey>();
     for (var text : files.properties(S3Properties.KEY).values()) {
@@ -102,7 +105,9 @@ public final class AccessKeys {
     return keys;
   }
 
-  /// The same, each with whether it is suspended.
+  /// Returns all keys with their suspension state.
+  ///
+  /// @throws IOException if the keys cannot be read from the masters
   public List<AccessKeyView> list() throws IOException {
     var suspended = suspended();
     return all().stream()
@@ -128,7 +133,9 @@ public final class AccessKeys {
         .orElseThrow(() -> notFound(nameOrId));
   }
 
-  /// Ends a key and the URLs that it has signed. Requests under way go on.
+  /// Revokes a key and its presigned URLs. Requests in progress continue.
+  ///
+  /// @throws IOException if the request to the masters fails
   public void revoke(AccessKey key) throws IOException {
     var stored = files.property(S3Properties.KEY + key.id());
     if (stored.isPresent()) {
@@ -137,6 +144,8 @@ public final class AccessKeys {
   }
 
   /// The ids of the keys that a restore has suspended.
+  ///
+  /// @throws IOException if the keys cannot be read from the masters
   public Set<String> suspended() throws IOException {
     return files.properties(S3Properties.KEY).entrySet().stream()
         .filter(stored -> isSuspended(stored.getValue()))
@@ -144,16 +153,18 @@ public final class AccessKeys {
         .collect(Collectors.toSet());
   }
 
-  /// Lets a suspended key work again. It is no error if it is not suspended.
+  /// Reactivates a key if it is suspended.
   ///
-  /// @throws StorageException.NotFound if it has been revoked meanwhile
+  /// @throws StorageException.NotFound if the key has been revoked
   public void confirm(AccessKey key) throws IOException {
     var stored =
         files.property(S3Properties.KEY + key.id()).orElseThrow(() -> notFound(key.name()));
     files.setProperty(S3Properties.KEY + key.id(), stored, unmarked(stored));
   }
 
-  /// The key of an id, unless it has expired or is suspended.
+  /// Returns the key with this ID, unless it is expired or suspended.
+  ///
+  /// @throws IOException if the key cannot be read from the masters
   public Optional<Issued> valid(String id) throws IOException {
     var stored =
         ID.matcher(id).matches() ? files.property(S3Properties.KEY + id) : Optional.<String>empty();
@@ -175,14 +186,14 @@ public final class AccessKeys {
 
   private static StorageException notFound(String name) {
     return new StorageException.NotFound(
-        "there is no key '%s'".formatted(name),
-        RemedyAction.LIST_ACCESS_KEYS.of().withInstruction("'{command}' shows them"));
+        "key '%s' does not exist".formatted(name),
+        RemedyAction.LIST_ACCESS_KEYS.of().withInstruction("list the keys with '{command}'"));
   }
 
   private static String prefix(String limit) throws StorageException {
     if (!Buckets.isName(limit.split("/", 2)[0])) {
       throw new StorageException.InvalidArgument(
-          "a key cannot be limited to '%s'; write BUCKET or BUCKET/PREFIX; %s"
+          "invalid key restriction '%s': expected BUCKET or BUCKET/PREFIX; %s"
               .formatted(limit, Buckets.NAME_RULE));
     }
     return limit.contains("/") ? limit : limit + "/";
@@ -193,7 +204,7 @@ public final class AccessKeys {
     try {
       return Records.fromStoredTree(Json.read(text.getBytes(UTF_8)), Issued.class);
     } catch (InvalidJson _) {
-      throw new IOException("an access key that the masters keep cannot be read by this version");
+      throw new IOException("this version of Lumeo cannot parse an access key stored on the masters");
     }
   }
 }

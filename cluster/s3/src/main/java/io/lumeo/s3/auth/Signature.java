@@ -23,8 +23,8 @@ import java.util.TreeMap;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/// The AWS Signature Version 4 that a request claims, in its `Authorization` header or as a
-/// presigned URL. Any region is accepted.
+/// The AWS Signature Version 4 of a request, from its `Authorization` header or presigned URL. Any
+/// region is accepted.
 public final class Signature {
   public static final String CONTENT_SHA256 = "x-amz-content-sha256";
   public static final String UNSIGNED_PAYLOAD = "UNSIGNED-PAYLOAD";
@@ -58,13 +58,16 @@ public final class Signature {
         || !signedHeaders.contains("host")) {
       throw (presigned ? Code.AUTHORIZATION_QUERY_MALFORMED : Code.AUTHORIZATION_HEADER_MALFORMED)
           .because(
-              "the credential must be KEY/DAY/REGION/s3/aws4_request with the day of the request, and 'host' must be signed");
+              "the credential must be KEY/DATE/REGION/s3/aws4_request with the request"
+                  + " date, and 'host' must be signed");
     }
     keyId = credential.group(1);
     scope = credential.group(2);
   }
 
-  /// Reads the claim, and refuses one that is out of its time.
+  /// Parses the signature of a request without verifying it.
+  ///
+  /// @throws S3Exception if it is missing, malformed or outside its validity period
   public static Signature of(Request request, Instant now) throws S3Exception {
     var header = request.header("authorization").orElse("");
     var algorithm = request.parameter("X-Amz-Algorithm").orElse("");
@@ -75,10 +78,10 @@ public final class Signature {
       return ofQuery(request, now);
     }
     if (header.isEmpty() && algorithm.isEmpty() && request.parameter("Signature").isEmpty()) {
-      throw Code.ACCESS_DENIED.because("the request is not signed, and nothing here is public");
+      throw Code.ACCESS_DENIED.because("the request is not signed; anonymous access is not supported");
     }
     throw Code.INVALID_REQUEST.because(
-        "sign the request once, with Signature Version 4 (%s)".formatted(ALGORITHM));
+        "the request must have exactly one Signature Version 4 signature (%s)".formatted(ALGORITHM));
   }
 
   private static Signature ofHeader(Request request, String text, Instant now) throws S3Exception {
@@ -94,7 +97,7 @@ public final class Signature {
             : request.header("date").flatMap(HttpDate::parse).orElseThrow(Signature::noTime);
     if (Duration.between(time, now).abs().compareTo(MAX_SKEW) > 0) {
       throw Code.REQUEST_TIME_TOO_SKEWED.because(
-          "the request is of %s and the gateway's time is %s; set the clocks"
+          "request time %s is too far from gateway time %s; synchronize the clocks"
               .formatted(TIME.format(time), TIME.format(now)));
     }
     if (request.header(CONTENT_SHA256).isEmpty()) {
@@ -111,7 +114,7 @@ public final class Signature {
     var time = time(request.parameter("X-Amz-Date").orElse(""));
     var seconds = request.parameter("X-Amz-Expires").orElse("");
     if (!seconds.matches("\\d{1,9}") || Long.parseLong(seconds) > MAX_VALIDITY.toSeconds()) {
-      throw Code.ACCESS_DENIED.because("X-Amz-Expires must be seconds, of a week at most");
+      throw Code.ACCESS_DENIED.because("X-Amz-Expires must be a number of seconds, at most one week");
     }
     if (now.isBefore(time.minus(MAX_SKEW))
         || !now.isBefore(time.plusSeconds(Long.parseLong(seconds)))) {
@@ -136,9 +139,10 @@ public final class Signature {
     return keyId;
   }
 
-  /// Proves the claim.
+  /// Verifies the signature.
   ///
-  /// @return what proves the chunks of the body
+  /// @return the chain that verifies the chunks of the body
+  /// @throws S3Exception if the signature does not match or an `x-amz-` header is unsigned
   public SignatureChain verify(String secret) throws S3Exception {
     for (var name : request.headers().keySet()) {
       if (name.startsWith("x-amz-")

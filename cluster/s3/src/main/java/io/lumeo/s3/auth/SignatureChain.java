@@ -8,8 +8,8 @@ import io.lumeo.s3.checksum.Checksum;
 import java.security.MessageDigest;
 import java.util.HexFormat;
 
-/// The signatures of a request, of the chunks of its body and of its trailer. Each covers the one
-/// before, so no chunk can be dropped, repeated or moved.
+/// Verifies the chained signatures of a request, its body chunks and its trailer. Each signature
+/// covers the previous one, so chunks cannot be dropped, repeated or reordered. Not thread-safe.
 public final class SignatureChain {
   private static final HexFormat HEX = HexFormat.of();
   private static final String HASH_OF_NOTHING = HEX.formatHex(Checksum.SHA256.of(new byte[0]));
@@ -30,11 +30,17 @@ public final class SignatureChain {
     verify("", HEX.formatHex(requestSha256), claimed);
   }
 
+  /// Verifies the signature of the next chunk.
+  ///
+  /// @throws S3Exception if it does not match
   public void chunk(byte[] sha256, String claimed) throws S3Exception {
     verify(
         "-PAYLOAD", String.join("\n", previous, HASH_OF_NOTHING, HEX.formatHex(sha256)), claimed);
   }
 
+  /// Verifies the signature of the trailer.
+  ///
+  /// @throws S3Exception if it does not match
   public void trailer(byte[] sha256, String claimed) throws S3Exception {
     verify("-TRAILER", previous + "\n" + HEX.formatHex(sha256), claimed);
   }
@@ -43,7 +49,7 @@ public final class SignatureChain {
     var right = key.sign(SigningKey.ALGORITHM + kind, time, scope, hashes);
     if (!MessageDigest.isEqual(right.getBytes(UTF_8), claimed.getBytes(UTF_8))) {
       throw Code.SIGNATURE_DOES_NOT_MATCH.because(
-          "the signature is wrong: the secret is not that of the key, or the request was changed on its way");
+          "signature mismatch: the secret key is wrong or the request was modified in transit");
     }
     previous = right;
   }

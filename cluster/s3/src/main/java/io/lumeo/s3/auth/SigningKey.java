@@ -7,10 +7,9 @@ import java.util.HexFormat;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 
-/// A key of AWS Signature Version 4, with which S3's clients sign and its servers check.
-/// Thread-safe.
+/// An AWS Signature Version 4 signing key, used by both clients and servers. Thread-safe.
 public final class SigningKey {
-  /// How signatures name their algorithm.
+  /// The algorithm identifier in signatures.
   public static final String ALGORITHM = "AWS4-HMAC-SHA256";
 
   private static final String HMAC = "HmacSHA256";

@@ -13,7 +13,7 @@ import java.util.Optional;
 import java.util.zip.CRC32;
 import java.util.zip.CRC32C;
 
-/// The algorithms of `x-amz-checksum-*`. A value is big-endian, and travels in Base64.
+/// The algorithms of `x-amz-checksum-*`. Values are big-endian and Base64-encoded.
 public enum Checksum {
   CRC32,
   CRC32C,
@@ -27,13 +27,13 @@ public enum Checksum {
 
   /// The checksum of an object or a part.
   ///
-  /// @param text Base64; of a composite one followed by a hyphen and the number of parts
+  /// @param text Base64, followed by a hyphen and the part count for a composite checksum
   public record Value(Checksum algorithm, String text) {
     public Value(Checksum algorithm, byte[] bytes) {
       this(algorithm, Base64.getEncoder().encodeToString(bytes));
     }
 
-    /// The one among headers or metadata.
+    /// Finds the checksum in headers or metadata.
     public static Optional<Value> in(Map<String, String> fields) {
       return Arrays.stream(values())
           .flatMap(each ->
@@ -58,12 +58,15 @@ public enum Checksum {
     }
   }
 
+  /// Parses an algorithm name, ignoring case.
+  ///
+  /// @throws S3Exception if the algorithm is unknown
   public static Checksum named(String name) throws S3Exception {
     return Arrays.stream(values())
         .filter(each -> each.name().equalsIgnoreCase(name))
         .findFirst()
         .orElseThrow(() ->
-            Code.INVALID_REQUEST.because("a checksum is one of " + Arrays.toString(values())));
+            Code.INVALID_REQUEST.because("the checksum algorithm must be one of " + Arrays.toString(values())));
   }
 
   public String header() {
@@ -90,7 +93,7 @@ public enum Checksum {
     };
   }
 
-  /// What joins the values of parts into that of the whole; only a CRC has it.
+  /// Returns the polynomial for combining part checksums; present only for CRCs.
   Optional<CrcPolynomial> polynomial() {
     return switch (this) {
       case CRC32 -> Optional.of(new CrcPolynomial(0xEDB88320L, Integer.SIZE));
@@ -108,7 +111,7 @@ public enum Checksum {
     }
   }
 
-  /// A CRC behind the interface of the hashes.
+  /// Adapts a CRC to [MessageDigest].
   private static final class CrcDigest extends MessageDigest {
     private final java.util.zip.Checksum crc;
     private final int lengthBytes;

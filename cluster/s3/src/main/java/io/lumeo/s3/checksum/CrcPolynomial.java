@@ -2,12 +2,12 @@ package io.lumeo.s3.checksum;
 
 import java.math.BigInteger;
 
-/// Gives the CRC of two byte strings in a row from the CRC of each, without their bytes: the first
-/// is multiplied by x to the power of the second's bits, and the second is added.
+/// Combines the CRCs of two byte strings into the CRC of their concatenation: the first is
+/// multiplied by x to the power of the second's length in bits, and the second is added.
 ///
 /// @param reflected the generator, with x⁰ in bit `bits - 1`
 record CrcPolynomial(long reflected, int bits) {
-  /// Takes and gives big-endian values.
+  /// Arguments and result are big-endian.
   byte[] join(byte[] first, byte[] second, long secondLengthBytes) {
     long shifted = new BigInteger(1, first).longValue();
     long power = 1L << (bits - 1 - Byte.SIZE); // x⁸, for one byte

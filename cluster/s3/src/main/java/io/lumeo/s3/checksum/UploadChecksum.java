@@ -8,15 +8,17 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/// The checksum that a multipart upload was begun with. Every part then has one of that algorithm.
+/// The checksum settings of a multipart upload. Every part has a checksum of this algorithm.
 ///
-/// @param ofBytes whether the object's is that of all its bytes; else it is *composite*, that of
-///   the parts' checksums
+/// @param ofBytes whether the object checksum covers all bytes; otherwise it is *composite*,
+///     computed over the part checksums
 public record UploadChecksum(Checksum algorithm, boolean ofBytes) {
   private static final String ALGORITHM = "x-amz-checksum-algorithm";
   private static final String FULL = "FULL_OBJECT";
 
-  /// From headers, or from metadata that has its [#fields].
+  /// Parses headers, or metadata that contains [#fields].
+  ///
+  /// @throws S3Exception if the algorithm is unknown or does not support the checksum type
   public static Optional<UploadChecksum> of(Map<String, String> fields) throws S3Exception {
     var name = fields.get(ALGORITHM);
     if (name == null) {
@@ -26,7 +28,7 @@ public record UploadChecksum(Checksum algorithm, boolean ofBytes) {
     var type = fields.get(Checksum.TYPE_HEADER);
     boolean ofBytes = type == null ? algorithm == Checksum.CRC64NVME : type.equals(FULL);
     if (ofBytes && algorithm.polynomial().isEmpty()) {
-      throw Code.INVALID_REQUEST.because("only a CRC can be of the type " + FULL);
+      throw Code.INVALID_REQUEST.because("only CRC algorithms support checksum type " + FULL);
     }
     return Optional.of(new UploadChecksum(algorithm, ofBytes));
   }
@@ -35,7 +37,7 @@ public record UploadChecksum(Checksum algorithm, boolean ofBytes) {
     return Map.of(ALGORITHM, algorithm.name(), Checksum.TYPE_HEADER, ofBytes ? FULL : "COMPOSITE");
   }
 
-  /// The checksum of the object that these parts make.
+  /// Computes the object checksum from the part checksums.
   public Checksum.Value join(List<Upload.Part> parts) {
     var digest = algorithm.begin();
     if (ofBytes) {

@@ -12,10 +12,10 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
-/// The changes between two flushes, held in memory until they are one entry of the log. Many
-/// threads may read and write, as long as not the same bytes.
+/// The changes between two flushes, buffered in memory until they become one log entry. Threads may
+/// read and write concurrently if they access different bytes.
 final class Batch {
-  /// A new data block that was filled in its place, from another or with zeroes.
+  /// A new data block that was filled in place, from another block or with zeroes.
   record Copy(long block, long origin) {}
 
   /// Reads what a page held before this batch.
@@ -24,7 +24,7 @@ final class Batch {
     void read(Part part, long offset, MemorySegment target) throws IOException;
   }
 
-  /// All bytes of a page, and which of them were written.
+  /// The content of a page and its dirty range.
   private static final class Page {
     final Part part;
     final long offset;
@@ -84,7 +84,7 @@ final class Batch {
     }
   }
 
-  /// Lays what this batch has of a range over `target`.
+  /// Copies this batch's changes within a range over `target`.
   void overlay(Part part, long offset, MemorySegment target) {
     if (pages.isEmpty()) {
       return;
@@ -104,12 +104,12 @@ final class Batch {
     return offset / PAGE * 5 + part.code;
   }
 
-  /// Notes a data block that nothing refers to before this batch is durable.
+  /// Records a data block that is unreferenced until this batch is durable.
   void noteFilledInPlace(long block) {
     filledInPlace.add(block);
   }
 
-  /// Whether whole pages of one data block may be written past the log.
+  /// Whether a write of whole pages within one data block may bypass the log.
   boolean mayBypass(long block, long offset, long lengthBytes) {
     if (!filledInPlace.contains(block)) {
       return false;
@@ -126,7 +126,7 @@ final class Batch {
     copies.add(copy);
   }
 
-  /// Notes that data was written past the log, and has to be durable before this batch is.
+  /// Records that data bypassed the log and must be durable before this batch is.
   void noteBypass() {
     bypassed = true;
   }
@@ -135,7 +135,7 @@ final class Batch {
     return (long) pages.size() * PAGE;
   }
 
-  // Once nobody writes any more
+  // After the batch is sealed
 
   boolean isEmpty() {
     return pages.isEmpty();

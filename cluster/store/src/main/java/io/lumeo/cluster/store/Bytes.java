@@ -10,17 +10,18 @@ import java.lang.foreign.StructLayout;
 import java.lang.foreign.ValueLayout;
 import java.util.zip.CRC32C;
 
-/// What the formats of a store have in common: little-endian numbers, sectors, pages, CRC32C.
+/// Constants and helpers for the store's on-disk formats: little-endian numbers, sectors, pages and
+/// CRC32C.
 final class Bytes {
   static final ValueLayout.OfInt U32 = ValueLayout.JAVA_INT_UNALIGNED.withOrder(LITTLE_ENDIAN);
   static final ValueLayout.OfLong U64 = ValueLayout.JAVA_LONG_UNALIGNED.withOrder(LITTLE_ENDIAN);
 
   static final int SECTOR = BlockDevice.SECTOR_BYTES;
 
-  /// What has one checksum in the data.
+  /// The number of data bytes that one checksum covers.
   static final int PAGE = 4096;
 
-  /// As many as the largest data block has.
+  /// A zero buffer the size of the largest data block.
   static final MemorySegment ZEROES = Arena.global().allocate(1 << 20, PAGE).asReadOnly();
 
   private Bytes() {}
@@ -33,7 +34,7 @@ final class Bytes {
     return MemorySegment.ofArray(new byte[Math.toIntExact(lengthBytes)]);
   }
 
-  /// Memory that goes to the kernel without a copy, and that the garbage collector frees.
+  /// Allocates garbage-collected native memory, which the kernel can access without a copy.
   static MemorySegment offHeap(long lengthBytes) {
     return Arena.ofAuto().allocate(lengthBytes, PAGE);
   }
@@ -48,7 +49,8 @@ final class Bytes {
     return (int) crc.getValue();
   }
 
-  /// Puts into the first four bytes the checksum of the rest, bound to the `place` it belongs in.
+  /// Stores the checksum of the remaining bytes, salted with their location, in the first four
+  /// bytes.
   static void seal(MemorySegment bytes, int place) {
     bytes.set(U32, 0, crc(bytes.asSlice(Integer.BYTES)) ^ place);
   }

@@ -7,20 +7,19 @@ import java.util.BitSet;
 import java.util.HashMap;
 import java.util.Map;
 
-/// A store with a bounded cache of what small reads have got from it, and so has been proved by its
-/// checksums. Reads of a block or more go past the cache: a stream does not empty it, and scrubs
-/// and repairs see the disk.
+/// An extent store with a bounded cache of verified pages for small reads. Reads of a block or more
+/// bypass the cache, so streams do not evict it, and scrubs and repairs read the disk.
 ///
-/// A read that ran while its extent was changed may have got the old bytes, and is not kept.
+/// A read that races with a change to its extent may return old bytes and is not cached.
 /// Thread-safe.
 public final class CachedStore implements ExtentStore {
-  /// The least that a cache can have.
+  /// The minimum cache size.
   public static final long MIN_BYTES = PageCache.PAGE_BYTES;
 
-  /// How many small reads were answered from the cache, and how many from the store.
+  /// The numbers of small reads served from the cache and from the store.
   public record Counts(long hits, long misses) {}
 
-  /// What is under way on one extent.
+  /// The calls in progress on one extent.
   private static final class Activity {
     int calls;
     int changing;
@@ -37,7 +36,7 @@ public final class CachedStore implements ExtentStore {
   private long misses;
   private boolean closed;
 
-  /// Takes the memory at once, and closes `store` with itself.
+  /// Allocates the cache immediately and takes ownership of `store`.
   ///
   /// @param cacheBytes at least [#MIN_BYTES]
   public CachedStore(ExtentStore store, Geometry geometry, long cacheBytes) {

@@ -4,8 +4,8 @@ import java.io.IOException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.locks.ReentrantLock;
 
-/// Makes the log's beginning obsolete: flushes the files that it was applied to, then moves the
-/// place where replay begins. Asked by one thread at a time.
+/// Truncates the log: flushes the files that it was applied to, then advances the replay position.
+/// Called by one thread at a time.
 final class Checkpoints {
   /// The end of a batch that is durable and applied.
   record Mark(long batch, long position) {}
@@ -30,17 +30,17 @@ final class Checkpoints {
     this.done = wanted;
   }
 
-  /// Where replay would begin.
+  /// The position at which replay would start.
   long position() {
     return done.position();
   }
 
-  /// The same, once the checkpoints that were begun have ended.
+  /// The replay position after all requested checkpoints have completed.
   long wantedPosition() {
     return wanted.position();
   }
 
-  /// Begins one in the background.
+  /// Starts a checkpoint in the background.
   void begin(Mark mark) throws IOException {
     want(mark);
     background.execute(this::runInBackground);
@@ -51,7 +51,7 @@ final class Checkpoints {
     finish();
   }
 
-  /// Waits for those that were begun.
+  /// Waits for all requested checkpoints.
   void finish() throws IOException {
     running.lock();
     try {
@@ -81,18 +81,18 @@ final class Checkpoints {
       finish();
       recent.punch();
     } catch (IOException | RuntimeException e) {
-      var _ = health.fail(e); // the next caller is told
+      var _ = health.fail(e); // reported to the next caller
     }
   }
 
-  /// The first half of a checkpoint: a file with an older label will be known for a stale copy.
+  /// The first phase of a checkpoint. Afterwards, a file with an older label is detected as stale.
   static void relabel(StoreFiles files, Label label) throws IOException {
     for (var part : Part.JOURNALED) {
       files.get(part).writeLabel(label);
     }
   }
 
-  /// The second half.
+  /// The second phase: flushes the files and advances the log's label.
   static void complete(StoreFiles files, Label label) throws IOException {
     for (var part : Part.JOURNALED) {
       files.get(part).flush();

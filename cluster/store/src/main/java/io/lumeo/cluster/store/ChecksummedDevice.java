@@ -13,15 +13,15 @@ import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.locks.StampedLock;
 import java.util.zip.CRC32C;
 
-/// The pool's data device: a CRC32C for each 4 KiB, proved on every read. Checksums are addressed
-/// by data block, so extents that share a block share them. Thread-safe.
+/// The pool's data device, with a CRC32C per 4 KiB that is verified on every read. Checksums are
+/// addressed by data block, so extents that share a block share its checksums. Thread-safe.
 ///
-/// A checksum is only ever computed from bytes that a caller gave or that were just proved. A copy
-/// takes the checksums of its origin along, and so stays damaged where that is.
+/// Checksums are computed only from caller-supplied or just-verified bytes. A block copy inherits
+/// the checksums of its origin, and therefore any damage.
 ///
-/// No read or write crosses the border of a data block: a pool makes none that does.
+/// The pool never issues a read or write that crosses a data block boundary.
 final class ChecksummedDevice extends JournaledDevice implements ProvisioningDevice {
-  /// Damaged data, which can be written anew. Its type tells it from damaged metadata.
+  /// Signals damaged data, which, unlike damaged metadata, can be repaired by overwriting it.
   static final class WrongChecksum extends IOException {
     private static final long serialVersionUID = 1;
 
@@ -34,16 +34,15 @@ final class ChecksummedDevice extends JournaledDevice implements ProvisioningDev
     }
   }
 
-  /// So many bytes of data have one byte of checksum.
   static final int RATIO = PAGE / Integer.BYTES;
 
-  /// The file of checksums gets its space in steps of this size.
+  /// The allocation unit of the checksum file.
   private static final int ALLOCATION_BYTES = 64 << 10;
 
   private final int blockBytes;
   private final MemorySegment checksumsOfZeroes;
 
-  /// Keep a read from seeing new bytes beside an old checksum.
+  /// Prevent a read from seeing new data with an old checksum.
   private final StampedLock[] stripes = new StampedLock[256];
 
   private final BitSet allocatedSteps = new BitSet();
@@ -57,7 +56,7 @@ final class ChecksummedDevice extends JournaledDevice implements ProvisioningDev
     journal.file(Part.CHECKSUMS).requireSize(checksumBytes(journal.file(Part.DATA).sizeBytes()));
   }
 
-  /// The size of the file of checksums for so much data.
+  /// The size of the checksum file for `dataBytes` of data.
   static long checksumBytes(long dataBytes) {
     return Math.ceilDiv(dataBytes / RATIO, ALLOCATION_BYTES) * ALLOCATION_BYTES;
   }
@@ -87,7 +86,7 @@ final class ChecksummedDevice extends JournaledDevice implements ProvisioningDev
     if (wrong >= 0) {
       target.fill((byte) 0);
       throw new WrongChecksum(
-          "the 4 KiB at %d of %s do not match their checksum; write them anew from another replica"
+          "checksum mismatch in the 4 KiB at offset %d of %s; rewrite them from another replica"
               .formatted(
                   Part.DATA.contentOffset + offset + wrong / Integer.BYTES * PAGE,
                   journal.file(Part.DATA).name()));
@@ -109,7 +108,7 @@ final class ChecksummedDevice extends JournaledDevice implements ProvisioningDev
     }
   }
 
-  /// The whole pages that `source` lies in, as they are to be.
+  /// Returns the pages that `source` overlaps, with `source` applied.
   private MemorySegment merged(long offset, MemorySegment source) throws IOException {
     var pages = pagesAround(offset, source);
     long head = offset % PAGE;
@@ -148,7 +147,7 @@ final class ChecksummedDevice extends JournaledDevice implements ProvisioningDev
     journal.write(Part.CHECKSUMS, checksumOffset(block), checksumsOfZeroes);
   }
 
-  /// Takes no stripe: nobody writes to a shared block.
+  /// Needs no lock: shared blocks are never written.
   private void copy(long block, long origin) throws IOException {
     var idle = idleBuffers.poll();
     var content = idle == null ? Bytes.offHeap(blockBytes) : idle;
@@ -159,7 +158,7 @@ final class ChecksummedDevice extends JournaledDevice implements ProvisioningDev
       journal.copyBlock(block, origin, content);
       journal.write(Part.CHECKSUMS, checksumOffset(block), stored);
     } finally {
-      var _ = idleBuffers.offer(content); // beyond what is kept, the garbage collector has it
+      var _ = idleBuffers.offer(content); // surplus buffers are garbage-collected
     }
   }
 

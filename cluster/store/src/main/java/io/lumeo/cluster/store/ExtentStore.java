@@ -6,68 +6,95 @@ import java.lang.foreign.MemorySegment;
 import java.util.BitSet;
 import java.util.Map;
 
-/// The replicas on one disk: sparse extents, each with a small header. Offsets are bytes within an
-/// extent, in any alignment.
+/// Storage for the replicas on one disk: sparse extents, each with a small header. Offsets are
+/// bytes within an extent and need no alignment.
 ///
-/// It behaves as a disk with a volatile cache. What returned before a [#flush] survives a crash;
-/// later changes may each be lost, and writes torn. A header is never torn, and a child that
-/// survives has the content that its parent had.
+/// The store behaves like a disk with a volatile cache. Changes that returned before a [#flush]
+/// survive a crash; later changes may be lost, and writes torn. A header is never torn, and a
+/// surviving child has the content that its parent had.
 ///
-/// Calls block, and may come from many threads; the caller keeps changes to one extent from running
-/// at once. They fail with [StorageException.NotFound] for an extent that is not here,
-/// [StorageException.Damaged] where a checksum does not match, and [StorageException.OutOfSpace]
-/// before anything is changed. Any other failure means that the disk is to be taken out.
+/// Calls block and are thread-safe, but the caller must serialize changes to one extent. They fail
+/// with [StorageException.NotFound] for an unknown extent, [StorageException.Damaged] on a checksum
+/// mismatch, and [StorageException.OutOfSpace] before changing anything. After any other failure
+/// the disk must be taken offline.
 public interface ExtentStore extends Closeable {
-  /// The most that a header may have.
+  /// The maximum header size.
   int MAX_HEADER_BYTES = 96;
 
   /// The header of each extent, by pid.
+  ///
+  /// @throws IOException if the store has failed or is closed
   Map<Long, byte[]> headers() throws IOException;
 
-  /// Makes an extent that shares all blocks of `parent`, or with 0 an empty one.
+  /// Creates an extent that shares all blocks of `parent`, or an empty one if `parent` is 0.
+  ///
+  /// @throws IOException if the extent exists, the parent does not, or the store is full or fails
   void create(long pid, long parent, byte[] header) throws IOException;
 
+  /// Replaces the header of an extent atomically.
+  ///
+  /// @throws IOException if the extent does not exist, the header is too long, or the store fails
   void setHeader(long pid, byte[] header) throws IOException;
 
+  /// Deletes an extent and frees its unshared blocks.
+  ///
+  /// @throws IOException if the extent does not exist or the store fails
   void delete(long pid) throws IOException;
 
-  /// A read of a block or more proves what the disk holds now; a smaller one may come from a cache.
+  /// Reads a range. A read of a block or more verifies the data on disk; a smaller one may be
+  /// cached.
+  ///
+  /// @throws IOException if the extent does not exist, the data is damaged, or the store fails
   void read(long pid, long offset, MemorySegment target) throws IOException;
 
-  /// Writing or punching a whole block mends it if it was damaged.
+  /// Writes a range. Writing or punching a whole block repairs it if it was damaged.
+  ///
+  /// @throws IOException if the extent does not exist, a partly written page is damaged, or the
+  ///     store is full or fails
   void write(long pid, long offset, MemorySegment source) throws IOException;
 
-  /// Makes a range read as zeroes.
+  /// Zeroes a range.
   ///
-  /// @param punch whether blocks that are wholly inside are given back
+  /// @param punch whether to deallocate the blocks that lie entirely within the range
+  /// @throws IOException under the same conditions as [#write]
   void zero(long pid, long offset, long lengthBytes, boolean punch) throws IOException;
 
-  /// How many free blocks it would take to write a range, or to punch it. A block whose other owner
-  /// is gone may count until the next flush.
+  /// The number of free blocks needed to write or punch a range. A block whose other owner was
+  /// deleted may count as shared until the next flush.
+  ///
+  /// @throws IOException if the extent does not exist or the store fails
   long blocksNeeded(long pid, long offset, long lengthBytes, boolean punch) throws IOException;
 
-  /// Callers that wait at the same time share one write to the disk.
+  /// Makes all completed changes durable. Concurrent callers share one disk write.
+  ///
+  /// @throws IOException if the store fails
   void flush() throws IOException;
 
-  /// Flushes, empties the log if it has one, and gives the space of freed blocks back.
+  /// Flushes, empties the log if there is one, and releases the space of freed blocks.
+  ///
+  /// @throws IOException if the store fails
   default void checkpoint() throws IOException {
     flush();
   }
 
   /// The blocks of an extent that hold data.
+  ///
+  /// @throws IOException if the extent does not exist or the store fails
   BitSet mappedBlocks(long pid) throws IOException;
 
-  /// The blocks that one of two extents maps, and the other does not map to the same place.
+  /// The blocks whose mappings differ between two extents.
+  ///
+  /// @throws IOException if either extent does not exist or the store fails
   BitSet unsharedBlocks(long pid, long other) throws IOException;
 
-  /// Never blocks.
+  /// The data capacity. Never blocks.
   long capacityBytes();
 
-  /// What all extents hold, shared blocks counted once. Never blocks.
+  /// The space used by all extents, counting shared blocks once. Never blocks.
   long usedBytes();
 
-  /// How many more children it can make in its life; no limit unless it has a snapshot clock. Never
-  /// blocks.
+  /// The number of children that the store can still create; unlimited unless it has a snapshot
+  /// clock. Never blocks.
   default long snapshotTicksLeft() {
     return Long.MAX_VALUE;
   }

@@ -18,8 +18,8 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
-/// Which extent is which thin device, and its header. Row *n* of the file belongs to thin device
-/// *n*; a row that is not in use is all zeroes. Thread-safe.
+/// Maps each extent to its thin device and header. Row *n* of the file belongs to thin device *n*;
+/// an unused row is all zeroes. Thread-safe.
 final class ExtentTable {
   private static final StructLayout ROW =
       MemoryLayout.structLayout(
@@ -59,16 +59,17 @@ final class ExtentTable {
   private final BitSet usedRows = new BitSet();
   private long allocatedBytes;
 
-  /// Reads the table.
+  /// Loads the table.
   ///
-  /// @throws StorageException.Damaged if a row is, or the pool has other devices than the table
+  /// @throws StorageException.Damaged if a row is damaged or the rows do not match the pool's
+  ///     devices
   ExtentTable(Journal journal, Pool pool, long extentBytes) throws IOException {
     this.journal = journal;
     this.file = journal.file(Part.EXTENTS);
     this.pool = pool;
     this.extentBytes = extentBytes;
     if (file.sizeBytes() % STEP_BYTES != 0) {
-      throw file.damaged("its size is no multiple of " + STEP_BYTES);
+      throw file.damaged("its size is not a multiple of " + STEP_BYTES);
     }
     var step = Bytes.onHeap(STEP_BYTES);
     for (long at = 0; at < file.sizeBytes(); at += ROW_BYTES) {
@@ -80,7 +81,7 @@ final class ExtentTable {
     var devices = new BitSet();
     pool.devices().forEach(device -> devices.set(device.id().value()));
     if (!devices.equals(usedRows)) {
-      throw file.damaged("its rows are not those of the pool's devices");
+      throw file.damaged("its rows do not match the pool's devices");
     }
   }
 
@@ -89,7 +90,7 @@ final class ExtentTable {
       return;
     }
     if (!Bytes.isSealed(row, number)) {
-      throw file.damaged("row %d has a wrong checksum".formatted(number));
+      throw file.damaged("checksum mismatch in row %d".formatted(number));
     }
     var header = row.asSlice(HEADER, row.get(U32, HEADER_LENGTH)).toArray(ValueLayout.JAVA_BYTE);
     rows.put(row.get(U64, PID), new Row(new ThinId(number), header));
@@ -106,7 +107,7 @@ final class ExtentTable {
     requireFits(header);
     if (rows.containsKey(pid)) {
       throw new StorageException.AlreadyExists(
-          "extent %d is in %s already; delete it first".formatted(pid, file.name()));
+          "extent %d already exists in %s; delete it first".formatted(pid, file.name()));
     }
     var row = new Row(ThinId.of(usedRows.nextClearBit(0)), header.clone());
     allocate(row);
@@ -157,7 +158,7 @@ final class ExtentTable {
     usedRows.clear(row.id.value());
   }
 
-  /// Something asked of an extent's thin device, which is closed when the extent is deleted.
+  /// A query on an extent's thin device. Deleting the extent closes the device.
   @FunctionalInterface
   interface Question<T> {
     T ask(ThinDevice device) throws IOException;
@@ -193,7 +194,7 @@ final class ExtentTable {
 
   private StorageException.NotFound notFound(long pid) {
     return new StorageException.NotFound(
-        "extent %d is not in %s; ask the masters where it is".formatted(pid, file.name()));
+        "extent %d does not exist in %s; get its location from the masters".formatted(pid, file.name()));
   }
 
   private static long offset(Row row) {
@@ -203,7 +204,7 @@ final class ExtentTable {
   private static void requireFits(byte[] header) throws StorageException.InvalidArgument {
     if (header.length > ExtentStore.MAX_HEADER_BYTES) {
       throw new StorageException.InvalidArgument(
-          "a header of %d bytes is too long; give at most %d"
+          "a header of %d bytes is too long; the maximum is %d"
               .formatted(header.length, ExtentStore.MAX_HEADER_BYTES));
     }
   }

@@ -4,8 +4,8 @@ import io.lumeo.block.StorageException;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
-/// Whether a store still serves. After a failure that may have left a change half done it does not:
-/// nothing more is logged, and opening it again brings back the last flush. Thread-safe.
+/// Tracks whether a store is serving. The store stops after a failure that may have left a partial
+/// change: nothing more is logged, and reopening it recovers the last flush. Thread-safe.
 final class Health {
   private final String name;
   private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
@@ -29,7 +29,7 @@ final class Health {
     return !closed && failure.get() == null;
   }
 
-  /// Stops the store. Returns what to throw, which names the first failure.
+  /// Stops the store and returns an exception that names the first failure.
   StorageException.Failed fail(Throwable cause) {
     var first = failure.compareAndExchange(null, cause);
     return failed(first == null ? cause : first);

@@ -7,22 +7,22 @@ import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
 
-/// Write-ahead logging for the files of a store: what is written between two calls of [#seal]
-/// survives a crash as a whole or not at all.
+/// Write-ahead logging for the files of a store: the writes between two calls of [#seal] survive a
+/// crash atomically.
 ///
-/// Bytes that are in use change in their place only after the log has them; until then they are
-/// read from memory. Only a data block that nothing refers to is written past the log.
+/// Live data is overwritten in place only after it is logged; until then the new bytes are read
+/// from memory. Only writes to unreferenced data blocks bypass the log.
 ///
-/// **Threads.** Many may read and write. Nobody writes during [#seal]. One at a time seals, commits
-/// and takes checkpoints.
+/// **Threads.** Reads and writes may be concurrent, but no write may overlap [#seal]. One thread at
+/// a time seals, commits and checkpoints.
 final class Journal {
-  /// A checkpoint begins after so much was copied, which bounds the time of a replay.
+  /// Copying this much triggers a checkpoint, which bounds the replay time.
   private static final long CHECKPOINT_COPIED_BYTES = 256L << 20;
 
-  /// And after so much was freed, which the file system gets back then.
+  /// Freeing this much triggers a checkpoint, which returns the space to the file system.
   private static final long CHECKPOINT_FREED_BYTES = 16L << 20;
 
-  /// The batch that takes writes, and the one that is on its way to the log.
+  /// The batch that accepts writes and the batch being committed.
   private record Batches(Batch open, Batch sealed) {}
 
   private static final Batch NONE = new Batch(0);
@@ -40,7 +40,7 @@ final class Journal {
   private long committedBatch;
   private long copiedBytes;
 
-  /// On files that [Replay] has left with `label`.
+  /// Creates a journal on files for which [Replay] has returned `label`.
   Journal(StoreFiles files, Label label, Executor background, Health health) {
     this.files = files;
     this.label = label;
@@ -56,19 +56,19 @@ final class Journal {
   }
 
   void read(Part part, long offset, MemorySegment target) throws IOException {
-    var now = batches; // first: what is in neither of these is in the file already
+    var now = batches; // read first: older batches are already in the file
     files.get(part).read(offset, target);
     now.sealed().overlay(part, offset, target);
     now.open().overlay(part, offset, target);
   }
 
-  /// The range must have its space in the file system: there is no refusing it later.
+  /// The range must be allocated in the file system, because the write cannot be rejected later.
   void write(Part part, long offset, MemorySegment source) throws IOException {
     batches.open().write(part, offset, source, this::read);
   }
 
-  /// Writes whole pages of one data block. A large piece of a block that is new in this batch goes
-  /// past the log: so does a stream whose requests are smaller than a block.
+  /// Writes whole pages of one data block. A large write to a block that is new in this batch
+  /// bypasses the log, so streams bypass it even if their requests are smaller than a block.
   void writeData(long offset, MemorySegment pages) throws IOException {
     if (pages.byteSize() >= blockBytes / 4
         && batches.open().mayBypass(offset / blockBytes, offset, pages.byteSize())) {
@@ -84,14 +84,14 @@ final class Journal {
     writeBehind.written(lengthBytes);
   }
 
-  /// Gives a free data block its content: past the log where that is safe.
+  /// Fills a free data block, bypassing the log if that is safe.
   void fillBlock(long block, MemorySegment content) throws IOException {
     if (fillInPlace(block, content)) {
       noteBypass(blockBytes);
     }
   }
 
-  /// As [#fillBlock], where `content` is what block `origin` holds. Logs only that.
+  /// Like [#fillBlock] for the `content` of block `origin`. Logs only a copy record.
   void copyBlock(long block, long origin, MemorySegment content) throws IOException {
     if (fillInPlace(block, content)) {
       batches.open().noteCopy(new Batch.Copy(block, origin));
@@ -126,13 +126,14 @@ final class Journal {
     write(Part.DATA, block * blockBytes, content);
   }
 
-  /// Notes that the data blocks from `begin` to before `end` are free from the open batch on.
+  /// Records that the open batch frees the data blocks from `begin` to `end`, exclusive.
   void freeBlocks(long begin, long end) {
     recent.free(begin, end, batches.open().number);
     freedBytes.addAndGet((end - begin) * blockBytes);
   }
 
-  /// Whether the open batch, with so much more, should be committed before it grows further.
+  /// Whether the open batch, including the additional bytes, should be committed before it grows
+  /// further.
   boolean isBatchFull(long comingBytes) {
     return batches.open().heldBytes() + comingBytes > (long) label.logSectors() * Bytes.SECTOR / 16;
   }
@@ -149,7 +150,7 @@ final class Journal {
     if (!batch.isEmpty()) {
       append(batch);
       RedoRecords.writeBack(records.entry(), files);
-      // A witness in another file, which costs no flush: a log that loses its end is found out.
+      // Recording the log's end in another file detects a truncated log without an extra flush.
       file(Part.EXTENTS).writeLabel(label.at(log.end()));
     }
     batches = new Batches(batches.open(), NONE);
@@ -208,12 +209,12 @@ final class Journal {
         || freedBytes.get() >= CHECKPOINT_FREED_BYTES;
   }
 
-  /// Whether a [#checkpoint] would give the file system space back.
+  /// Whether a [#checkpoint] would return space to the file system.
   boolean holdsFreedSpace() {
     return recent.hasUnpunched();
   }
 
-  /// Empties the log, and gives back the space of what committed batches have freed.
+  /// Empties the log and releases the space that committed batches have freed.
   void checkpoint() throws IOException {
     checkpoints.take(committed());
     recent.punch();

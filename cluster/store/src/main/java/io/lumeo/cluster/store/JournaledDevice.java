@@ -7,10 +7,10 @@ import io.lumeo.block.ZeroMode;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 
-/// One file of a store as the pool sees it: through the [Journal].
+/// A block device that gives the pool access to a store file through the [Journal].
 ///
-/// Its flush does nothing. The pool flushes to put its writes in order, and a batch, which is
-/// atomic, needs none; the store alone says what is durable, and commits the batch for that.
+/// Its flush does nothing. The pool flushes only to order its writes, which an atomic batch does
+/// not need; the store controls durability by committing the batch.
 class JournaledDevice implements BlockDevice {
   final Journal journal;
   private final Part part;

@@ -9,13 +9,13 @@ import java.lang.foreign.MemoryLayout;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.StructLayout;
 
-/// The first sector of each file: which store it belongs to, and how new it is.
+/// The first sector of each store file, which identifies the store and the file's log position.
 ///
-/// @param store a random number that the files of one store have in common
+/// @param store a random id shared by the files of one store
 /// @param logSectors the size of the log
-/// @param generation how often the store was opened
-/// @param position a sector of the log, counted over all laps. In the log's own label: where replay
-///   begins. In the others: up to where the log was durable and applied when the label was written
+/// @param generation the number of times the store was opened
+/// @param position a log sector number that never wraps. In the log's label, the start of replay;
+///     in the others, the end of the durable and applied log when the label was written
 record Label(long store, Geometry geometry, int logSectors, int generation, long position) {
   /// "LumeoExt" in ASCII.
   private static final long MAGIC_VALUE = 0x7478456f656d754cL;
@@ -67,11 +67,11 @@ record Label(long store, Geometry geometry, int logSectors, int generation, long
 
   static Label decode(MemorySegment sector, StoreFile file) throws StorageException {
     if (!Bytes.isSealed(sector, file.part().code) || sector.get(U64, MAGIC) != MAGIC_VALUE) {
-      throw file.damaged("its label has a wrong checksum");
+      throw file.damaged("checksum mismatch in its label");
     }
     if (sector.get(U32, VERSION) != FORMAT_VERSION) {
       throw new StorageException.Unsupported(
-          "%s has format version %d, and this program knows %d; run the release that wrote it"
+          "%s has format version %d, but this release supports %d; run the release that wrote it"
               .formatted(file.name(), sector.get(U32, VERSION), FORMAT_VERSION));
     }
     return new Label(

@@ -12,14 +12,13 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// A circular log of entries, each durable before the next is begun. Positions count sectors over
-/// all laps. Not thread-safe.
+/// A circular log in which each entry is durable before the next is written. Positions are sector
+/// numbers that never wrap. Not thread-safe.
 ///
-/// Every sector has its own checksum, and that tells a crash from damage even in the last entry: a
-/// disk writes a sector whole or not at all, so a torn entry has sectors that are old or empty, but
-/// none that is wrong.
+/// Per-sector checksums distinguish a crash from corruption even in the last entry: sector writes
+/// are atomic, so a torn entry has old or empty sectors but no invalid ones.
 final class Log {
-  /// The head of each sector. The first of an entry goes on with the entry's length in bytes.
+  /// The sector header. In the first sector of an entry, the entry's length in bytes follows it.
   private static final StructLayout HEAD =
       MemoryLayout.structLayout(
           U32.withName("checksum"), U32.withName("generation"), U64.withName("entry_position"));
@@ -60,7 +59,7 @@ final class Log {
     return Math.ceilDiv(Integer.BYTES + entryBytes, BODY_BYTES * PAGE_SECTORS) * PAGE_SECTORS;
   }
 
-  /// Appends an entry, durably. The caller has seen to it that there is room.
+  /// Appends an entry durably. The caller must ensure that it fits.
   void append(MemorySegment entry) throws IOException {
     long count = sectorsFor(entry.byteSize());
     var framed = frame(entry, count);
@@ -95,8 +94,8 @@ final class Log {
     return buffer.asSlice(0, count * SECTOR);
   }
 
-  /// The first write to a page costs the file system a commit of its own journal. So in the first
-  /// lap one small entry in many pays that for the next megabyte. Returns whether this one does.
+  /// Pre-zeroes the next megabyte during the first lap, because the first write to a page forces a
+  /// file system journal commit. Returns whether anything was zeroed.
   private boolean zeroAhead(long count) throws IOException {
     long from = end + count;
     if (from <= zeroedUntil || from >= firstLapEnd || count > STEP_SECTORS / 4) {
@@ -111,9 +110,9 @@ final class Log {
     return true;
   }
 
-  /// Reads all whole entries, and moves the end past them.
+  /// Reads all complete entries and advances the end past them.
   ///
-  /// @throws StorageException.Damaged if an entry that may have been acknowledged cannot be read
+  /// @throws StorageException.Damaged if an entry that may have been acknowledged is unreadable
   List<MemorySegment> recover() throws IOException {
     file.requireSize((long) sectors * SECTOR);
     var entries = new ArrayList<MemorySegment>();
@@ -156,14 +155,14 @@ final class Log {
       return null;
     }
     if (!Bytes.isSealed(sector, index(end + i))) {
-      throw file.damaged("sector %d has a wrong checksum".formatted(index(end + i)));
+      throw file.damaged("checksum mismatch in sector %d".formatted(index(end + i)));
     }
     return sector.get(U32, GENERATION) == generation && sector.get(U64, ENTRY_POSITION) == end
         ? sector
         : null;
   }
 
-  /// A later entry proves that the one at the end was whole once.
+  /// A later entry implies that the entry at the end was once complete.
   private void requireNoLaterEntry() throws IOException {
     var step = Bytes.offHeap((long) STEP_SECTORS * SECTOR);
     for (int first = 0; first < sectors; first += STEP_SECTORS) {
@@ -175,7 +174,7 @@ final class Log {
       for (long i = 0; i < count; i += PAGE_SECTORS) {
         var sector = step.asSlice(i * SECTOR, SECTOR);
         if (sector.get(U64, ENTRY_POSITION) > end && Bytes.isSealed(sector, index(first + i))) {
-          throw file.damaged("the entry at %d is missing, and a later one is there".formatted(end));
+          throw file.damaged("the entry at %d is missing, but a later one exists".formatted(end));
         }
       }
     }

@@ -18,16 +18,16 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Predicate;
 
-/// The replicas on one disk: thin devices of a pool, with a write-ahead log that makes a flush one
-/// write, and a checksum for each 4 KiB. `docs/design/cluster-store.md` has the design and the
-/// formats.
+/// An extent store that keeps replicas as thin devices of a pool, with a checksum per 4 KiB and a
+/// write-ahead log that reduces a flush to one write. See `docs/design/cluster-store.md` for the
+/// design and formats.
 ///
-/// Thread-safe. After [StorageException.Failed] it serves no more; opened again, it has all that
-/// was flushed.
+/// Thread-safe. The store stops serving after [StorageException.Failed]; reopening it recovers all
+/// flushed data.
 public final class LoggedStore implements ExtentStore {
   private static final System.Logger LOG = System.getLogger(LoggedStore.class.getName());
 
-  /// A store grows by at most so many blocks in one batch, whose bitmaps must fit the log.
+  /// The maximum growth per batch; the new bitmaps must fit in the log.
   private static final long GROWTH_STEP_BLOCKS = 1 << 20;
 
   private final StoreFiles files;
@@ -41,30 +41,31 @@ public final class LoggedStore implements ExtentStore {
   private final Transactions transactions;
   private final AtomicBoolean closed = new AtomicBoolean();
 
-  /// Opens the store in `dir`, or makes one if the directory holds none. A store grows to a larger
-  /// capacity, and keeps its own if that is the larger.
+  /// Opens the store in `dir`, or creates one if there is none. An existing store grows to the
+  /// given capacity but never shrinks.
   ///
-  /// @param capacityBytes how much data it takes; the files are sparse
-  /// @throws StorageException.NotFound if there is no such directory
-  /// @throws StorageException.Busy if it is open already, in any process
-  /// @throws StorageException.Damaged if a file is missing, damaged or out of date, so that flushed
-  ///   data might be missed
+  /// @param capacityBytes the data capacity; the files are sparse
+  /// @throws StorageException.NotFound if the directory does not exist
+  /// @throws StorageException.Busy if any process has the store open
+  /// @throws StorageException.Damaged if a file is missing, damaged or stale, so that flushed data
+  ///     might be lost
   public static LoggedStore open(Path dir, long capacityBytes, Geometry geometry)
       throws IOException {
     return inDirectory(dir, StoreFormat.of(capacityBytes, geometry), LoggedStore::openFiles);
   }
 
-  /// As [#open]; but the files of a damaged store are moved to `dir/damaged-N`, and an empty one is
-  /// begun, to be filled from other replicas. Nothing is deleted. A directory that is missing,
-  /// locked or unreadable is not damaged, and fails as in [#open].
+  /// Like [#open], but moves the files of a damaged store to `dir/damaged-N` and creates an empty
+  /// store to be refilled from other replicas. Deletes nothing.
+  ///
+  /// @throws IOException if the directory is missing, locked or unreadable
   public static LoggedStore openOrSetAside(Path dir, long capacityBytes, Geometry geometry)
       throws IOException {
     return inDirectory(
         dir, StoreFormat.of(capacityBytes, geometry), LoggedStore::openFilesOrSetAside);
   }
 
-  /// Whether `dir` holds a store, whole or damaged. Who knows that there was one asks this first:
-  /// the mount point of a disk that is not mounted is an empty directory, where [#open] makes a
+  /// Whether `dir` holds a store, intact or damaged. Callers that expect a store must check this
+  /// first: an unmounted disk appears as an empty directory, in which [#open] would create a new
   /// store.
   public static boolean exists(Path dir) {
     return StoreDirectory.holdsStore(dir);
@@ -112,8 +113,8 @@ public final class LoggedStore implements ExtentStore {
       var aside = directory.setAside();
       LOG.log(
           System.Logger.Level.ERROR,
-          "a damaged store was moved to {0} and begins empty; delete that directory when the cluster"
-              + " is whole again. The reason: {1}",
+          "moved a damaged store to {0} and created an empty one; delete that directory"
+              + " when the cluster is healthy again. Reason: {1}",
           aside,
           damage.getMessage());
       return openFiles(directory, format);
@@ -143,7 +144,7 @@ public final class LoggedStore implements ExtentStore {
     this.transactions = new Transactions(pool, journal, space, health);
   }
 
-  /// Damage that was met only later would stop the store again after every start.
+  /// Checks the metadata up front: damage found later would stop the store after every start.
   private JournaledDevice checkedMetadata() throws IOException {
     var metadata = new JournaledDevice(journal, Part.METADATA);
     var problems = MetadataTools.check(metadata, Progress.NONE).problems();
@@ -171,9 +172,9 @@ public final class LoggedStore implements ExtentStore {
     try {
       table.create(pid, parent, header);
     } catch (StorageException.Unsupported refusal) {
-      // The pool says so when it is out of metadata space, or of snapshot times.
+      // The pool is out of metadata space or snapshot times.
       throw new StorageException.OutOfSpace(
-          "extent %d cannot be made in %s: %s"
+          "cannot create extent %d in %s: %s"
               .formatted(pid, files.get(Part.METADATA).name(), refusal.getMessage()));
     }
   }
@@ -228,7 +229,7 @@ public final class LoggedStore implements ExtentStore {
     } catch (ChecksummedDevice.WrongChecksum e) {
       throw e.forCaller();
     } catch (StorageException.Damaged e) {
-      throw health.fail(e); // the metadata, which no write can mend
+      throw health.fail(e); // damaged metadata, which no write can repair
     }
   }
 
@@ -333,8 +334,8 @@ public final class LoggedStore implements ExtentStore {
     }
   }
 
-  /// Tries once more when space is out: a flush ends the sharing of blocks whose other owner is
-  /// gone, and a checkpoint gives the file system back what was freed.
+  /// Retries once after reclaiming space: a flush unshares blocks whose other owner was deleted,
+  /// and a checkpoint returns freed space to the file system.
   private void withRoom(Transactions.Action action) throws IOException {
     try {
       action.run();
@@ -359,11 +360,11 @@ public final class LoggedStore implements ExtentStore {
 
   // The store
 
-  /// Grows it durably while it serves, unless it is that large already. The files are sparse. For
-  /// one caller at a time.
+  /// Grows the store online and durably, unless it is already large enough. The files are sparse.
+  /// Must not be called concurrently.
   ///
-  /// @param capacityBytes is rounded down to whole blocks
-  /// @throws StorageException.InvalidArgument if no store can be so large
+  /// @param capacityBytes rounded down to whole blocks
+  /// @throws StorageException.InvalidArgument if the capacity is out of range
   public void growTo(long capacityBytes) throws IOException {
     long wanted = StoreFormat.of(capacityBytes, geometry).capacityBytes();
     health.require();
@@ -396,7 +397,7 @@ public final class LoggedStore implements ExtentStore {
     return space.snapshotTicksLeft();
   }
 
-  /// Flushes, unless the store has failed, and lets go of the directory.
+  /// Flushes, unless the store has failed, and unlocks the directory.
   @Override
   public void close() throws IOException {
     if (closed.getAndSet(true)) {

@@ -5,8 +5,7 @@ import java.lang.foreign.MemorySegment;
 import java.util.ArrayDeque;
 import java.util.LinkedHashMap;
 
-/// Pages of extents in a fixed amount of memory outside the heap. The one that was used longest ago
-/// makes room. Not thread-safe.
+/// A fixed-size off-heap LRU cache of extent pages. Not thread-safe.
 final class PageCache implements AutoCloseable {
   static final int PAGE_BYTES = 4096;
 
@@ -38,7 +37,7 @@ final class PageCache implements AutoCloseable {
     return true;
   }
 
-  /// Keeps the pages that lie wholly in a range.
+  /// Caches the pages that lie entirely within a range.
   void put(long pid, long offset, MemorySegment source) {
     long end = (offset + source.byteSize()) / PAGE_BYTES;
     for (long page = Math.ceilDiv(offset, PAGE_BYTES); page < end; page++) {
@@ -51,7 +50,7 @@ final class PageCache implements AutoCloseable {
     }
   }
 
-  /// Forgets the pages that a range touches.
+  /// Evicts the pages that overlap a range.
   void drop(long pid, long offset, long lengthBytes) {
     long end = Math.ceilDiv(offset + lengthBytes, PAGE_BYTES);
     for (long page = offset / PAGE_BYTES; page < end && !frames.isEmpty(); page++) {

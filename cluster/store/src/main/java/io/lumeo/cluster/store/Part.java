@@ -3,7 +3,7 @@ package io.lumeo.cluster.store;
 import java.util.List;
 import java.util.Locale;
 
-/// The files of a store. Each begins with a [Label].
+/// The types of file in a store. Each file begins with a [Label].
 enum Part {
   LOG(0, 4096),
   /// Its content begins at 1 MiB, so that data blocks are aligned in the file.
@@ -12,10 +12,10 @@ enum Part {
   METADATA(3, 4096),
   EXTENTS(4, 4096);
 
-  /// Those that are changed through the log.
+  /// The files that are changed through the log.
   static final List<Part> JOURNALED = List.of(DATA, CHECKSUMS, METADATA, EXTENTS);
 
-  /// What stands for it in labels and records.
+  /// The id of this type in labels and redo records.
   final int code;
 
   /// Where the content begins, after the label.

@@ -7,8 +7,8 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.locks.ReentrantLock;
 
-/// The data blocks that a replay of the log could still write or read. Each is noted with the
-/// number of a batch, and forgotten when a checkpoint has passed that. Thread-safe.
+/// Tracks the data blocks that a log replay could still read or write. Each block is recorded with
+/// a batch number and expires when a checkpoint passes that batch. Thread-safe.
 final class RecentBlocks {
   /// How many blocks are punched under one hold of the lock.
   private static final int PUNCH_STEP_BLOCKS = 64;
@@ -16,13 +16,13 @@ final class RecentBlocks {
   private final StoreFile data;
   private final long blockBytes;
 
-  /// Fair, so that writers get between two steps of punching.
+  /// Fair, so that writers can run between punch steps.
   private final ReentrantLock punching = new ReentrantLock(true);
 
-  /// Taken or freed. A crash may bring their last owner back, or replay its writes.
+  /// Allocated or freed blocks. A crash may restore their previous owner or replay its writes.
   private final Map<Long, Long> changedHands = new HashMap<>();
 
-  /// What copy records read.
+  /// The source blocks of copy records.
   private final Map<Long, Long> origins = new HashMap<>();
 
   /// Free in the pool, and still holding space of the file system.
@@ -33,7 +33,7 @@ final class RecentBlocks {
     this.blockBytes = blockBytes;
   }
 
-  /// Notes that a free block is taken. Returns whether it may be written past the log.
+  /// Records the allocation of a block. Returns whether writes to it may bypass the log.
   boolean take(long block, long batch) {
     punching.lock();
     try {
@@ -61,18 +61,18 @@ final class RecentBlocks {
     return !origins.isEmpty() && blocks.stream().anyMatch(origins::containsKey);
   }
 
-  /// Also those that are being punched.
+  /// Includes blocks that are being punched.
   synchronized boolean hasUnpunched() {
     return !unpunched.isEmpty() || punching.isLocked();
   }
 
-  /// The log holds nothing of `batch` and those before it any more.
+  /// Called when the log no longer contains `batch` or earlier batches.
   synchronized void forgetUpTo(long batch) {
     changedHands.values().removeIf(noted -> noted <= batch);
     origins.values().removeIf(noted -> noted <= batch);
   }
 
-  /// Gives the file system the space of free blocks that no replay can touch.
+  /// Deallocates the free blocks that no replay can touch.
   void punch() throws IOException {
     for (int at = 0; at >= 0; ) {
       punching.lock();
@@ -84,7 +84,7 @@ final class RecentBlocks {
     }
   }
 
-  /// Returns where to go on, or -1.
+  /// Returns the next block to examine, or -1.
   private int punchNextRun(int from) throws IOException {
     int begin;
     int end;

@@ -9,8 +9,8 @@ import java.lang.foreign.MemoryLayout;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.StructLayout;
 
-/// The redo records of one log entry: "these bytes go there", and "that data block is a copy of
-/// this one". Applying them again does no harm. Not thread-safe.
+/// A buffer for the redo records of one log entry: writes and block copies. The records are
+/// idempotent. Not thread-safe.
 final class RedoRecords {
   /// The head of a record. The kind is the code of the file to write, and the bytes follow; or it
   /// is [#COPY], the offset is in the data, and the offset of the origin follows, -1 for zeroes.
@@ -34,7 +34,7 @@ final class RedoRecords {
     size = 0;
   }
 
-  /// What was added; valid until the next change.
+  /// The encoded records; valid until the next change.
   MemorySegment entry() {
     return buffer.asSlice(0, size);
   }
@@ -45,7 +45,7 @@ final class RedoRecords {
     take(Long.BYTES).set(U64, 0, zeroes ? -1 : copy.origin() * blockBytes);
   }
 
-  /// A write that goes on where the last one ended joins its record.
+  /// Merges a write into the previous record if they are contiguous.
   void addWrite(Part part, long offset, MemorySegment bytes) {
     if (size == 0
         || buffer.get(U32, last + KIND) != part.code
@@ -72,12 +72,12 @@ final class RedoRecords {
     return buffer.asSlice(size - lengthBytes, lengthBytes);
   }
 
-  /// Does what an entry that was just logged says. Its copies were made when they were asked for.
+  /// Applies the writes of a newly logged entry. Its block copies were already executed.
   static void writeBack(MemorySegment entry, StoreFiles files) throws IOException {
     apply(entry, files, false);
   }
 
-  /// Does all that an entry says.
+  /// Applies all records of an entry.
   static void replay(MemorySegment entry, StoreFiles files) throws IOException {
     apply(entry, files, true);
   }

@@ -4,13 +4,13 @@ import io.lumeo.block.StorageException;
 import io.lumeo.cluster.protocol.Geometry;
 import java.io.IOException;
 
-/// Brings the files of a store to its last flush. Writes nothing before it has found that they
-/// belong together and that the log has all its entries.
+/// Recovers the files of a store to the last flush. Before writing, it verifies that the files
+/// belong together and that the log is complete.
 final class Replay {
   private Replay() {}
 
-  /// Returns the label of the log, which is empty then and in a new generation: what a torn entry
-  /// has left can never be taken for a part of a new one.
+  /// Replays the log and returns its new label. The log is then empty and has a new generation, so
+  /// remnants of a torn entry cannot appear to be part of a new one.
   static Label run(StoreFiles files, Geometry geometry) throws IOException {
     var logFile = files.get(Part.LOG);
     var label = logFile.readLabel();
@@ -21,7 +21,7 @@ final class Replay {
     }
     if (!label.geometry().equals(geometry)) {
       throw new StorageException.InvalidArgument(
-          "%s was made for %s, not for %s; give it to a cluster of that geometry"
+          "%s was created for %s, not for %s; use it in a cluster with that geometry"
               .formatted(logFile.name(), label.geometry(), geometry));
     }
     logFile.flush(); // after a killed process the last entry may be in the page cache only
@@ -42,12 +42,12 @@ final class Replay {
     }
     if (label.position() < ofLog.position()) {
       throw file.damaged(
-          "it is an old copy, of position %d, and the log begins at %d"
+          "it is an old copy at position %d, but the log begins at %d"
               .formatted(label.position(), ofLog.position()));
     }
     if (label.position() > logEnd) {
       throw log.damaged(
-          "it ends at position %d, and %s has seen %d"
+          "it ends at position %d, but %s is at position %d"
               .formatted(logEnd, file.name(), label.position()));
     }
   }

@@ -6,15 +6,16 @@ import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.util.List;
 
-/// The space of a store. A write claims the data blocks that it may need before it begins, so that
-/// it is refused whole and not halfway. Thread-safe.
+/// Accounts for the space of a store. A write first claims the data blocks that it may need, so it
+/// never fails halfway for lack of space. Thread-safe.
 final class Space {
   private static final System.Logger LOG = System.getLogger(Space.class.getName());
 
-  /// What the pool's metadata begins with, and grows by when less than half of it is free.
+  /// The initial size of the pool's metadata, and the increment when less than half of this is
+  /// free.
   static final long METADATA_STEP_BYTES = 16L << 20;
 
-  /// What a write of many blocks leaves of the file system: others take from it at the same time.
+  /// File system space that a multi-block write leaves free for concurrent writers.
   private static final long FILE_SYSTEM_MARGIN_BYTES = 4L << 20;
 
   /// Counts the new blocks that a write needs.
@@ -122,7 +123,7 @@ final class Space {
     while (!tryClaim(blocks, onDisk)) {
       if (claimedBlocks == 0 || blocks > Math.min(totalBlocks - usedBlocks, onDisk)) {
         throw new StorageException.OutOfSpace(
-            "%s has no room for %d more bytes: %s is full; delete what is not needed, or add a disk"
+            "no space in %s for %d more bytes: %s is full; delete unneeded data or add a disk"
                 .formatted(
                     files.get(Part.DATA).name(),
                     blocks * blockBytes,
@@ -144,7 +145,7 @@ final class Space {
     notifyAll();
   }
 
-  /// Takes over what the pool says.
+  /// Updates the cached usage from the pool's status.
   synchronized void count() {
     var status = pool.status();
     totalBlocks = status.dataTotalBlocks();
@@ -154,8 +155,8 @@ final class Space {
         status.metadataTotalBytes() - status.metadataUsedBytes() < METADATA_STEP_BYTES / 2;
   }
 
-  /// Grows the pool's metadata in good time. All of it has its space in the file system, so that a
-  /// commit never lacks any. Called while nobody changes the pool.
+  /// Grows the pool's metadata ahead of need, and preallocates it so that a commit cannot run out
+  /// of space. Must not run concurrently with pool changes.
   void growMetadataIfLow() throws IOException {
     if (!metadataLow) {
       return;
@@ -166,8 +167,8 @@ final class Space {
       file.growTo(size + METADATA_STEP_BYTES);
       file.allocate(size, METADATA_STEP_BYTES);
     } catch (StorageException.OutOfSpace e) {
-      // What is left serves for long; after that the pool refuses what needs more.
-      LOG.log(System.Logger.Level.DEBUG, "the metadata cannot grow: {0}", e.getMessage());
+      // The remaining space lasts long; after that, the pool rejects changes that need more.
+      LOG.log(System.Logger.Level.DEBUG, "cannot grow the metadata: {0}", e.getMessage());
       return;
     }
     pool.extendMetadata(size + METADATA_STEP_BYTES);

@@ -4,8 +4,8 @@ import io.lumeo.thin.PoolClock;
 import java.time.Duration;
 import java.time.Instant;
 
-/// The clock of a store's pool. It stands still, so that the pool never commits from a thread of
-/// its own: half of such a commit could be in one batch of the journal, and half in the next.
+/// A pool clock that never advances, so that the pool never commits in the background. Such a
+/// commit could be split across two journal batches.
 final class StoppedClock implements PoolClock {
   @Override
   public Instant now() {

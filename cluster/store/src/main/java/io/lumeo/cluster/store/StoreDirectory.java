@@ -18,7 +18,8 @@ import java.util.Objects;
 final class StoreDirectory implements StoreFiles {
   private static final String LOCK = "store.lock";
 
-  /// There while the files are being made: a store that was never whole is not a damaged one.
+  /// Exists while the store is being created, so that an incomplete store is not reported as
+  /// damaged.
   private static final String UNFINISHED = "store.unfinished";
 
   private final Path dir;
@@ -37,7 +38,7 @@ final class StoreDirectory implements StoreFiles {
   static StoreDirectory lock(Path dir) throws IOException {
     if (!Files.isDirectory(dir)) {
       throw new StorageException.NotFound(
-          "there is no directory %s; mount its disk, or make the directory for a new store"
+          "directory %s does not exist; mount its disk, or create the directory for a new store"
               .formatted(dir));
     }
     var fileSystem = Files.getFileStore(dir);
@@ -55,19 +56,19 @@ final class StoreDirectory implements StoreFiles {
     return new StoreDirectory(dir, fileSystem, lock);
   }
 
-  /// Whether anything of a store is there that was once whole.
+  /// Whether any file of a fully created store exists.
   static boolean holdsStore(Path dir) {
     return !Files.exists(dir.resolve(UNFINISHED))
         && Files.isDirectory(dir)
         && !Arrays.stream(Part.values()).allMatch(part -> isMissing(dir.resolve(part.fileName())));
   }
 
-  /// Only if that is certain: a disk that does not answer has not lost the file.
+  /// Whether the file is definitely absent; an I/O error does not count.
   private static boolean isMissing(Path path) {
     return Files.notExists(path, LinkOption.NOFOLLOW_LINKS);
   }
 
-  /// Opens the files; makes them first if there are none.
+  /// Opens the files, creating them if there are none.
   void openFiles(StoreFormat format) throws IOException {
     if (!holdsStore(dir)) {
       make(format);
@@ -97,7 +98,7 @@ final class StoreDirectory implements StoreFiles {
     sync(dir);
   }
 
-  /// Locks each file as well, for somebody may delete the lock file.
+  /// Also locks each file, in case the lock file is deleted.
   private void adopt(Part part, FileDevice device) throws IOException {
     files.put(part, new StoreFile(part, path(part).toString(), device));
     device.lockExclusively();

@@ -28,11 +28,11 @@ record StoreFile(Part part, String name, BlockDevice device) {
 
   void requireSize(long wantedBytes) throws StorageException.Damaged {
     if (sizeBytes() < wantedBytes) {
-      throw damaged("it was cut short by %d bytes".formatted(wantedBytes - sizeBytes()));
+      throw damaged("it is truncated by %d bytes".formatted(wantedBytes - sizeBytes()));
     }
   }
 
-  /// Grows it by a hole, durably, unless it is that large already.
+  /// Extends the file sparsely and durably, unless it is already large enough.
   void growTo(long wantedBytes) throws IOException {
     if (sizeBytes() < wantedBytes) {
       device.extend(part.contentOffset + wantedBytes);
@@ -55,12 +55,12 @@ record StoreFile(Part part, String name, BlockDevice device) {
     device.flush();
   }
 
-  /// Reserves space of the file system, so that writes in the range will find some.
+  /// Preallocates file system space for a range.
   void allocate(long offset, long lengthBytes) throws IOException {
     device.allocate(part.contentOffset + offset, lengthBytes);
   }
 
-  /// Makes a range zeroes that have space.
+  /// Zeroes a range and keeps it allocated.
   void zero(long offset, long lengthBytes) throws IOException {
     device.writeZeroes(part.contentOffset + offset, lengthBytes, ZeroMode.KEEP_ALLOCATED);
   }
@@ -87,7 +87,7 @@ record StoreFile(Part part, String name, BlockDevice device) {
 
   static StorageException.Damaged damaged(String name, String why) {
     return new StorageException.Damaged(
-        "%s is damaged: %s; set the store aside, so that it is filled from other replicas"
+        "%s is damaged: %s; move the store aside so that it is refilled from other replicas"
             .formatted(name, why));
   }
 }

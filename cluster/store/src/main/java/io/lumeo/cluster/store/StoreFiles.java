@@ -3,10 +3,10 @@ package io.lumeo.cluster.store;
 import java.io.Closeable;
 import java.io.IOException;
 
-/// Where a store lives: a directory, or the crashing disks of a test.
+/// The files of a store: a directory, or simulated disks in tests.
 interface StoreFiles extends Closeable {
   StoreFile get(Part part);
 
-  /// What is free in the file system beneath.
+  /// The free space of the underlying file system.
   long usableBytes() throws IOException;
 }

@@ -6,25 +6,25 @@ import io.lumeo.thin.Pool;
 import java.io.IOException;
 import java.security.SecureRandom;
 
-/// The sizes of a new store, and how it is made.
+/// The size parameters for formatting a new store.
 ///
 /// @param capacityBytes rounded down to whole blocks
 record StoreFormat(long capacityBytes, Geometry geometry, long logBytes) {
   private static final int SMALLEST_BLOCK_BYTES = 64 << 10;
 
-  /// With a log of a 64th of the capacity, from 16 to 128 MiB.
+  /// Sizes the log at 1/64 of the capacity, between 16 and 128 MiB.
   static StoreFormat of(long capacityBytes, Geometry geometry)
       throws StorageException.InvalidArgument {
     int block = geometry.blockBytes();
     if (block <= 0 || block % SMALLEST_BLOCK_BYTES != 0 || block > Bytes.ZEROES.byteSize()) {
       throw new StorageException.InvalidArgument(
-          "a store cannot have blocks of %d bytes; give a multiple of 64 KiB up to 1 MiB"
+          "invalid block size of %d bytes: expected a multiple of 64 KiB up to 1 MiB"
               .formatted(block));
     }
     long blocks = capacityBytes / block;
     if (blocks < 1 || blocks >= Integer.MAX_VALUE) {
       throw new StorageException.InvalidArgument(
-          "a store cannot hold %d bytes; give from %d to %d"
+          "invalid store capacity of %d bytes: expected %d to %d"
               .formatted(capacityBytes, block, (Integer.MAX_VALUE - 1L) * block));
     }
     long logMebibytes = Math.clamp((capacityBytes / 64) >> 20, 16, 128);
@@ -43,7 +43,7 @@ record StoreFormat(long capacityBytes, Geometry geometry, long logBytes) {
         };
   }
 
-  /// Makes an empty store, durably, of files that have their sizes and are all holes.
+  /// Durably formats an empty store. The files must have their final sizes and contain only holes.
   void write(StoreFiles files) throws IOException {
     files.get(Part.LOG).allocate(0, logBytes);
     files.get(Part.METADATA).allocate(0, Space.METADATA_STEP_BYTES);

@@ -8,13 +8,13 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 
-/// Puts changes into batches of the journal, never one across two, and commits the batches. All who
-/// flush at the same time share one commit. Thread-safe.
+/// Groups changes into journal batches and commits them. A change never spans two batches, and
+/// concurrent flushes share one commit. Thread-safe.
 final class Transactions {
-  /// So many changes run at once, which bounds how far a batch can exceed its limit.
+  /// Bounds how far a batch can exceed its size limit.
   private static final int CHANGES_AT_ONCE = 16;
 
-  /// Something done to the store.
+  /// An operation on the store.
   @FunctionalInterface
   interface Action {
     void run() throws IOException;
@@ -25,7 +25,7 @@ final class Transactions {
   private final Space space;
   private final Health health;
 
-  /// A change holds one permit; who seals a batch holds all.
+  /// A change holds one permit; sealing a batch takes all of them.
   private final Semaphore changing = new Semaphore(CHANGES_AT_ONCE, true);
 
   private final ReentrantLock lock = new ReentrantLock();
@@ -70,7 +70,7 @@ final class Transactions {
   void requireServing() throws StorageException.Failed {
     health.require();
     if (hasPoolFailed()) {
-      throw health.fail(new IOException("a change of its metadata has failed"));
+      throw health.fail(new IOException("a metadata update failed"));
     }
   }
 
@@ -80,12 +80,12 @@ final class Transactions {
     }
   }
 
-  /// The pool has then gone back to its last commit, and the extent table has not.
+  /// A failed pool has rolled back to its last commit, but the extent table has not.
   private boolean hasPoolFailed() {
     return pool.mode() == PoolMode.READ_ONLY || pool.mode() == PoolMode.FAIL;
   }
 
-  /// Makes all changes durable that have ended.
+  /// Makes all completed changes durable.
   void flush() throws IOException {
     if (awaitTurn(true)) {
       lead(() -> {});
@@ -99,8 +99,8 @@ final class Transactions {
     lead(journal::checkpoint);
   }
 
-  /// Waits until the caller is to lead a commit. Or, if `sharing`, until one has ended that began
-  /// after the call; returns false then.
+  /// Waits until the caller must lead a commit. If `sharing`, returns false once a commit that
+  /// started after this call has completed.
   private boolean awaitTurn(boolean sharing) {
     lock.lock();
     try {

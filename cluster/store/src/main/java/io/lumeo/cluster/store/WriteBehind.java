@@ -3,8 +3,7 @@ package io.lumeo.cluster.store;
 import java.io.IOException;
 import java.util.concurrent.Executor;
 
-/// Lets the disk write a stream while it arrives, so that the flush at its end finds little to do.
-/// Thread-safe.
+/// Flushes streamed data in the background, so that the final flush is short. Thread-safe.
 final class WriteBehind {
   private static final long STEP_BYTES = 16L << 20;
 
@@ -39,7 +38,7 @@ final class WriteBehind {
     try {
       flush();
     } catch (IOException | RuntimeException e) {
-      var _ = health.fail(e); // the next caller is told
+      var _ = health.fail(e); // reported to the next caller
     }
     synchronized (this) {
       running = false;

@@ -89,7 +89,7 @@ final class Disks implements StoreFiles {
     disk(part).write(offset, MemorySegment.ofArray(one));
   }
 
-  /// Where the sectors of a file begin that are not all zeroes.
+  /// The offsets of a file's nonzero sectors.
   List<Long> usedSectors(Part part) throws IOException {
     var found = new ArrayList<Long>();
     var sector = Bytes.onHeap(Bytes.SECTOR);

@@ -10,7 +10,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 
-/// What a store holds at one moment: a value, and naive.
+/// An immutable reference model of a store's content.
 record Model(Map<Long, Model.Replica> replicas) {
   static final Model EMPTY = new Model(Map.of());
 

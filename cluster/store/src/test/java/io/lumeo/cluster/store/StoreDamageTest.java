@@ -24,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/// Whatever happens to a file, the store says so or is right: no wrong bytes, no silent roll-back.
+/// Tests that damage to any file is detected or harmless: no wrong data and no silent rollback.
 class StoreDamageTest {
   @TempDir Path dir;
 
@@ -96,7 +96,7 @@ class StoreDamageTest {
 
     assertThatThrownBy(disks::open)
         .isInstanceOf(StorageException.Damaged.class)
-        .hasMessageContaining("a later one is there");
+        .hasMessageContaining("a later one exists");
   }
 
   @Test
@@ -108,7 +108,7 @@ class StoreDamageTest {
 
     assertThatThrownBy(disks::open)
         .isInstanceOf(StorageException.Damaged.class)
-        .hasMessageContaining("store.extents has seen");
+        .hasMessageContaining("store.extents is at position");
   }
 
   @ParameterizedTest
@@ -258,7 +258,7 @@ class StoreDamageTest {
     }
   }
 
-  /// Where in the log's file the position is that the label of `part` names.
+  /// The log file offset of the position in the label of `part`.
   private static long logOffset(Disks disks, Part part) throws IOException {
     return Part.LOG.contentOffset + disks.get(part).readLabel().position() * Bytes.SECTOR;
   }

@@ -19,24 +19,25 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
-/// Collects the garbage of files: purges what has expired, drops what dead writers left, seals
-/// segments and deletes empty ones. It only proposes; the state machine decides again.
+/// The garbage collector for files. It purges expired versions, discards abandoned uploads, seals
+/// segments and deletes empty ones. It only proposes changes; the state machine validates them
+/// again.
 final class FileCollector {
   private static final Logger LOG = System.getLogger(FileCollector.class.getName());
 
-  /// How long a draft outlives the last word of its writer.
+  /// How long a pending upload survives without renewal, in lease periods.
   private static final int DRAFT_LEASES = 20;
 
-  /// Looking for what has expired visits all old versions, so it is done once in so many scans.
+  /// Expiry visits all old versions, so it runs only once per this many scans.
   private static final int SCANS_PER_EXPIRY = 12;
 
-  /// A segment that is to be coded does not wait longer than this to become full.
+  /// A segment that awaits erasure coding is sealed after this idle time, even if it is not full.
   private static final Duration IDLE = Duration.ofHours(1);
 
   private final Term term;
   private final SegmentOffers offers;
 
-  /// When this leader last heard of each draft, or first saw it.
+  /// The time at which each pending upload was last renewed or first seen by this leader.
   private final Map<Long, Long> heardNanos = new HashMap<>();
 
   private CompletableFuture<Done> periodic = Futures.done();
@@ -48,7 +49,7 @@ final class FileCollector {
     this.offers = offers;
   }
 
-  /// Begins with the first request about files or properties.
+  /// Starts the collector. Called on the first file or property request.
   void start() {
     if (!started) {
       started = true;
@@ -87,7 +88,7 @@ final class FileCollector {
     }
     var step = page.due() ? propose(new FileChange.Expire(after)) : term.sleep(Duration.ZERO);
     var rest = new CompletableFuture<Done>();
-    // Not composed: thousands of pages would complete one another on one stack.
+    // Completes in a new task, because chaining thousands of pages could overflow the stack.
     term.when(
         step.thenCompose(_ -> expire(page.last())),
         done -> term.after(Duration.ZERO, () -> rest.complete(done)),
@@ -111,7 +112,7 @@ final class FileCollector {
     var changes = new ArrayList<FileChange>();
     for (long draft : drafts) {
       if (term.hasPassed(patience, heardNanos.computeIfAbsent(draft, _ -> term.nanos()))) {
-        LOG.log(Level.INFO, "the writer of an upload has gone; its bytes are garbage now");
+        LOG.log(Level.INFO, "discarding an upload whose client stopped responding");
         changes.add(new FileChange.Discard(draft));
       }
     }
@@ -126,7 +127,8 @@ final class FileCollector {
       if (term.state().lease(Segment.volume(id)).isPresent() || offers.isOffered(id)) {
         continue;
       }
-      // An empty one does not wait for its recovery, which never ends if its replicas are gone.
+      // Drop an empty segment without waiting for recovery, which never ends if its replicas are
+      // lost.
       if (unsealed.empty()) {
         changes.add(new FileChange.DropSegment(id));
       } else if (!unsealed.busy()
@@ -146,7 +148,7 @@ final class FileCollector {
     return Futures.all(changes.stream().map(this::propose).toList());
   }
 
-  /// A refusal means that somebody else was faster, and is of no consequence.
+  /// Ignores rejections, which only mean that a concurrent change won.
   private CompletableFuture<Done> propose(FileChange change) {
     return Futures.recover(
         term.commit(new Command.ChangeFiles(0, change, term.loop().now())),

@@ -14,8 +14,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/// Says of files how safe they are, by which replicas and fragments of their segments are up. For
-/// one request.
+/// Evaluates the health of files from the availability of their replicas and fragments. Use one
+/// instance per request.
 final class FileHealthReport {
   private static final int VERSIONS_PER_PAGE = 5000;
   private static final int FILES_PER_PAGE = 200;

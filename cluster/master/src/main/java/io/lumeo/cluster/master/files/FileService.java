@@ -18,8 +18,8 @@ import io.lumeo.cluster.protocol.files.Segment;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/// Answers the requests about files. Questions are answered from the state once it is known to be
-/// the newest.
+/// Handles file requests on the leader. Queries run after leadership is confirmed, so they see the
+/// latest state.
 public final class FileService {
   private interface Question<R> {
     R answer(FileState files) throws ClusterException;
@@ -91,8 +91,9 @@ public final class FileService {
         });
   }
 
-  /// The bytes of a version never change, and a reader proves them. So a place that is out of date
-  /// costs it only a second try, whereas a confirmation would cost every read another round trip.
+  /// Skips the leadership check for known versions. Their data is immutable and readers verify it,
+  /// so a stale location costs only a retry, whereas the check would add a round trip to every
+  /// read.
   private CompletableFuture<FileRequest.Located> locate(long version, long position) {
     Question<FileRequest.Located> question = files -> files.locate(version, position);
     return term.state().files().version(version).isPresent() ? answer(question) : read(question);

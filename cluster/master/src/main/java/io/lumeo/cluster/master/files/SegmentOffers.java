@@ -12,13 +12,13 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
-/// Hands segments to writers and to compactors, each to one at a time. That only saves waiting and
-/// double work: safety rests on leases and on the state machine.
+/// Assigns each segment to one writer or compactor at a time. This only avoids contention and
+/// duplicate work: safety relies on leases and the state machine.
 final class SegmentOffers {
   private final Term term;
   private final Mending mending;
 
-  /// Until when each is somebody's, in nanoseconds.
+  /// The expiry time of each segment's assignment, in nanoseconds.
   private final Map<Long, Long> toWriters = new HashMap<>();
 
   private final Map<Long, Long> toCompactors = new HashMap<>();
@@ -28,7 +28,7 @@ final class SegmentOffers {
     this.mending = mending;
   }
 
-  /// One that an earlier writer has left, so that short-lived writers share segments too.
+  /// Prefers a segment left by an earlier writer, so that short-lived writers share segments.
   CompletableFuture<Long> toWrite(FileRequest.TakeSegment request) {
     for (var candidate : term.state().files().unsealed()) {
       var segment = candidate.segment();
@@ -48,7 +48,7 @@ final class SegmentOffers {
         .thenApply(applied -> offer(applied.decision()));
   }
 
-  /// From now on its lease shows that it is in use.
+  /// Ends the reservation, because the lease now shows that the segment is in use.
   void taken(long segment) {
     toWriters.remove(segment);
   }
@@ -58,7 +58,7 @@ final class SegmentOffers {
     return toWriters.containsKey(segment);
   }
 
-  /// Gives 0 if there is none.
+  /// Returns a sparse segment to compact, or 0 if there is none.
   long toCompact() {
     toCompactors.values().removeIf(this::hasPassed);
     for (long segment : term.state().files().sparse(false)) {

@@ -1,2 +1,2 @@
-/// Requests about files, and their garbage collection.
+/// File request handling and garbage collection.
 package io.lumeo.cluster.master.files;

@@ -22,7 +22,8 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
-/// Answers operators. Questions are answered from the state once it is known to be the newest.
+/// Handles administrative requests on the leader. Queries run after leadership is confirmed, so
+/// they see the latest state.
 public final class Administration {
   private static final int MAX_PAGE = 10_000;
   private static final int MAX_TOKEN_DAYS = 3650;
@@ -96,7 +97,7 @@ public final class Administration {
     if (!token.validFor().isPositive() || token.validFor().toDays() > MAX_TOKEN_DAYS) {
       return ClusterException.failure(
           Code.INVALID,
-          "a token is valid for at most %d days; give a time such as 1h".formatted(MAX_TOKEN_DAYS));
+          "the token lifetime must be positive and at most %d days, for example 1h".formatted(MAX_TOKEN_DAYS));
     }
     var expires = term.loop().now().plus(token.validFor());
     return term.commit(new Command.AddToken(token.secretHash(), token.role(), expires));
@@ -120,14 +121,14 @@ public final class Administration {
         state
             .volume(list.volume())
             .orElseThrow(
-                () -> new ClusterException(Code.NOT_FOUND, "there is no volume " + list.volume()));
+                () -> new ClusterException(Code.NOT_FOUND, "volume " + list.volume() + " does not exist"));
     return new AdminRequest.Extents(
         state.extentInfos(volume.uuid(), list.first(), Math.clamp(list.limit(), 0, MAX_PAGE)));
   }
 
   private AdminRequest.Chunks chunks(AdminRequest.ListChunks list) throws ClusterException {
     if (state.node(list.node()).isEmpty()) {
-      throw new ClusterException(Code.NOT_FOUND, "there is no datanode " + list.node());
+      throw new ClusterException(Code.NOT_FOUND, "datanode " + list.node() + " does not exist");
     }
     var extents =
         state.extentsOn(list.node(), list.afterPid(), Math.clamp(list.limit(), 0, MAX_PAGE));
@@ -138,7 +139,7 @@ public final class Administration {
     return chunk(
         state
             .extent(pid)
-            .orElseThrow(() -> new ClusterException(Code.NOT_FOUND, "there is no extent " + pid)));
+            .orElseThrow(() -> new ClusterException(Code.NOT_FOUND, "extent " + pid + " does not exist")));
   }
 
   private static AdminRequest.Chunk chunk(Extent extent) {
@@ -146,7 +147,7 @@ public final class Administration {
         extent.pid(), extent.generation(), extent.replicas(), extent.located(), extent.current());
   }
 
-  /// `UNREACHABLE` would send the client on to the other masters.
+  /// Translates `UNREACHABLE`, which would make the client try the other masters.
   private CompletableFuture<DatanodeRequest.ScrubProgress> scrub(
       String node, DatanodeRequest.ScrubAction action) {
     return Futures.recover(
@@ -154,7 +155,7 @@ public final class Administration {
         failure ->
             failure.code() == Code.UNREACHABLE
                 ? ClusterException.failure(
-                    Code.REFUSED, "datanode " + node + " does not answer; start it")
+                    Code.REFUSED, "datanode " + node + " is not responding; start it")
                 : failedFuture(failure));
   }
 

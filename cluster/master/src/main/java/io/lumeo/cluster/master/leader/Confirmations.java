@@ -11,14 +11,16 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 
-/// Confirms that this master still leads, as Raft's ReadIndex does: by a round trip to a majority,
-/// without the log, a disk or a clock. All who ask during one round share the next.
+/// Verifies that this master is still the leader, like Raft's ReadIndex: with a round trip to a
+/// majority, without the log, a disk or a clock. Callers that arrive during a round share the next
+/// one.
 ///
-/// A follower forgets its leader before it votes in a later term. So if a majority names this
-/// master after a read has arrived, no other had been elected by then. Times only decide whom to
-/// ask, and when to give a round up for an entry in the log, which proves the same.
+/// A follower clears its leader before it votes in a later term. So if a majority names this master
+/// after a read arrived, no other leader had been elected by then. Timeouts only determine which
+/// followers to probe, and when to fall back to a log entry, which gives the same guarantee.
 final class Confirmations {
-  /// Only a leader answers it, at once. A follower of any version refuses, and names its leader.
+  /// A request that a leader serves immediately. A follower of any version rejects it and names its
+  /// leader.
   private static final AdminRequest.ListEnrolled QUESTION = new AdminRequest.ListEnrolled(-1);
 
   private static final Duration PATIENCE = Duration.ofMillis(100);
@@ -29,7 +31,8 @@ final class Confirmations {
   private List<CompletableFuture<Done>> waiting = new ArrayList<>();
   private boolean asking;
 
-  /// The followers that made the majority when all were last asked. For a while, only they are.
+  /// The followers that formed the majority in the last full probe. Only they are probed until the
+  /// next one.
   private List<Member> quickest = List.of();
 
   private long allAskedNanos;
@@ -80,7 +83,7 @@ final class Confirmations {
       for (var follower : asked) {
         term.when(
             term.call(follower.address(), QUESTION, PATIENCE),
-            _ -> answered(), // it believes that it leads
+            _ -> answered(), // it considers itself the leader
             refusal -> {
               if (isSame(refusal, Master.redirection(follower.node(), self.get().address()))) {
                 agreed.add(follower);
@@ -109,9 +112,9 @@ final class Confirmations {
       }
     }
 
-    /// The last voice is this master's own. No commit index is waited for: a change is told to
-    /// nobody before its leader has applied it, and one that leads has applied all of earlier
-    /// terms.
+    /// This master casts the last vote. There is no need to wait for a commit index: a change is
+    /// acknowledged only after its leader has applied it, and a leader has applied all entries of
+    /// earlier terms.
     private void end(boolean majority) {
       ended = true;
       if (majority && term.log().leadingTerm() != 0 && term.log().voters().equals(voters)) {
@@ -131,7 +134,7 @@ final class Confirmations {
     }
   }
 
-  /// Calls go by address, so it takes the words to tell that the right follower has answered.
+  /// Requests are routed by address, so only the message shows that the expected follower replied.
   private static boolean isSame(ClusterException one, ClusterException other) {
     return one.code() == other.code() && Objects.equals(one.getMessage(), other.getMessage());
   }

@@ -13,7 +13,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
 /// Combinators for futures that fail with a [ClusterException]. Any other failure is a bug, and
-/// passes through them to whoever ends the chain with [EventLoop#when].
+/// propagates to the [EventLoop#when] call that ends the chain.
 public final class Futures {
   private Futures() {}
 
@@ -21,24 +21,24 @@ public final class Futures {
     return completedFuture(Done.DONE);
   }
 
-  /// Goes on with `handler` if `future` fails.
+  /// Continues with `handler` if `future` fails.
   public static <T> CompletableFuture<T> recover(
       CompletableFuture<T> future, Function<ClusterException, CompletableFuture<T>> handler) {
     return future.exceptionallyCompose(thrown -> handler.apply(ClusterException.of(thrown)));
   }
 
-  /// Runs `action` however `future` ends.
+  /// Runs `action` when `future` completes, successfully or not.
   public static <T> CompletableFuture<T> andFinally(CompletableFuture<T> future, Runnable action) {
     return future.whenComplete((_, _) -> action.run());
   }
 
-  /// Ends when all have, and fails if one has.
+  /// Completes when all futures have completed, and fails if any failed.
   public static CompletableFuture<Done> all(List<? extends CompletableFuture<?>> futures) {
     return CompletableFuture.allOf(futures.toArray(CompletableFuture<?>[]::new))
         .thenApply(_ -> Done.DONE);
   }
 
-  /// Does something for each node at once, and gives the failures by node.
+  /// Runs an action for all nodes concurrently, and returns the failures by node.
   public static CompletableFuture<Map<String, ClusterException>> failures(
       Collection<String> nodes, Function<String, CompletableFuture<?>> action) {
     var failures = new TreeMap<String, ClusterException>();

@@ -25,8 +25,9 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/// Starts a [Leader] only when the state is known to be current. Until then, and permanently after
-/// a rollback, it answers only the requests that an operator needs to see and resolve the problem.
+/// A leader role that starts the [Leader] only once the state is known to be current. Until then,
+/// and permanently after a rollback, it stays in safe mode and serves only the requests needed to
+/// diagnose and resolve the problem.
 public final class GuardedLeader implements Office {
   private final Term term;
   private final Master.Settings settings;
@@ -83,8 +84,8 @@ public final class GuardedLeader implements Office {
     term.wake();
   }
 
-  /// A backup is refused too: as the latest, it would hide one with a newer state. Clients retry
-  /// after `NOT_LEADER`, as they do during an election.
+  /// Backups are rejected too, because a new backup of stale state would hide a better one. Clients
+  /// retry after `NOT_LEADER`, as they do during an election.
   private CompletableFuture<? extends Record> restricted(Request<?> request) {
     return switch (request) {
       case MasterRequest.Heartbeat beat -> heartbeat(beat.status());

@@ -46,8 +46,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/// All that a master does while it leads, for one [Term]: it puts the parts together, and hands
-/// each request to the one that answers it.
+/// The serving leader for one [Term]. It creates the leader's components and routes each request to
+/// one of them.
 final class Leader {
   private final Term term;
   private final FailureDetector detector;
@@ -129,7 +129,7 @@ final class Leader {
       case DatanodeRequest<?> _, GatewayRequest<?> _, JoinRequest _ ->
           ClusterException.failure(
               Code.INVALID,
-              "this is a master, and takes no %s; check the address"
+              "this node is a master and does not handle %s requests; check the address"
                   .formatted(request.getClass().getSimpleName()));
     };
   }
@@ -154,7 +154,7 @@ final class Leader {
     if (!from.id().equals(status.node())) {
       return ClusterException.failure(
           Code.DENIED,
-          "the heartbeat of datanode %s came with the certificate of %s; correct its node_id"
+          "datanode %s sent a heartbeat with the certificate of %s; correct its node_id"
               .formatted(status.node(), from.id()));
     }
 
@@ -162,7 +162,7 @@ final class Leader {
       return findings.admit(status).thenApply(_ -> new MasterRequest.Members(masters()));
     }
     detector.heartbeat(status, vitals);
-    // An inventory deletes the replicas that the state does not know.
+    // Check for a rollback first, because report processing deletes unknown replicas.
     term.background(rollbacks.check(status).thenRun(() -> inventories.heartbeat(status)));
     return completedFuture(
         new MasterRequest.Members(masters(), term.state().reservedBytes(status.node())));

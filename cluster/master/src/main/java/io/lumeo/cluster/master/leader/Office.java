@@ -4,7 +4,8 @@ import io.lumeo.cluster.protocol.Peer;
 import io.lumeo.cluster.protocol.Request;
 import java.util.concurrent.CompletableFuture;
 
-/// What a master does during one [Term]: it leads, or first restores the state from a backup.
+/// The role of an elected master during one [Term]: serving requests, or first restoring the state
+/// from a backup.
 public interface Office {
   Term term();
 

@@ -15,12 +15,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/// Group commit: commands that are proposed at about the same time share one entry of the log.
+/// Implements group commit: concurrently proposed commands share one log entry.
 final class Proposals {
   private static final int MAX_IN_FLIGHT = 4;
   private static final int MAX_COMMANDS = 200;
 
-  /// Leaves room for what an entry adds to its commands.
+  /// Leaves headroom for the entry's own overhead.
   private static final int MAX_BYTES = ReplicatedLog.MAX_COMMAND_BYTES - 2048;
 
   private record Proposal(Command command, int bytes, CompletableFuture<Outcome.Applied> result) {}
@@ -40,14 +40,15 @@ final class Proposals {
     if (oldest.isBefore(settings.requiredVersion().apply(command))) {
       return ClusterException.failure(
           Code.REFUSED,
-          "a master still runs protocol %s, and could not follow this change".formatted(oldest),
+          "a master still runs protocol %s, which does not support this change".formatted(oldest),
           RemedyAction.UPGRADE_CLUSTER.of().withInstruction("finish '{command}'"));
     }
     int bytes = CommandCodec.encode(command).length;
     if (bytes > MAX_BYTES) {
       return ClusterException.failure(
           Code.INVALID,
-          "the change takes %d bytes, and the masters' log allows %d; make it in parts"
+          ("the change needs %d bytes, but a log entry is limited to %d; split it into"
+              + " smaller changes")
               .formatted(bytes, MAX_BYTES));
     }
     if (queue.isEmpty()) {
@@ -71,7 +72,7 @@ final class Proposals {
                   batch,
                   new Outcome.Refused(
                       Code.NOT_LEADER,
-                      "the change may or may not have been made: " + failure.getMessage())));
+                      "the change may or may not have been applied: " + failure.getMessage())));
     }
   }
 
@@ -94,7 +95,7 @@ final class Proposals {
       switch (outcome instanceof Outcome.Batch(var each) ? each.get(i) : outcome) {
         case Outcome.Applied applied -> result.complete(applied);
         case Outcome.Refused refused -> result.completeExceptionally(refused.exception());
-        case Outcome.Batch nested -> throw new IllegalStateException("not proposed: " + nested);
+        case Outcome.Batch nested -> throw new IllegalStateException("unexpected nested batch: " + nested);
       }
     }
     term.wake();

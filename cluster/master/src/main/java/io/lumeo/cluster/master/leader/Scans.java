@@ -5,7 +5,7 @@ import io.lumeo.cluster.metadata.Command;
 import io.lumeo.cluster.protocol.Done;
 import java.util.concurrent.CompletableFuture;
 
-/// Runs the space scan: in its period whenever it might change something, and when asked to.
+/// Schedules the space scan: periodically when it has work to do, and on request.
 public final class Scans {
   private final Term term;
   private final Inventories inventories;
@@ -18,7 +18,7 @@ public final class Scans {
     term.after(period, () -> term.every(period, this::scanIfDue));
   }
 
-  /// On what the datanodes hold at this moment.
+  /// Fetches fresh datanode reports and then scans.
   CompletableFuture<Done> now() {
     return inventories.refresh().thenCompose(_ -> scan());
   }
@@ -30,7 +30,7 @@ public final class Scans {
     }
   }
 
-  /// On the last reports.
+  /// Scans using the last reports.
   public CompletableFuture<Done> scan() {
     return term.commit(new Command.Scan())
         .thenCompose(_ -> term.state().scanIsUnfinished() ? scan() : Futures.done());

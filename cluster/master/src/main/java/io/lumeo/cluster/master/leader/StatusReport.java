@@ -31,12 +31,12 @@ import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
-/// Puts the state of the cluster into words: its figures, and what needs an operator.
+/// Builds the cluster status: statistics, and the problems that require action.
 public final class StatusReport {
   private static final int FULL_PERCENT = 90;
   private static final int MOST_NAMES = 10;
 
-  /// The parts of a leader that know what the state does not.
+  /// The leader's components that have information beyond the replicated state.
   record Sources(
       Gateways gateways,
       FailureDetector detector,
@@ -66,7 +66,7 @@ public final class StatusReport {
     this.datanodes = new ArrayList<>(state.datanodes());
   }
 
-  /// What any master can say.
+  /// Builds a possibly stale status, which any master can provide.
   public ClusterStatus stale() {
     if (masters.leader() == null || masters.leader().equals(masters.self())) {
       problems.add(ClusterProblems.quorumLost());
@@ -76,9 +76,9 @@ public final class StatusReport {
     return status(true, List.of(), healing(0, 0, 0, List.of(), List.of()));
   }
 
-  /// The status of a leader that serves nothing. Every extent counts as unavailable.
+  /// Builds the status of a halted leader. Every extent counts as unavailable.
   ///
-  /// @param isUp by a datanode's id: this leader records no liveness in the state
+  /// @param isUp tests a datanode id, because a halted leader does not record liveness in the state
   ClusterStatus halted(Problem reason, Predicate<String> isUp) {
     datanodes.replaceAll(it ->
         new ClusterStatus.Datanode(
@@ -200,7 +200,7 @@ public final class StatusReport {
       }
       return;
     }
-    // Replicas move from a full disk to another of their datanode by themselves.
+    // A datanode automatically moves replicas from a full disk to its other disks.
     var capacityTier =
         datanode.status().disks().stream()
             .filter(disk -> disk.failure() == null && !disk.performance())

@@ -20,7 +20,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
-/// Makes the changes to volumes that an operator asks for, after getting gateways out of their way.
+/// Commits volume changes, first recalling leases and draining extents as necessary.
 public final class Submissions {
   private final Term term;
   private final ClusterState state;
@@ -34,8 +34,8 @@ public final class Submissions {
     this.leases = leases;
   }
 
-  /// The change is first proposed as things are: one that is wrong, a repeat, or needs nothing of a
-  /// gateway disturbs no writer.
+  /// Tries the change directly first, so that writers are not disturbed if it is invalid, a retry,
+  /// or independent of gateways.
   CompletableFuture<Done> submit(AdminRequest.Submit request) {
     long start = term.nanos();
     return persist(
@@ -48,7 +48,8 @@ public final class Submissions {
         start);
   }
 
-  /// The same for another command that is refused with `BUSY` while a volume has a lease.
+  /// Commits a command that is rejected with `BUSY` while the volume is leased, recalling the lease
+  /// if necessary.
   public CompletableFuture<Done> whenUnused(
       String volume, Supplier<CompletableFuture<Done>> commit) {
     long start = term.nanos();
@@ -81,7 +82,7 @@ public final class Submissions {
     var replaced =
         replaced(request.change()).map(state::volume).flatMap(Optional::stream).map(Volume::uuid);
     var volumes = new TreeSet<>(state.volumesToDrain(request.change()));
-    // Those that are replaced have no lease by now, but may still be being recovered.
+    // Replaced volumes are no longer leased, but may still be recovering.
     replaced.filter(uuid -> state.lease(uuid).isEmpty()).forEach(volumes::add);
     return drains.withVolumesClosed(volumes, () -> commit(request));
   }

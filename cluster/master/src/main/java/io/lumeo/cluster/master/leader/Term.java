@@ -26,9 +26,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
-/// A leader's access to the log, the network and time. When the term ends, its futures never
-/// complete and its timers never fire, so every procedure stops where it is. The next leader
-/// derives from the state what is left to do.
+/// A leader's access to the log, the network and timers for one term. When the term ends, its
+/// futures never complete and its timers never fire, so all procedures stop. The next leader
+/// derives the remaining work from the state. Confined to the event loop.
 public final class Term {
   private static final Logger LOG = System.getLogger(Term.class.getName());
 
@@ -82,24 +82,25 @@ public final class Term {
     return log;
   }
 
-  /// See [io.lumeo.cluster.master.MasterStateMachine].
+  /// Returns the leader epoch; see [io.lumeo.cluster.master.MasterStateMachine].
   public long tenure() {
     return tenure;
   }
 
   // The log
 
-  /// Fails with the command's refusal; or with `NOT_LEADER`, and then it may yet be applied.
+  /// Proposes a command. Fails if it is rejected, or with `NOT_LEADER`, in which case it may still
+  /// be applied.
   public CompletableFuture<Outcome.Applied> propose(Command command) {
     return proposals.add(command);
   }
 
-  /// As [#propose], for those who need no decision number.
+  /// Like [#propose], but discards the result.
   public CompletableFuture<Done> commit(Command command) {
     return propose(command).thenApply(_ -> Done.DONE);
   }
 
-  /// Succeeds if the state holds all that any leader had applied before this call.
+  /// Succeeds if the state includes every command that any leader applied before this call.
   public CompletableFuture<Done> confirm() {
     var result = new CompletableFuture<Done>();
     Runnable fail =
@@ -125,7 +126,7 @@ public final class Term {
     return state
         .node(node)
         .map(found -> call(found.address(), request, limit))
-        .orElseGet(() -> ClusterException.failure(Code.NOT_FOUND, "there is no datanode " + node));
+        .orElseGet(() -> ClusterException.failure(Code.NOT_FOUND, "datanode " + node + " does not exist"));
   }
 
   public List<String> addresses(List<String> nodes) {
@@ -152,7 +153,7 @@ public final class Term {
         });
   }
 
-  /// Runs `task` soon, and then again and again.
+  /// Runs `task` as soon as possible, and then once per `period`.
   public void every(Duration period, Runnable task) {
     after(Duration.ZERO, () -> repeat(period, task));
   }
@@ -168,8 +169,8 @@ public final class Term {
     return result;
   }
 
-  /// Gives true as soon as `condition` holds, or false after `limit`. It is looked at after each
-  /// commit and each [#wake].
+  /// Completes with true as soon as `condition` holds, or with false on timeout. The condition is
+  /// checked after each commit and each [#wake].
   public CompletableFuture<Boolean> until(BooleanSupplier condition, Duration limit) {
     if (condition.getAsBoolean()) {
       return completedFuture(true);
@@ -195,7 +196,7 @@ public final class Term {
 
   // Futures
 
-  /// As [EventLoop#when], while the term lasts.
+  /// Like [EventLoop#when], but calls nothing after the term has ended.
   public <T> void when(
       CompletableFuture<T> future,
       Consumer<? super T> success,
@@ -214,16 +215,16 @@ public final class Term {
         });
   }
 
-  /// The same result, if it comes while the term lasts.
+  /// Returns a future with the same result that never completes after the term has ended.
   public <T> CompletableFuture<T> during(CompletableFuture<T> future) {
     var result = new CompletableFuture<T>();
     when(future, result::complete, result::completeExceptionally);
     return result;
   }
 
-  /// Ends a chain that nobody waits for. Its failure is of no consequence: the state that called
-  /// for it is still there, and will call for it again.
+  /// Ends a chain that no caller awaits. A failure is only logged, because the state that triggered
+  /// the work will trigger it again.
   public void background(CompletableFuture<?> work) {
-    when(work, _ -> {}, failure -> LOG.log(Level.DEBUG, "to be tried again", failure));
+    when(work, _ -> {}, failure -> LOG.log(Level.DEBUG, "background task failed; will retry", failure));
   }
 }

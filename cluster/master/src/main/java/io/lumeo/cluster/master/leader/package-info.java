@@ -1,2 +1,2 @@
-/// A leader's term, its proposals, and the requests of operators.
+/// The leader's term, proposals and administrative requests.
 package io.lumeo.cluster.master.leader;

@@ -23,7 +23,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/// Gets extents closed, and keeps them so while something is done that needs their content.
+/// Closes extents and keeps them closed during an operation that needs stable content.
 public final class Drains {
   private final Term term;
   private final ClusterState state;
@@ -43,8 +43,8 @@ public final class Drains {
     return extent.phase() == Extent.Phase.CLOSED && extent.pending() == 0;
   }
 
-  /// Runs `action` when all extents of these volumes are closed. Fails with `BUSY` if they cannot
-  /// be.
+  /// Runs `action` once all extents of these volumes are closed. Fails with `BUSY` if they cannot
+  /// be closed.
   public <T> CompletableFuture<T> withVolumesClosed(
       Set<String> uuids, Supplier<CompletableFuture<T>> action) {
     Supplier<List<Extent>> active =
@@ -52,7 +52,7 @@ public final class Drains {
     return holds.ofVolumes(uuids, () -> drain(active, term.nanos()).thenCompose(_ -> action.get()));
   }
 
-  /// As [#withVolumesClosed], for one extent. Fails with `NOT_FOUND` if it has been deleted.
+  /// Like [#withVolumesClosed], for one extent. Fails with `NOT_FOUND` if it has been deleted.
   public <T> CompletableFuture<T> withExtentClosed(
       long pid, Function<Extent, CompletableFuture<T>> action) {
     Supplier<List<Extent>> active =
@@ -79,7 +79,7 @@ public final class Drains {
       if (extent.phase() == Extent.Phase.LOST) {
         return ClusterException.failure(
             Code.BUSY,
-            "an extent was being written, and has lost all its replicas",
+            "an extent that was being written has lost all its replicas",
             RemedyAction.EXPLAIN_SALVAGE.of().withInstruction("bring one back, or see: {command}"));
       }
       if (extent.phase() != Extent.Phase.CLOSED
@@ -88,11 +88,12 @@ public final class Drains {
               .noneMatch(Node::up)) {
         return ClusterException.failure(
             Code.BUSY,
-            "an extent was being written, and its datanodes are down; start %s"
+            "all datanodes of an extent that was being written are down; start %s"
                 .formatted(String.join(" or ", extent.current())));
       }
     }
-    // Long enough for a silent gateway to lose its lease, and for what it left to be recovered.
+    // Long enough for an unresponsive gateway to lose its lease, and for its extents to be
+    // recovered.
     if (term.hasPassed(
         term.timings().lease().multipliedBy(2).plus(term.timings().down()), startNanos)) {
       return ClusterException.failure(Code.BUSY, whyNotClosed(extents.getFirst()));
@@ -108,7 +109,7 @@ public final class Drains {
     }
     open.forEach(
         (volume, ofVolume) -> state.lease(volume).ifPresent(holder -> ask(holder, ofVolume)));
-    // An extent that was being opened has to be asked for as soon as it is open.
+    // An extent that is being opened must be drained as soon as it is open.
     var seen = new HashSet<>(extents);
     return term.until(
             () -> {
@@ -133,8 +134,8 @@ public final class Drains {
         });
   }
 
-  /// A late copy of an `Open`, or a change of leader, can leave an extent open or half open without
-  /// its gateway knowing. Then nobody else would ever close it.
+  /// A delayed duplicate open request or a leader change can leave an extent open or half open
+  /// without its gateway knowing. Nothing else would ever close it.
   private void abandonIfOrphaned(Extent extent) {
     if (!openings.isAtWork(extent.pid())
         && state
@@ -152,10 +153,10 @@ public final class Drains {
         .flatMap(found -> state.lease(found.uuid()))
         .filter(_ -> extent.phase() == Extent.Phase.OPEN)
         .map(holder ->
-            "gateway %s has not flushed %s; check that it reaches the datanodes"
+            "gateway %s has not flushed %s; check that it can reach the datanodes"
                 .formatted(holder.gateway(), name))
         .orElse(
-            "%s waits for the datanodes %s; start one of them"
+            "%s is waiting for datanodes %s; start one of them"
                 .formatted(name, String.join(", ", extent.located())));
   }
 }

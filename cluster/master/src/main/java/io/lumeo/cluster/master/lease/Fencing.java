@@ -12,9 +12,10 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
-/// The second step of a new generation: has replicas end their sessions and store its number.
+/// Fences replicas, the second step of starting a generation: they end their sessions and persist
+/// the new generation.
 public final class Fencing {
-  /// Who was prepared, and how far each one's last session came, if it knows.
+  /// The prepared replicas, with their last session positions if known, and the failed ones.
   record Result(Map<String, DatanodeRequest.PrepareResult> prepared, Map<String, Code> failed) {}
 
   private final Term term;
@@ -25,7 +26,7 @@ public final class Fencing {
     this.detector = detector;
   }
 
-  /// The replicas to ask: the promising ones, or all if those are too few.
+  /// Chooses the responsive, unsuspected replicas, or all if those are too few.
   List<String> choose(List<String> candidates, Collection<String> doubted, int atLeast) {
     var promising =
         candidates.stream()
@@ -34,13 +35,13 @@ public final class Fencing {
     return promising.size() >= atLeast ? promising : candidates;
   }
 
-  /// Whether all of these are declared down, so that asking them would only fill the log.
+  /// Whether all these datanodes are declared down, so that an attempt would only grow the log.
   boolean allDown(List<String> nodes) {
     return nodes.stream().noneMatch(detector::isUp);
   }
 
-  /// Prepares the pending generation of an extent. A replica may take long while the others do too;
-  /// one that is overtaken gets [Timings#replica] more.
+  /// Prepares an extent's pending generation. Once the first replica has succeeded, the others have
+  /// [Timings#replica] to follow.
   CompletableFuture<Result> prepare(
       Extent extent, List<String> nodes, DatanodeRequest.Session session) {
     var request = new DatanodeRequest.Prepare(List.of(preparation(extent, session)));

@@ -10,8 +10,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/// The gateways that this leader has heard from. They hold no data, so the state does not list
-/// them.
+/// The registry of gateways that have contacted this leader. Gateways store no data, so they are
+/// not in the replicated state.
 public final class Gateways {
   private static final Logger LOG = System.getLogger(Gateways.class.getName());
 
@@ -32,12 +32,13 @@ public final class Gateways {
     }
   }
 
-  /// Whether it is expected to answer requests. The private gateway of a command is not.
+  /// Whether a gateway accepts requests. One that is embedded in a CLI command does not.
   boolean listens(String node) {
     return heard.containsKey(node);
   }
 
-  /// Whether there was such a gateway. One that still runs is listed again, unless it is revoked.
+  /// Removes a gateway and returns whether it was registered. A running gateway registers again
+  /// unless it is revoked.
   public boolean forget(String node) {
     return heard.remove(node) != null;
   }

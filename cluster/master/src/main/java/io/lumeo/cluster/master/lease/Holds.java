@@ -8,8 +8,8 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
-/// The volumes and extents that the leader needs closed for a moment, so that their `Open` waits.
-/// Holds only make progress certain: safety rests on the checks of the state machine.
+/// A barrier that delays open requests for volumes and extents that the leader briefly needs
+/// closed. It only ensures progress: safety relies on the state machine's checks.
 public final class Holds {
   private final Term term;
   private final Map<String, Integer> volumes = new HashMap<>();

@@ -11,19 +11,21 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 
-/// What the current replicas of an extent say of themselves. They were asked after the extent was
-/// read, so one that is behind it is not merely late.
+/// The health of an extent's current replicas, as reported by their datanodes. They are queried
+/// after the extent's metadata is read, so an older generation indicates a stale replica rather
+/// than a stale report.
 ///
-/// @param verdicts of those that answered
-/// @param computable whether it is a fragment with a replica that is not sound, and enough of its
-///   stripe has just answered to make it again
+/// @param verdicts the health of each replica that responded
+/// @param computable whether the extent is a fragment with an unhealthy replica, and enough of its
+///     stripe responded to reconstruct it
 public record Inspection(Extent extent, Map<String, Verdict> verdicts, boolean computable) {
-  /// The state of a replica that ought to be current.
+  /// The health of a replica that should be current.
   public enum Verdict {
     SOUND,
     /// Some blocks fail their checksum; the others are good.
     DAMAGED,
-    /// Absent, incomplete, or of an older generation, as after a disk was put back from a backup.
+    /// Absent, incomplete, or of an older generation, for example after a disk was restored from a
+    /// backup.
     LOST
   }
 
@@ -87,12 +89,12 @@ public record Inspection(Extent extent, Map<String, Verdict> verdicts, boolean c
     return computable || !sources().isEmpty();
   }
 
-  /// Whether its datanodes have answered, and nothing is left to make it from.
+  /// Whether datanodes responded but no source for repair remains.
   public boolean isLost() {
     return !hasSource() && !verdicts.isEmpty();
   }
 
-  /// Those that can be copied from, the sound ones first.
+  /// Returns the replicas that can serve as sources, healthy ones first.
   public List<String> sources() {
     return Stream.concat(nodes(Verdict.SOUND).stream(), nodes(Verdict.DAMAGED).stream()).toList();
   }

@@ -29,20 +29,21 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// Grants, renews and ends the leases of gateways.
+/// Grants, renews and expires gateway leases.
 ///
-/// A gateway counts its lease from when it sent a renewal; this counts from when it arrived, and
-/// waits a fifth longer because clocks differ in rate. A lease that this leader has not renewed
-/// counts from when it first saw it, which is after all renewals of earlier leaders.
+/// A gateway measures its lease from when it sent the renewal. The leader measures from its
+/// arrival, and waits 20% longer to allow for clock drift. A lease that this leader has not renewed
+/// is measured from when it was first seen, which is after all renewals by earlier leaders.
 public final class Leases {
   private static final Logger LOG = System.getLogger(Leases.class.getName());
   private static final int MAX_SLOTS = 4096;
 
-  /// What only the leader knows of a lease.
+  /// The leader's in-memory state of a lease.
   private static final class Tracked {
     long renewedNanos;
 
-    /// It is renewed no more. For good, since a proposal to end it may be applied at any time.
+    /// Whether renewals are rejected. Permanent, because a proposal to end the lease may be applied
+    /// at any time.
     boolean revoked;
 
     boolean ending;
@@ -71,7 +72,7 @@ public final class Leases {
 
   private CompletableFuture<MasterRequest.Attachment> acquireConfirmed(
       MasterRequest.Acquire request) {
-    // A command may read a snapshot in the trash: the next copy may be built on it.
+    // A CLI command may read a snapshot in the trash, which may be the base of the next copy.
     boolean ofACommand = request.gateway().uri().isEmpty();
     var volume =
         state
@@ -79,7 +80,7 @@ public final class Leases {
             .filter(found -> !found.trashed() || (ofACommand && found.snapshot()))
             .orElse(null);
     if (volume == null) {
-      return ClusterException.failure(Code.NOT_FOUND, "there is no volume " + request.volume());
+      return ClusterException.failure(Code.NOT_FOUND, "volume " + request.volume() + " does not exist");
     }
     if (!ofACommand && VolumeInfo.isIncompleteCopy(volume.tags())) {
       return ClusterException.failure(
@@ -104,14 +105,14 @@ public final class Leases {
       return grant(volume, request);
     }
     if (request.attachment() > holder.attachment()) {
-      // The holder itself says that it has finished with the old one.
+      // A newer attachment shows that the holder has finished with the old lease.
       return release(holder.lease()).thenCompose(_ -> grant(volume, request));
     }
     return request.attachment() == holder.attachment()
         ? attach(volume, holder.lease())
         : ClusterException.failure(
             Code.STALE,
-            "gateway %s has attached %s again since".formatted(gateway.node(), volume.name()));
+            "gateway %s has since reattached %s".formatted(gateway.node(), volume.name()));
   }
 
   private CompletableFuture<MasterRequest.Attachment> grant(
@@ -132,12 +133,12 @@ public final class Leases {
         .thenCompose(free -> free ? term.propose(command) : failedFuture(busy(volume)))
         .thenCompose(granted -> {
           LOG.log(
-              Level.INFO, () -> "gateway " + gateway.node() + " has the lease of " + volume.name());
+              Level.INFO, () -> "gateway " + gateway.node() + " acquired the lease on " + volume.name());
           return attach(volume, new Lease(uuid, granted.decision()));
         });
   }
 
-  /// The reply to an `Acquire` counts as a renewal.
+  /// Granting a lease counts as a renewal.
   private CompletableFuture<MasterRequest.Attachment> attach(Volume volume, Lease lease) {
     return extend(lease) ? completedFuture(attachment(lease)) : failedFuture(busy(volume));
   }
@@ -166,15 +167,15 @@ public final class Leases {
                     volume.name(),
                     String.join(" and ", down),
                     RemedyAction.EXPLAIN_SALVAGE.of().command()))
-        .orElse("volume %s is being recovered after its last gateway".formatted(volume.name()));
+        .orElse("volume %s is being recovered after its previous lease ended".formatted(volume.name()));
   }
 
   private Stream<Extent> unfenced(String uuid) {
     return state.activeExtents(uuid).stream().filter(extent -> extent.phase() != Extent.Phase.LOST);
   }
 
-  /// Gives those that are renewed. To confirm that it leads costs a round trip to other masters,
-  /// which the heartbeat of an idle gateway is not worth.
+  /// Returns the renewed leases. The heartbeat of an idle gateway skips the leadership check, which
+  /// costs a round trip to other masters.
   public CompletableFuture<List<MasterRequest.Attachment>> renew(List<Lease> leases) {
     if (leases.isEmpty()) {
       return completedFuture(List.of());
@@ -216,15 +217,16 @@ public final class Leases {
             _ -> new MasterRequest.Table(state.slots(lease.volume(), request.first(), limit)));
   }
 
-  /// Fails with `LEASE_LOST` if it is, which a deposed leader cannot know.
+  /// Fails with `LEASE_LOST` if the lease has ended. Confirms leadership before failing, because a
+  /// deposed leader cannot know.
   public CompletableFuture<Done> require(Lease lease) {
     return isHeld(lease)
         ? Futures.done()
         : term.confirm().thenCompose(_ -> isHeld(lease) ? Futures.done() : lost());
   }
 
-  /// Asks a gateway to give a lease back, and tells whether a client of it uses the volume. A
-  /// gateway that goes on renewing but never answers loses the lease.
+  /// Asks a gateway to release a lease, and returns whether a client is using the volume. A gateway
+  /// that keeps renewing but never responds loses the lease.
   public CompletableFuture<Boolean> recall(Holder holder) {
     var lease = track(holder.lease());
     if (lease.revoked) {
@@ -257,7 +259,7 @@ public final class Leases {
         && gateways.listens(holder.gateway())) {
       LOG.log(
           Level.WARNING,
-          () -> "gateway " + holder.gateway() + " does not answer at " + holder.address());
+          () -> "gateway " + holder.gateway() + " is not responding at " + holder.address());
       lease.revoked = true;
     }
     return false;
@@ -271,7 +273,7 @@ public final class Leases {
         LOG.log(
             Level.WARNING,
             () ->
-                "the lease of gateway %s on %s has expired: no heartbeat has renewed it"
+                "the lease of gateway %s on %s has expired: no heartbeat received"
                     .formatted(holder.gateway(), attachment(holder.lease()).name()));
         lease.ending = true;
         term.background(Futures.andFinally(release(holder.lease()), () -> lease.ending = false));

@@ -27,8 +27,8 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
-/// Opens extents for the holder of a lease, each time in a new generation: reserve it, prepare the
-/// replicas, commit it. The same steps make a copy-on-write child and strike a failed replica.
+/// Opens extents for a lease holder. Each open starts a new generation: reserve it, prepare the
+/// replicas, commit it. The same steps create a copy-on-write child and evict a failed replica.
 public final class Openings {
   private static final Logger LOG = System.getLogger(Openings.class.getName());
 
@@ -39,7 +39,7 @@ public final class Openings {
   private final Holds holds;
   private final Fencing fencing;
 
-  /// The slots that are being opened, each with its extent once that is known.
+  /// The slots that are being opened, each with its pid once known.
   private final Map<Place, Long> atWork = new HashMap<>();
 
   public Openings(Term term, Holds holds, Fencing fencing) {
@@ -88,7 +88,7 @@ public final class Openings {
     return Futures.all(parts);
   }
 
-  /// An open extent is never held: its gateway needs the new generation to flush and close it.
+  /// An open extent is never blocked: its gateway needs the new generation to flush and close it.
   private boolean isHeld(Place place) {
     return extentAt(place)
         .filter(extent -> extent.phase() != Extent.Phase.OPEN)
@@ -101,7 +101,7 @@ public final class Openings {
     if (extent == null
         || extent.phase() == Extent.Phase.LOST
         || state.lease(place.volume()).filter(it -> it.lease().equals(request.lease())).isEmpty()) {
-      // The state machine says best what is wrong.
+      // Let the state machine produce the precise error.
       return attempt(place, request, Map.of());
     }
     boolean open = extent.phase() == Extent.Phase.OPEN;
@@ -116,8 +116,8 @@ public final class Openings {
     return attempt(place, request, Map.of());
   }
 
-  /// If a replica fails, it all begins again without that one, so that no replica stores a
-  /// committed generation of which it is no member.
+  /// If a replica fails, starts over without it, so that no replica stores a committed generation
+  /// that it is not part of.
   private CompletableFuture<Slot> attempt(
       Place place, MasterRequest.Open request, Map<String, Code> failed) {
     var lease = request.lease();
@@ -136,7 +136,7 @@ public final class Openings {
               extent.generation() > request.seenGeneration() ? List.<String>of() : request.failed();
           long trusted = candidates.stream().filter(node -> !doubted.contains(node)).count();
           if (extent.phase() == Extent.Phase.OPEN && trusted > 0 && trusted < minReplicas(place)) {
-            // With the replica that it complains of, the gateway would fail again, for ever.
+            // Keeping the replica that the gateway reported as failed would make it fail forever.
             return giveUp(place, extent, failed);
           }
           var asked = fencing.choose(candidates, doubted, minReplicas(place));
@@ -172,7 +172,7 @@ public final class Openings {
             LOG.log(
                 Level.WARNING,
                 () ->
-                    "extent %d goes on with the replicas %s of %s"
+                    "extent %d continues with replicas %s (previously %s)"
                         .formatted(extent.pid(), current, extent.current()));
           }
           return state
@@ -183,8 +183,8 @@ public final class Openings {
         });
   }
 
-  /// Repair adds replicas only to a closed extent. So one that has too few is closed for the
-  /// gateway, which keeps its unflushed writes and sends them again when it can be opened.
+  /// Repair adds replicas only to closed extents, so an extent with too few is closed on the
+  /// gateway's behalf. The gateway keeps its unflushed writes and resends them after reopening.
   private CompletableFuture<Slot> giveUp(Place place, Extent extent, Map<String, Code> failed) {
     if (extent.phase() == Extent.Phase.OPEN && candidates(extent, failed).isEmpty()) {
       return waitFor(place, extent);
@@ -201,7 +201,7 @@ public final class Openings {
                 : waitFor(place, extent));
   }
 
-  /// Answers late, so that a gateway that asks again at once does not fill the log.
+  /// Delays the reply, so that a gateway that retries immediately does not flood the log.
   private CompletableFuture<Slot> waitFor(Place place, Extent extent) {
     var message =
         "extent %d needs %d of its replicas on %s; writes wait until they are back or replaced"
@@ -231,6 +231,6 @@ public final class Openings {
   }
 
   private static <T> CompletableFuture<T> superseded() {
-    return ClusterException.failure(Code.BUSY, "the extent has changed while it was being opened");
+    return ClusterException.failure(Code.BUSY, "the extent changed while it was being opened");
   }
 }

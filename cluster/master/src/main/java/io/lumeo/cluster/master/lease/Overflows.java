@@ -20,10 +20,11 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 
-/// Moves an extent whose datanodes are all full to others, while its writer waits. A child is made
-/// beside its parent, so without this a write could find no space in a cluster that has much.
+/// Relocates an extent whose datanodes are all full, while its writer waits. A child is created on
+/// its parent's datanodes, so a write could otherwise run out of space in a cluster with plenty
+/// free.
 ///
-/// It only spares a writer "no space": if it fails, the next try of the write tells.
+/// This is best effort: if it fails, the retried write reports the error.
 public final class Overflows {
   private static final Logger LOG = System.getLogger(Overflows.class.getName());
 
@@ -67,17 +68,17 @@ public final class Overflows {
             ended
                 ? Futures.done()
                 : ClusterException.failure(
-                    Code.BUSY, "the extent is being moved to datanodes with room"));
+                    Code.BUSY, "the extent is being moved to datanodes with free space"));
   }
 
-  /// Not if the request is a late copy, and the gateway writes in a later generation.
+  /// False if the request is a delayed duplicate and the gateway is writing in a later generation.
   private static boolean isStuck(Extent extent, MasterRequest.MakeRoom request) {
     return extent.generation() != 0
         && request.full().containsAll(extent.current())
         && (extent.phase() != Extent.Phase.OPEN || extent.generation() == request.seenGeneration());
   }
 
-  /// The replicas that stay behind will be struck, so as many must move as the volume needs.
+  /// Replicas that stay behind will be evicted, so at least the volume's minimum must move.
   private boolean hasWayOut(Extent extent, MasterRequest.MakeRoom request) {
     var unfit = unfit(request.full());
     int needed = state.volume(request.lease().volume()).orElseThrow().options().minReplicas();
@@ -90,12 +91,12 @@ public final class Overflows {
     return true;
   }
 
-  /// The gateway cannot close the extent, since it cannot flush. So it is taken from it.
+  /// The gateway cannot flush and therefore cannot close the extent, so it is closed forcibly.
   private CompletableFuture<Done> move(Extent extent, List<String> full) {
     long pid = extent.pid();
     LOG.log(
         Level.WARNING,
-        () -> "the datanodes %s are full: extent %d moves to others".formatted(full, pid));
+        () -> "datanodes %s are full; relocating extent %d".formatted(full, pid));
     var taken =
         extent.phase() == Extent.Phase.OPEN
             ? term.commit(new Command.AbandonOpen(pid, extent.version()))
@@ -111,7 +112,7 @@ public final class Overflows {
                             : Futures.done())));
   }
 
-  /// Replaces one full replica after the other, as long as there is a datanode for it.
+  /// Replaces the replicas on full datanodes one by one, as long as a target exists.
   private CompletableFuture<Done> replace(long pid, List<String> full) {
     var steps = Futures.done();
     for (var from : full) {
@@ -142,7 +143,7 @@ public final class Overflows {
         : Futures.done();
   }
 
-  /// A target has room for all of the extent, or that would soon have to move again.
+  /// A target needs space for a full extent, or the extent would soon have to move again.
   private Set<String> unfit(List<String> full) {
     var unfit = new TreeSet<>(full);
     for (var node : state.nodes()) {

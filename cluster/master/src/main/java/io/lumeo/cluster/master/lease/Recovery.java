@@ -24,8 +24,8 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/// Closes the extents that a gateway left open: fences their replicas in a new generation, makes
-/// them equal, and commits that.
+/// Recovers the extents that a gateway left open: fences their replicas in a new generation,
+/// reconciles them, and commits the result.
 public final class Recovery {
   private static final Logger LOG = System.getLogger(Recovery.class.getName());
   private static final int MAX_RUNNING = 128;
@@ -46,7 +46,7 @@ public final class Recovery {
     term.every(term.timings().heartbeat().dividedBy(4), this::startMore);
   }
 
-  /// The extents that keep their volumes from a lease, because no replica has answered so far.
+  /// Returns the extents that block a lease on their volume because no replica has responded.
   public List<Extent> stuckExtents() {
     stuck.removeIf(pid -> recovering(pid).isEmpty());
     return stuck.stream()
@@ -73,16 +73,16 @@ public final class Recovery {
               stuck.remove(pid);
             },
             failure -> {
-              LOG.log(Level.DEBUG, "recovery is to be tried again", failure);
+              LOG.log(Level.DEBUG, "extent recovery failed; will retry", failure);
               term.after(term.timings().heartbeat(), () -> running.remove(pid));
             });
       }
     }
   }
 
-  /// As when an extent is opened, it all begins again without a replica that fails.
+  /// If a replica fails, starts over without it, as when opening an extent.
   ///
-  /// @param syncFailed whether making the replicas equal has failed before
+  /// @param syncFailed whether an earlier reconciliation failed
   private CompletableFuture<Done> attempt(long pid, Set<String> failed, boolean syncFailed) {
     return term.propose(new Command.BeginRecovery(List.of(pid)))
         .thenCompose(begun -> {
@@ -97,7 +97,7 @@ public final class Recovery {
             return markIfLost(extent)
                 .thenCompose(_ ->
                     ClusterException.failure(
-                        Code.BUSY, "no replica of extent " + pid + " answers"));
+                        Code.BUSY, "no replica of extent " + pid + " is responding"));
           }
           return fencing
               .prepare(
@@ -109,8 +109,8 @@ public final class Recovery {
         });
   }
 
-  /// A datanode that is only silent may still take the last gateway's writes, and vouch for its
-  /// lease. One that says it has no replica does neither.
+  /// An unreachable datanode may still accept the last gateway's writes and uphold its lease. A
+  /// datanode that reports the replica missing does neither.
   private CompletableFuture<Done> markIfLost(Extent extent) {
     if (extent.phase() == Extent.Phase.LOST) {
       return Futures.done();
@@ -122,8 +122,8 @@ public final class Recovery {
                 : Futures.done());
   }
 
-  /// Each replica holds all that was flushed, so any would do as the model. The one whose session
-  /// came furthest also has every write that was acknowledged.
+  /// Every replica has all flushed writes, so any could be the source. The one with the highest
+  /// session position also has every acknowledged write.
   private CompletableFuture<Done> reconcile(
       Extent extent,
       Map<String, DatanodeRequest.PrepareResult> prepared,
@@ -152,7 +152,7 @@ public final class Recovery {
           if (failures.isEmpty()) {
             return commit(extent, nodes);
           }
-          // The first failure may be that of a source, which the next Prepare will find.
+          // The first failure may be caused by a source, which the next prepare will detect.
           var struck = new TreeSet<>(syncFailed ? failures.keySet() : Set.of());
           if (struck.containsAll(nodes)) {
             struck.remove(nodes.getFirst());
@@ -163,7 +163,7 @@ public final class Recovery {
 
   private CompletableFuture<Done> commit(Extent extent, List<String> nodes) {
     var current = extent.current().stream().filter(nodes::contains).toList();
-    LOG.log(Level.DEBUG, () -> "extent %d is recovered on %s".formatted(extent.pid(), current));
+    LOG.log(Level.DEBUG, () -> "recovered extent %d on %s".formatted(extent.pid(), current));
     return term.commit(
         new Command.CommitRecovery(
             extent.pending(), List.of(new Command.Recovered(extent.pid(), current))));

@@ -16,9 +16,9 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 
-/// Compares what a datanode holds with what it should: deletes garbage, makes replicas thin or
-/// thick, and hands those that are missing, old or damaged to [Mending]. It goes round in steps of
-/// bounded size, one for each heartbeat, and rests while nothing changes.
+/// Reconciles a datanode's replicas with the metadata: deletes garbage, updates provisioning, and
+/// passes missing, stale or damaged replicas to [Mending]. It processes one bounded batch per
+/// heartbeat, and is idle while nothing changes.
 final class Audit {
   private static final int STEP = 2000;
 
@@ -35,7 +35,8 @@ final class Audit {
   private long garbageCursor;
   private long missingCursor;
 
-  /// What the last rounds that found nothing had seen; they are repeated when that has changed.
+  /// The command index of the last clean pass of each scan. A scan is repeated when the index
+  /// changes.
   private long garbageDecision = -1;
 
   private long missingDecision = -1;
@@ -48,7 +49,7 @@ final class Audit {
     this.node = node;
   }
 
-  /// Before a full listing.
+  /// Clears the known replicas before a full listing.
   void forgetAll() {
     present = new Pids();
     missingDecision = -1;
@@ -70,9 +71,9 @@ final class Audit {
         .ifPresent(extent -> mending.suspect(extent.pid(), node));
   }
 
-  /// Does the next bit of work.
+  /// Processes the next batch.
   ///
-  /// @param listedDecision the reports show what was decided up to this
+  /// @param listedDecision the reports reflect all commands up to this index
   void step(long listedDecision) {
     findMissing(listedDecision);
     if (commands.isDone()) {
@@ -105,8 +106,8 @@ final class Audit {
     }
   }
 
-  /// The datanode keeps a replica that has obeyed a later decision, so this is safe even from a
-  /// deposed leader.
+  /// Safe even on a deposed leader, because the datanode keeps any replica that has applied a later
+  /// command.
   private CompletableFuture<Done> deleteGarbage() {
     if (garbageCursor == 0) {
       if (garbageDecision == state.lastDecision()) {

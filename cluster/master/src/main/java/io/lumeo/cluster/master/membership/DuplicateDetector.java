@@ -17,8 +17,8 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 
-/// Refuses the heartbeats of a second process with the identity of a running datanode, such as one
-/// started from a cloned image. The process that the masters knew first keeps the identity.
+/// Detects and rejects a second process with the identity of a running datanode, such as one
+/// started from a cloned image. The process that the masters saw first keeps the identity.
 public final class DuplicateDetector {
   private record Owner(DatanodeStatus status, long heardNanos) {}
 
@@ -27,7 +27,7 @@ public final class DuplicateDetector {
   private final Term term;
   private final Map<String, Owner> owners = new TreeMap<>();
 
-  /// By incarnation.
+  /// Keyed by incarnation.
   private final Map<Long, Duplicate> duplicates = new TreeMap<>();
 
   public DuplicateDetector(Term term) {
@@ -40,7 +40,7 @@ public final class DuplicateDetector {
                 .removeIf(it -> term.hasPassed(term.timings().suspect(), it.lastNanos())));
   }
 
-  /// Fails with `ALREADY_EXISTS` if another process answers as this datanode.
+  /// Fails with `ALREADY_EXISTS` if another process responds as this datanode.
   public CompletableFuture<Done> check(DatanodeStatus sender) {
     var owner = owner(sender);
     if (owner.incarnation() == sender.incarnation()) {
@@ -62,7 +62,8 @@ public final class DuplicateDetector {
         });
   }
 
-  /// A single refusal is not reported: it may be the late heartbeat of a process that has ended.
+  /// Returns a problem for each duplicate. A single rejection is ignored, because it may be a
+  /// delayed heartbeat from a process that has exited.
   public Stream<Problem> problems() {
     return duplicates.values().stream()
         .filter(it -> it.lastNanos() - it.firstNanos() >= term.timings().heartbeat().toNanos())

@@ -13,10 +13,10 @@ import io.lumeo.cluster.protocol.status.Enrolled;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/// Decides who gets a certificate, and whose certificates are revoked.
+/// Authorizes the issuing and revocation of certificates.
 public record Enrollments(Term term) {
-  /// Anybody may ask, so a bad token must not reach the log. It is checked again afterwards, since
-  /// a revocation may have been applied right behind it.
+  /// Redeems a token. Callers are unauthenticated, so an invalid token must not reach the log. It
+  /// is checked again afterwards, because a revocation may have been applied right after it.
   public CompletableFuture<Enrolled> spend(Command.SpendToken command) {
     return check(command).thenCompose(_ -> term.commit(command)).thenCompose(_ -> check(command));
   }
@@ -26,7 +26,7 @@ public record Enrollments(Term term) {
         && members().stream().anyMatch(member -> member.node().equals(peer.id()))) {
       return ClusterException.failure(
           ClusterException.Code.REFUSED,
-          "master %s is a member; remove it, which also revokes its certificate"
+          "master %s is still a member; remove it, which also revokes its certificate"
               .formatted(peer.id()));
     }
     return term.commit(new Command.Revoke(peer)).thenApply(_ -> list(-1));

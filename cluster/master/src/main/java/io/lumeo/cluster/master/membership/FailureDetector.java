@@ -20,19 +20,18 @@ import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// Declares datanodes down and up. Silence alone is never enough: a datanode that misses its
-/// heartbeats is suspected, then asked directly and through another, and only declared down if
-/// neither way gets an answer. So a leader that was paused, or is cut off from one node, starts no
-/// repair.
+/// Detects datanode failures. Missed heartbeats alone are not enough: a suspected datanode is
+/// probed directly and through a peer, and is declared down only if both probes fail. A leader that
+/// was paused or partitioned from one node therefore starts no repair.
 public final class FailureDetector {
   private static final Logger LOG = System.getLogger(FailureDetector.class.getName());
 
-  /// What this leader has heard of a datanode.
+  /// This leader's view of a datanode's liveness.
   private static final class Contact {
-    /// When it last sent a heartbeat or answered this master.
+    /// The time of its last heartbeat or reply to this master.
     long heardNanos;
 
-    /// When it last answered anybody.
+    /// The time of its last response to any node.
     long aliveNanos;
 
     long heartbeatNanos;
@@ -70,22 +69,22 @@ public final class FailureDetector {
     }
   }
 
-  /// Whether it is not declared down.
+  /// Whether the datanode is not declared down.
   public boolean isUp(String node) {
     return term.state().node(node).filter(Node::up).isPresent();
   }
 
-  /// Whether it is up, and this master has heard from it lately.
+  /// Whether the datanode is up and has recently been in contact with this master.
   public boolean answers(String node) {
     return isUp(node) && !term.hasPassed(timings.suspect(), contact(node).heardNanos);
   }
 
-  /// Whether it is up, but its heartbeats do not come.
+  /// Whether the datanode is up but its heartbeats are missing.
   public boolean isSuspected(String node) {
     return isUp(node) && term.hasPassed(timings.suspect(), contact(node).heartbeatNanos);
   }
 
-  /// What the datanodes whose heartbeats come have said of themselves, by their names.
+  /// Returns the statistics of the datanodes that are sending heartbeats, sorted by name.
   public List<Vitals> vitals() {
     return contacts.values().stream()
         .flatMap(contact -> Stream.ofNullable(contact.vitals))
@@ -106,7 +105,7 @@ public final class FailureDetector {
       var contact = contact(node.id());
       boolean late = term.hasPassed(timings.heartbeat().multipliedBy(2), contact.heartbeatNanos);
       failureRatio.add(late ? 1 : 0);
-      // A tick early, so that the time is kept.
+      // Act one tick early to meet the deadline.
       var patience = timings.down().minus(timings.heartbeat().dividedBy(2));
       if (contact.probeFailed && term.hasPassed(patience, contact.aliveNanos)) {
         declare(node.id(), contact, false);
@@ -118,7 +117,7 @@ public final class FailureDetector {
 
   private void probe(Node node, Contact contact) {
     if (!contact.probeFailed && contact.aliveNanos == contact.heardNanos) {
-      LOG.log(Level.WARNING, () -> "no heartbeat from datanode " + node.id() + ": asking after it");
+      LOG.log(Level.WARNING, () -> "no heartbeat from datanode " + node.id() + "; probing it");
     }
     long alive = contact.aliveNanos;
     var limit = timings.down().minus(timings.suspect()).dividedBy(2);
@@ -160,7 +159,7 @@ public final class FailureDetector {
         () ->
             "datanode "
                 + node
-                + (up ? " is up again" : " is down: no heartbeat, and no answer to probes"));
+                + (up ? " is up again" : " is down: no heartbeat and no response to probes"));
     term.background(
         Futures.andFinally(
             term.propose(new Command.SetLiveness(node, up)), () -> contact.deciding = false));

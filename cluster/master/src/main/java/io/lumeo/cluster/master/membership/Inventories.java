@@ -10,7 +10,7 @@ import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
-/// Keeps an [Inventory] of each datanode that sends heartbeats.
+/// Manages one [Inventory] for each datanode that sends heartbeats.
 public final class Inventories {
   private final Term term;
   private final Mending mending;
@@ -25,7 +25,8 @@ public final class Inventories {
     of(status).heartbeat(status);
   }
 
-  /// Fetches the reports of all datanodes that are up. One that does not answer keeps its last.
+  /// Fetches reports from all datanodes that are up. If one does not respond, its last report is
+  /// kept.
   public CompletableFuture<Done> refresh() {
     var up = new TreeMap<String, Inventory>();
     for (var node : term.state().nodes()) {

@@ -18,8 +18,8 @@ import io.lumeo.cluster.protocol.status.DatanodeStatus;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/// What one datanode holds, as its reports say. The leader fetches what has changed when a
-/// heartbeat shows that something has, and commits the use of space. An [Audit] acts on the rest.
+/// Fetches the replica reports of one datanode when its heartbeat indicates a change, and commits
+/// the space usage. It passes the reports to [Audit] for all other processing.
 final class Inventory {
   private final Term term;
   private final ClusterState state;
@@ -27,7 +27,7 @@ final class Inventory {
   private final Audit audit;
   private DatanodeStatus heard;
 
-  /// The status up to which all reports are in; null while a full listing is needed.
+  /// The status as of the last complete listing; null if a full listing is needed.
   private @Nullable DatanodeStatus listed;
 
   private long listedDecision;
@@ -59,7 +59,7 @@ final class Inventory {
     }
   }
 
-  /// Fetches and commits what has changed up to now.
+  /// Fetches and commits all changes so far.
   CompletableFuture<Done> refresh() {
     fetch =
         Futures.recover(fetch, _ -> Futures.done())
@@ -95,8 +95,8 @@ final class Inventory {
     });
   }
 
-  /// Gives the status of the first page: what changes while later ones are read is listed next
-  /// time.
+  /// Completes with the status of the first page, so that changes during later pages are listed
+  /// next time.
   private void page(
       DatanodeRequest.ListReplicas request,
       long decision,

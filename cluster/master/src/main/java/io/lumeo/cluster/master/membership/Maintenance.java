@@ -8,8 +8,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/// Notices maintenance that somebody has forgotten to end: such a datanode is never replaced. The
-/// state has no clock, so the time counts from when this leader first saw it.
+/// Detects datanodes left in maintenance mode, whose replicas would never be replaced. The state
+/// has no clock, so time is measured from when this leader first saw the mode.
 public final class Maintenance {
   public static final Duration PATIENCE = Duration.ofHours(1);
 

@@ -19,7 +19,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
-/// Takes nodes into and out of the cluster, with the guards that keep it available.
+/// Adds and removes nodes, with safety checks that keep the cluster available.
 public final class Membership {
   private static final Logger LOG = System.getLogger(Membership.class.getName());
 
@@ -46,10 +46,11 @@ public final class Membership {
             running
                 ? ClusterException.failure(
                     Code.REFUSED,
-                    "datanode %s still runs, and would join again; decommission it and stop it first"
+                    ("datanode %s is still running and would rejoin; decommission it and"
+                        + " stop it first")
                         .formatted(node))
                 : logged(
-                    term.commit(new Command.RemoveNode(node)), "datanode " + node + " is removed"));
+                    term.commit(new Command.RemoveNode(node)), "datanode " + node + " was removed"));
   }
 
   public CompletableFuture<Done> addMaster(ReplicatedLog.Member added) {
@@ -61,17 +62,19 @@ public final class Membership {
         if (member.node().equals(added.node()) || member.address().equals(added.address())) {
           return ClusterException.failure(
               Code.ALREADY_EXISTS,
-              "there is a master %s at %s; choose another name and address, or remove that one"
+              ("master %s already exists at %s; choose another name and address, or remove"
+                  + " it first")
                   .formatted(member.node(), member.address()));
         }
       }
       var members = new ArrayList<>(masters.members());
       members.add(added);
-      return reconfigure(members, "master " + added.node() + " is added");
+      return reconfigure(members, "master " + added.node() + " was added");
     });
   }
 
-  /// Succeeds for one that is no member, since a leader that removes itself cannot answer.
+  /// Removes a master. Succeeds for a non-member, because a leader that removes itself cannot
+  /// reply.
   public CompletableFuture<Done> removeMaster(String node) {
     return inTurn(masters -> {
       var members = masters.members().stream().filter(it -> !it.node().equals(node)).toList();
@@ -86,14 +89,14 @@ public final class Membership {
       if (!away.isEmpty() && !masters.silent().contains(node)) {
         return ClusterException.failure(
             Code.REFUSED,
-            "master %s cannot be taken out while %s is away; start or remove that one first"
+            "cannot remove master %s while %s is unreachable; start or remove that master first"
                 .formatted(node, String.join(" and ", away)));
       }
-      return reconfigure(members, "master " + node + " is removed");
+      return reconfigure(members, "master " + node + " was removed");
     });
   }
 
-  /// One change at a time, each on the members that the one before has left.
+  /// Serializes membership changes, so that each sees the result of the previous one.
   private CompletableFuture<Done> inTurn(
       Function<ReplicatedLog.Status, CompletableFuture<Done>> change) {
     reconfiguration =

@@ -5,7 +5,7 @@ import java.util.BitSet;
 import java.util.List;
 import java.util.TreeMap;
 
-/// A set of extent ids, at about a bit each where they lie close together.
+/// A set of extent ids that uses about one bit per id in dense ranges.
 final class Pids {
   private static final int CHUNK = 4096;
 
@@ -29,7 +29,7 @@ final class Pids {
     return chunk != null && chunk.get(bit(pid));
   }
 
-  /// The next ones, ascending.
+  /// Returns up to `limit` ids greater than `pid`, in ascending order.
   List<Long> after(long pid, int limit) {
     var found = new ArrayList<Long>();
     for (var chunk : chunks.tailMap(pid / CHUNK).entrySet()) {

@@ -25,17 +25,19 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 
-/// Turns sealed segments into stripes, as their rules say. It has the fragments placed, waits until
-/// repair has made them, has a datanode prove them, and only then gives up the replicas.
+/// Converts sealed segments to erasure-coded stripes according to their rules. It places the
+/// fragments, waits for repair to compute them, has a datanode verify them, and only then frees the
+/// replicas.
 public final class Coder {
   private static final Logger LOG = System.getLogger(Coder.class.getName());
 
-  /// Each of these takes space twice.
+  /// An unfinished stripe uses space for both replicas and fragments.
   private static final int MAX_UNFINISHED = 16;
 
   private static final int SEGMENTS_PER_STEP = 4096;
 
-  /// A segment that fails so often has replicas that differ, and is left for a [#REST].
+  /// A segment that fails verification this often has divergent replicas, and is skipped for
+  /// [#REST].
   private static final int MAX_REJECTIONS = 2;
 
   private static final Duration REST = Duration.ofDays(1);
@@ -43,15 +45,17 @@ public final class Coder {
   private final Term term;
   private final ClusterState state;
 
-  /// The unfinished stripes that are being proved, finished or abandoned, or rest after a failure.
+  /// The unfinished stripes that are being verified, finished or aborted, or are backing off after
+  /// a failure.
   private final Set<String> busy = new HashSet<>();
 
   private final Map<String, String> failures = new TreeMap<>();
 
-  /// How often the fragments of a segment have not given it back, by its volume.
+  /// The number of failed verifications by segment volume.
   private final Map<String, Integer> rejections = new TreeMap<>();
 
-  /// Why segments that are due cannot be begun: in the last whole pass over all, and in this one.
+  /// The reasons why due segments cannot be encoded, from the last full pass and from the current
+  /// one.
   private List<String> refusals = List.of();
 
   private List<String> refusalsSoFar = new ArrayList<>();
@@ -64,7 +68,7 @@ public final class Coder {
     this.state = term.state();
   }
 
-  /// A cluster without files needs no coder.
+  /// Starts the scheduler. A cluster without files does not need it.
   public void start() {
     if (!started) {
       started = true;
@@ -72,7 +76,7 @@ public final class Coder {
     }
   }
 
-  /// A reason for each segment that ought to be coded by now, and cannot be.
+  /// Returns one reason for each due segment that cannot be erasure-coded.
   public Stream<String> waits() {
     return Stream.concat(refusals.stream(), failures.values().stream());
   }
@@ -93,7 +97,7 @@ public final class Coder {
     for (var due : page.commands().entrySet()) {
       if (rejections.getOrDefault(due.getValue().volume(), 0) >= MAX_REJECTIONS) {
         refusalsSoFar.add(
-            "replicas differ although their checksums are good; mend them with '%s' of their files"
+            "replicas differ although their checksums are valid; repair their files with '%s'"
                 .formatted(RemedyAction.VERIFY_FILES.of().command()));
         continue;
       }
@@ -135,7 +139,7 @@ public final class Coder {
         work,
         _ -> busy.remove(it.volume()),
         failure -> {
-          LOG.log(Level.DEBUG, "coding " + it.volume() + " is to be tried again", failure);
+          LOG.log(Level.DEBUG, "erasure coding of " + it.volume() + " failed; will retry", failure);
           if (failure.code() != Code.STALE) {
             failures.put(
                 it.volume(),
@@ -166,7 +170,8 @@ public final class Coder {
     var nodes = it.stripe().fragments().stream().flatMap(fragment -> fragment.current().stream());
     LOG.log(
         Level.ERROR,
-        "error in coding %s: its new fragments do not give it back, and are made again; test the memory of %s"
+        ("error erasure-coding %s: the new fragments do not match the original and will be"
+            + " recomputed; test the memory of %s")
             .formatted(it.volume(), nodes.map(Replica::node).toList()));
     return term.commit(new Command.AbandonCoding(it.volume()));
   }
@@ -175,7 +180,7 @@ public final class Coder {
     return extent.current().stream().anyMatch(replica -> !replica.down());
   }
 
-  /// Beginning again is better than holding space while a datanode is away.
+  /// Starting over is better than tying up space while a datanode is unavailable.
   private boolean hasPlace(Slot fragment) {
     return state.extent(fragment.pid()).orElseThrow().located().stream()
         .anyMatch(id ->

@@ -8,22 +8,22 @@ import java.util.ArrayDeque;
 import java.util.LinkedHashMap;
 import java.util.Optional;
 
-/// Finds the extents that have two replicas in one zone or on one host, as repair leaves them while
-/// another is away. It goes round in steps of bounded size, and rests while nothing is decided.
+/// Finds extents with two replicas in one zone or on one host, which repair can produce during an
+/// outage. It scans in bounded batches, and is idle while the state is unchanged.
 final class Crowding {
   private static final int STEP = 2048;
 
-  /// Repair may have taken a replica from where it was spread to, as from a datanode that its
-  /// gateway cannot reach. Each round of that stalls the writer.
+  /// Repair may undo a move, for example if the gateway cannot reach the new datanode. Each such
+  /// cycle stalls the writer.
   private static final Duration PAUSE = Duration.ofMinutes(10);
 
   private final Term term;
   private final ClusterState state;
 
-  /// When each was last spread, the latest last.
+  /// The time of each extent's last move, oldest first.
   private final LinkedHashMap<Long, Long> spreadNanos = new LinkedHashMap<>();
 
-  /// What the last step has found, and no move has been asked for.
+  /// The violations from the last batch that have not been considered for a move yet.
   private final ArrayDeque<Long> candidates = new ArrayDeque<>();
 
   private long cursor;
@@ -36,12 +36,13 @@ final class Crowding {
     this.state = term.state();
   }
 
-  /// How many the last whole round has found, or the present one if that are more.
+  /// Returns the number of violations in the last full pass, or in the current pass if that is
+  /// higher.
   int extents() {
     return extents;
   }
 
-  /// Looks at the next extents, and gives a move if one of them can be spread now.
+  /// Scans the next extents, and returns a move if one of them can be fixed now.
   Optional<Move> nextMove() {
     while (!spreadNanos.isEmpty() && term.hasPassed(PAUSE, spreadNanos.firstEntry().getValue())) {
       spreadNanos.pollFirstEntry();
@@ -61,7 +62,7 @@ final class Crowding {
     return Optional.empty();
   }
 
-  /// Takes note that a move has been made.
+  /// Records a completed move.
   void made(Move move) {
     move.pids().forEach(pid -> spreadNanos.putLast(pid, term.nanos()));
   }

@@ -30,17 +30,17 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// Deals with current replicas that are not what they should be. A damaged one is mended in place
-/// from the others. A lost one is struck, so that repair copies it again; but never unless another
-/// has just answered, since its disk may yet come back with the only copy.
+/// Repairs current replicas that are damaged or lost. A damaged replica is repaired in place from
+/// the others. A lost replica is evicted so that it is copied again, but only if another replica
+/// has just responded, because its disk may yet return with the only copy.
 public final class Mending {
   private static final Logger LOG = System.getLogger(Mending.class.getName());
   private static final int MAX_RUNNING = 16;
 
-  /// Each try closes the extent for a moment, so those that fail are repeated ever more slowly.
+  /// Each attempt briefly closes the extent, so retries back off, up to this factor.
   private static final int MAX_PAUSES = 15;
 
-  /// An extent with replicas in doubt.
+  /// The repair state of an extent with suspect replicas.
   private static final class Case {
     final Set<String> suspects = new TreeSet<>();
     @Nullable Inspection inspection;
@@ -67,16 +67,16 @@ public final class Mending {
     term.every(term.timings().heartbeat(), this::startMore);
   }
 
-  /// A report may be older than the state, so nothing is done before the replica is asked again.
+  /// Marks a replica as suspect. Reports may be stale, so it is checked again before any action.
   public void suspect(long pid, String node) {
     cases.computeIfAbsent(pid, _ -> new Case()).suspects.add(node);
   }
 
-  /// Answers a [FileRequest.MendFragment]. A fragment is never open, so nothing is drained.
+  /// Handles a [FileRequest.MendFragment]. Fragments are never open, so no drain is needed.
   public CompletableFuture<FileRequest.Mended> mendFragment(long pid) {
     var extent = term.state().extent(pid).orElse(null);
     if (extent == null) {
-      return ClusterException.failure(Code.NOT_FOUND, "the cluster has no extent " + pid);
+      return ClusterException.failure(Code.NOT_FOUND, "extent " + pid + " does not exist");
     }
     if (term.state().stripes().ofFragment(pid).isEmpty()) {
       return ClusterException.failure(
@@ -87,7 +87,7 @@ public final class Mending {
     if (node == null) {
       return ClusterException.failure(
           Code.BUSY,
-          "fragment %d has no replica that is up, and repair rebuilds it by itself".formatted(pid),
+          "fragment %d has no available replica and will be rebuilt automatically".formatted(pid),
           RemedyAction.SHOW_CLUSTER.of().withInstruction("see: {command}"));
     }
     suspect(pid, node);
@@ -99,7 +99,9 @@ public final class Mending {
                     after.nodes(Inspection.Verdict.SOUND).isEmpty()
                         ? ClusterException.failure(
                             Code.DAMAGED,
-                            "fragment %d is damaged, and too few others have those blocks; bring datanodes back, or upload its files again"
+                            ("fragment %d is damaged, and too few other fragments are"
+                                + " available to rebuild it; bring datanodes back, or upload its"
+                                + " files again")
                                 .formatted(pid))
                         : CompletableFuture.completedFuture(
                             new FileRequest.Mended(node, last.copiedBytes()))));
@@ -114,7 +116,7 @@ public final class Mending {
         inspections().filter(found -> !found.nodes(Inspection.Verdict.DAMAGED).isEmpty()).count();
   }
 
-  /// Extents whose datanodes are up, but none has its replica.
+  /// Returns the extents whose datanodes are up but have all lost their replica.
   public Set<Long> lostExtents() {
     return inspections()
         .filter(Inspection::isLost)
@@ -154,7 +156,7 @@ public final class Mending {
   }
 
   private void start(long pid) {
-    // To the end of the queue, so that cases that cannot be closed keep no others waiting.
+    // Requeue at the end, so that tasks that cannot finish do not starve others.
     var it = Objects.requireNonNull(cases.remove(pid));
     var extent = term.state().extent(pid).orElse(null);
     if (extent == null) {
@@ -206,7 +208,7 @@ public final class Mending {
         });
   }
 
-  /// What can be done next.
+  /// Returns the next repair action, if any is possible.
   private Optional<Supplier<CompletableFuture<Done>>> step(Inspection found) {
     var lost = found.nodes(Inspection.Verdict.LOST);
     var damaged = found.nodes(Inspection.Verdict.DAMAGED);
@@ -227,8 +229,9 @@ public final class Mending {
     var nodes = String.join(", ", it.suspects);
     var why =
         !found.nodes(Inspection.Verdict.LOST).isEmpty()
-            ? "the replica on %s is gone, and no other answers; bring back its disk or another replica"
-            : "datanode %s does not say whether its replica is sound";
+            ? "the replica on %s is missing and no other replica is responding; bring"
+                + " back its disk or another replica"
+            : "datanode %s has not reported the health of its replica";
     return ClusterException.failure(Code.BUSY, why.formatted(nodes));
   }
 
@@ -239,13 +242,13 @@ public final class Mending {
       LOG.log(
           Level.WARNING,
           () ->
-              "datanode %s has lost replicas, the first of extent %d; they are copied again"
+              "datanode %s has lost replicas, starting with extent %d; they will be copied again"
                   .formatted(node, extent.pid()));
     }
     return term.commit(new Command.DropReplica(extent.pid(), extent.version(), node, true));
   }
 
-  /// The decision is older than any generation to come, so a late copy of this changes nothing.
+  /// The command index precedes all future generations, so a delayed duplicate has no effect.
   private CompletableFuture<Done> mend(Extent extent, String node, List<String> sources) {
     if (term.state()
         .extent(extent.pid())
@@ -262,7 +265,8 @@ public final class Mending {
           if (after.nodes(Inspection.Verdict.SOUND).isEmpty()) {
             return ClusterException.failure(
                 Code.DAMAGED,
-                "the replica on %s is damaged, and no other that answers has those blocks; bring one back, or restore from a copy"
+                ("the replica on %s is damaged, and no reachable replica has the affected"
+                    + " blocks; bring one back, or restore from a backup")
                     .formatted(node));
           }
           boolean fragment = term.state().stripes().ofFragment(extent.pid()).isPresent();
@@ -273,7 +277,7 @@ public final class Mending {
           LOG.log(
               Level.WARNING,
               () ->
-                  "checksum error in extent %d on datanode %s: mended from %s"
+                  "checksum error in extent %d on datanode %s: repaired from %s"
                       .formatted(
                           extent.pid(), node, fragment ? "its stripe" : String.join(", ", others)));
           return Futures.done();

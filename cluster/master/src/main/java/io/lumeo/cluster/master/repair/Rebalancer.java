@@ -23,9 +23,9 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// Moves replicas from full datanodes to empty ones, one family of extents at a time and only while
-/// repair is idle, until [ClusterState#nextMove] finds no more. In the same way, but unasked, it
-/// spreads replicas that are too close together. It also keeps the operator's settings for repair.
+/// Moves replicas from fuller to emptier datanodes until [ClusterState#nextMove] finds no more
+/// moves. It moves one group of related extents at a time, and only while repair is idle. It also
+/// fixes placement violations automatically, and updates the repair settings.
 public final class Rebalancer {
   private static final Logger LOG = System.getLogger(Rebalancer.class.getName());
 
@@ -64,22 +64,22 @@ public final class Rebalancer {
     return set(() -> new Command.SetRepair(state.rebalancing(), bytesPerSecond));
   }
 
-  /// See [Crowding].
+  /// Returns the number of misplaced extents; see [Crowding].
   public int crowdedExtents() {
     return crowding.extents();
   }
 
-  /// Why it waits, if it does.
+  /// Returns the reason why the rebalance is waiting, if any.
   public Stream<String> waits() {
     if (!state.rebalancing() || moving) {
       return Stream.of();
     }
     return repair.isIdle()
         ? Optional.ofNullable(setback).map(Setback::reason).stream()
-        : Stream.of("the rebalance waits until repair has finished");
+        : Stream.of("the rebalance is waiting for repair to finish");
   }
 
-  /// In turn, because each command carries both settings.
+  /// Serializes updates, because each command contains both settings.
   private CompletableFuture<Done> set(Supplier<Command> command) {
     setting =
         Futures.recover(setting, _ -> Futures.done()).thenCompose(_ -> term.commit(command.get()));
@@ -139,7 +139,7 @@ public final class Rebalancer {
         });
   }
 
-  /// The next move must be chosen on what this one has left, so it ends with the source's report.
+  /// Ends by refreshing the reports, so that the next move is based on the result of this one.
   private CompletableFuture<Done> make(Move move, String purpose, BooleanSupplier wanted) {
     var first = state.extent(move.pids().getFirst()).orElseThrow();
     if (first.generation() == 0) {
@@ -162,8 +162,8 @@ public final class Rebalancer {
         .thenCompose(_ -> inventories.refresh());
   }
 
-  /// Gives the place up, and the scan takes the best other. They are proposed together, so that as
-  /// a rule nothing comes between them and takes the room.
+  /// Drops the assignment and lets the scan choose the best other datanode. Both are proposed
+  /// together, so that normally no other command can take the space in between.
   private CompletableFuture<Done> moveReservation(Extent extent, String from) {
     var dropped = term.commit(new Command.DropReplica(extent.pid(), extent.version(), from, false));
     return Futures.all(List.of(dropped, scans.scan()))
@@ -175,6 +175,7 @@ public final class Rebalancer {
                 ? Futures.done()
                 : ClusterException.failure(
                     Code.BUSY,
-                    "no further datanode has room; add a disk or a datanode, or delete volumes"));
+                    "no other datanode has enough free space; add a disk or a datanode, or"
+                        + " delete volumes"));
   }
 }

@@ -5,9 +5,9 @@ import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Optional;
 
-/// Notices a replica that is struck again whenever it has caught up, as one does that is slow or
-/// that its gateway cannot reach. Each round of that stalls the writer, so it is left out for a
-/// while.
+/// Detects replicas that are evicted again after every resync, for example because they are slow or
+/// unreachable from the gateway. Each cycle stalls the writer, so such a replica is excluded
+/// temporarily.
 final class Relapses {
   private static final int TOLERATED = 2;
 
@@ -16,7 +16,7 @@ final class Relapses {
   private final Term term;
   private final Duration memory;
 
-  /// The latest last.
+  /// Recent resyncs by pid, oldest first.
   private final LinkedHashMap<Long, CatchUp> recent = new LinkedHashMap<>();
 
   Relapses(Term term) {
@@ -31,7 +31,7 @@ final class Relapses {
     recent.put(pid, new CatchUp(node, times, term.nanos()));
   }
 
-  /// The datanode that is not to get this extent again just now.
+  /// Returns the datanode that should not receive this extent for now.
   Optional<String> flapping(long pid) {
     forgetOld();
     return Optional.ofNullable(recent.get(pid))

@@ -23,8 +23,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
-/// The two steps that repair, decommission and rebalance are made of: copy a replica, drop a
-/// replica. It knows which extents are being worked on, so that each has one procedure at a time.
+/// Copies and drops replicas for repair, decommission and rebalance. It tracks claimed extents, so
+/// that only one procedure works on each at a time.
 public final class Relocations {
   private static final Logger LOG = System.getLogger(Relocations.class.getName());
 
@@ -61,7 +61,7 @@ public final class Relocations {
     return copies.values().stream().filter(copy -> copy.target().equals(node)).count();
   }
 
-  /// Keeps others off these extents while `work` runs.
+  /// Claims these extents while `work` runs.
   public CompletableFuture<Done> claim(List<Long> pids, Supplier<CompletableFuture<Done>> work) {
     claimed.addAll(pids);
     return Futures.andFinally(
@@ -77,7 +77,7 @@ public final class Relocations {
     return copy(pid, target, purpose, wanted, true);
   }
 
-  /// The same without the limit of speed, because a writer waits.
+  /// Copies a replica without the rate limit, because a writer is waiting.
   public CompletableFuture<Done> copyAtOnce(long pid, String target, String purpose) {
     return copy(pid, target, purpose, () -> true, false);
   }
@@ -95,7 +95,7 @@ public final class Relocations {
         failure -> withdraw(pid, target, failure).thenCompose(_ -> failedFuture(failure)));
   }
 
-  /// Half a replica on a full datanode would only keep space from its writers.
+  /// A partial replica on a full datanode would only take space from writers.
   private CompletableFuture<Done> withdraw(long pid, String target, ClusterException failure) {
     boolean half =
         term.state()
@@ -105,7 +105,8 @@ public final class Relocations {
     return half && failure.code() == Code.NO_SPACE ? drop(pid, target) : Futures.done();
   }
 
-  /// A current replica goes only when enough others have just said that they are sound.
+  /// Drops a replica. A current replica is dropped only if enough others have just been confirmed
+  /// healthy.
   public CompletableFuture<Done> drop(long pid, String node) {
     var extent = term.state().extent(pid).orElse(null);
     if (extent == null) {
@@ -135,7 +136,7 @@ public final class Relocations {
     }
     return ClusterException.failure(
         unsure.isEmpty() ? Code.STALE : Code.BUSY,
-        "the replica on %s is kept until the one on %s is up and sound"
+        "the replica on %s is kept until the one on %s is up and healthy"
             .formatted(node, String.join(", ", unsure)));
   }
 }

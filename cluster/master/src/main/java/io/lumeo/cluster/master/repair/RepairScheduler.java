@@ -25,14 +25,14 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
-/// Decides which replicas to copy and which to drop, the most endangered extents first. It keeps
-/// nothing that matters, since the state says which extents are not as wanted.
+/// Schedules replica copies and removals, starting with the extents most at risk. It needs no
+/// durable state, because the metadata identifies the extents that need repair.
 public final class RepairScheduler {
   private static final Logger LOG = System.getLogger(RepairScheduler.class.getName());
   private static final int COPIES_PER_TARGET = 4;
   private static final int MAX_EXTENTS = 256;
   private static final int PAGE = 256;
-  private static final String QUEUED = "other copies go first";
+  private static final String QUEUED = "queued behind other copies";
 
   private final Term term;
   private final ClusterState state;
@@ -42,7 +42,7 @@ public final class RepairScheduler {
   private final Map<Long, Setback> setbacks = new HashMap<>();
   private final List<String> waits = new ArrayList<>();
 
-  /// By the number of replicas that are up, where to go on when a whole page can only wait.
+  /// The scan position in each repair queue, which advances when an entire page is blocked.
   private final long[] cursors = new long[4];
 
   private boolean planning;
@@ -62,7 +62,7 @@ public final class RepairScheduler {
     return Stream.concat(waits.stream(), state.blockedReservations(PAGE).stream());
   }
 
-  /// Of those, the ones that will not pass by themselves.
+  /// Returns the wait reasons that will not resolve automatically.
   public Stream<String> obstacles() {
     return waits().filter(reason -> !reason.equals(QUEUED));
   }
@@ -99,12 +99,12 @@ public final class RepairScheduler {
       LOG.log(
           Level.INFO,
           degraded
-              ? "repair begins; extents that lack a replica: " + count
-              : "repair is finished: every extent has its replicas");
+              ? "repair started; under-replicated extents: " + count
+              : "repair finished: all extents are fully replicated");
     }
   }
 
-  /// Starts what an extent needs, or gives the reason why it waits.
+  /// Starts the repair of an extent, or returns the reason why it must wait.
   private Optional<String> consider(Extent extent) {
     long pid = extent.pid();
     if (relocations.isClaimed(pid)) {
@@ -119,7 +119,7 @@ public final class RepairScheduler {
       }
       return paused;
     }
-    // A child shares blocks only with a parent that is there before it.
+    // Copy ancestors first: a child can share blocks only with a parent that is already present.
     var ancestors = new ArrayDeque<Extent>();
     for (var parent = state.parent(pid);
         parent.isPresent() && lacksReplica(parent.get());
@@ -152,7 +152,7 @@ public final class RepairScheduler {
     var target = target(extent, avoid);
     if (target instanceof Target.None && flapping.isPresent()) {
       return Optional.of(
-          "datanode %s falls behind again and again; check its disks and its network to the gateways"
+          "datanode %s keeps falling behind; check its disks and its connection to the gateways"
               .formatted(flapping.get()));
     }
     if (target instanceof Target.None && setback != null) {
@@ -180,7 +180,7 @@ public final class RepairScheduler {
     };
   }
 
-  /// Why there is nothing to copy or compute a replica from, if that is so.
+  /// Returns the reason why a replica can be neither copied nor reconstructed, if any.
   private Optional<String> lackOfSource(Extent extent) {
     if (extent.current().stream().anyMatch(detector::answers)) {
       return Optional.empty();
@@ -201,7 +201,7 @@ public final class RepairScheduler {
                 .formatted(stripe.data(), stripe.code()));
   }
 
-  /// A datanode that has an old replica needs only what has changed, so it comes first.
+  /// Prefers a datanode with a stale replica, which needs only the changed blocks.
   private Target target(Extent extent, Set<String> avoid) {
     var behind =
         extent.located().stream().filter(node -> !extent.current().contains(node)).toList();
@@ -215,7 +215,8 @@ public final class RepairScheduler {
     var away = behind.stream().filter(node -> mode(node) == NodeMode.MAINTENANCE).toList();
     if (keptReplicas(extent) + away.size() >= extent.replicas()) {
       return new Target.None(
-          "datanode %s is away for maintenance; start it, or end its maintenance to have it replaced"
+          ("datanode %s is down for maintenance; start it, or end its maintenance so that"
+              + " its replicas are replaced")
               .formatted(String.join(", ", away)));
     }
     var unfit = new TreeSet<>(avoid);
@@ -232,7 +233,7 @@ public final class RepairScheduler {
     }
     var stripe = state.stripes().ofFragment(extent.pid());
     if (stripe.isPresent()) {
-      return stripe.get().original() == null ? "rebuild" : "coding";
+      return stripe.get().original() == null ? "rebuild" : "erasure-coding";
     }
     return extent.located().contains(target) ? "catch-up" : "repair";
   }

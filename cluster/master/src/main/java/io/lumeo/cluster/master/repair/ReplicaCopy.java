@@ -17,8 +17,9 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 
-/// Brings one replica up to date and makes it current. A closed extent is copied once. One that is
-/// being written is copied in rounds, as in a live migration, and closed only for the last.
+/// A task that brings one replica up to date and marks it current. A closed extent is copied once.
+/// An open extent is copied in rounds, as in a live migration, and is closed only for the last
+/// round.
 final class ReplicaCopy {
   private static final int MAX_ROUNDS = 4;
 
@@ -35,9 +36,9 @@ final class ReplicaCopy {
   private long roundBytes;
   private long remainingBytes;
 
-  /// Creates one.
+  /// Creates a task.
   ///
-  /// @param wanted asked about once a second; the copy stops if it says no
+  /// @param wanted polled about once per second; the copy stops when it returns false
   ReplicaCopy(
       Term term,
       FailureDetector detector,
@@ -64,9 +65,9 @@ final class ReplicaCopy {
     return target;
   }
 
-  /// Fails with `STALE` if it is no longer wanted or possible.
+  /// Runs the copy. Fails with `STALE` if it is no longer needed or possible.
   ///
-  /// @param limited whether the limit of speed applies to an extent that is closed
+  /// @param limited whether the rate limit applies to a closed extent
   CompletableFuture<Done> run(boolean limited) {
     return term.propose(new Command.AddReplica(pid, target))
         .thenCompose(added -> {
@@ -91,7 +92,7 @@ final class ReplicaCopy {
                 : drains.withExtentClosed(pid, _ -> finish()));
   }
 
-  /// At full speed, because a writer may be waiting.
+  /// Runs the last round unthrottled, because a writer may be waiting.
   private CompletableFuture<Done> finish() {
     return extent()
         .thenCompose(extent ->
@@ -105,7 +106,7 @@ final class ReplicaCopy {
     return term.commit(new Command.ReplicaSynced(pid, extent.version(), target));
   }
 
-  /// Gives the bytes that it copied.
+  /// Runs one round and returns the number of bytes copied.
   private CompletableFuture<Long> round(
       Extent extent, DatanodeRequest.SyncMode mode, boolean limited) {
     var sources = extent.current().stream().filter(detector::answers).toList();
@@ -115,7 +116,7 @@ final class ReplicaCopy {
     earlierBytes += roundBytes;
     roundBytes = 0;
     var copied = syncs.copy(extent, target, decision, mode, sources, () -> limited, this::note);
-    // In the same words for all extents, so that the status can count them.
+    // Use the same message for all extents, so that the status can group them.
     return Futures.recover(
             copied,
             failure ->
@@ -146,6 +147,6 @@ final class ReplicaCopy {
   }
 
   private static <T> CompletableFuture<T> obsolete() {
-    return ClusterException.failure(Code.STALE, "the extent has changed while it was copied");
+    return ClusterException.failure(Code.STALE, "the extent changed while it was being copied");
   }
 }

@@ -16,7 +16,7 @@ import io.lumeo.problem.RemedyAction;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/// Lets an operator go on with a volume that has lost all replicas of some extents.
+/// Makes a volume usable again after it has lost all replicas of some extents.
 public final class Salvages {
   private static final int MAX_LISTED = 10_000;
 
@@ -43,7 +43,7 @@ public final class Salvages {
     if (request.pids().size() > AdminRequest.Salvage.MOST_PIDS) {
       return ClusterException.failure(
           Code.INVALID,
-          "at most %d extents are salvaged at once; do it in parts"
+          "at most %d extents can be salvaged per request; split the request"
               .formatted(AdminRequest.Salvage.MOST_PIDS));
     }
     var command = new Command.Salvage(request.volume(), request.pids(), request.discard());
@@ -58,7 +58,7 @@ public final class Salvages {
                 .thenCompose(_ -> term.commit(command)));
   }
 
-  /// Asked anew: a disk may have come back while the operator made up their mind.
+  /// Checks again, because a disk may have returned since the operator listed the extents.
   private CompletableFuture<Done> requireGone(Extent extent) {
     return Inspection.of(term, extent, up(extent))
         .thenCompose(found ->
@@ -66,7 +66,7 @@ public final class Salvages {
                 ? Futures.done()
                 : ClusterException.failure(
                     Code.REFUSED,
-                    "extent %d may have a replica on %s, so it is not given up"
+                    "cannot salvage extent %d: it may have a replica on %s"
                         .formatted(extent.pid(), String.join(" or ", up(extent))),
                     RemedyAction.SHOW_CLUSTER.of().withInstruction("see: {command}")));
   }

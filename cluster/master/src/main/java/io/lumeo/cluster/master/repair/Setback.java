@@ -9,14 +9,14 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/// A copy or drop that has failed, and is left alone for a moment.
+/// The backoff state after a replica copy or removal has failed.
 ///
-/// @param reason for people; null if it only lost a race
-/// @param avoid the targets that have failed, and are tried again only when no other is left
+/// @param reason a message for users; null if the operation only lost a race
+/// @param avoid the targets that failed, which are retried only when no other is left
 record Setback(long nanos, @Nullable String reason, Set<String> avoid) {
   private static final Logger LOG = System.getLogger(Setback.class.getName());
 
-  /// A target is avoided from its second failure on: the first is often that of a source.
+  /// Avoids a target from the second failure on, because the first is often caused by a source.
   static Setback of(long nanos, String node, ClusterException failure, @Nullable Setback before) {
     var avoid = new TreeSet<>(before == null ? Set.of() : before.avoid());
     var code = failure.code();
@@ -29,16 +29,17 @@ record Setback(long nanos, @Nullable String reason, Set<String> avoid) {
     if (code == Code.BUSY) {
       return new Setback(nanos, failure.getMessage(), avoid);
     }
-    // Silence is for the failure detector to tell.
+    // The failure detector reports unreachable datanodes.
     LOG.log(
         code == Code.UNREACHABLE ? Level.DEBUG : Level.WARNING,
-        () -> "error in copying to datanode " + node + ": " + failure.getMessage());
+        () -> "error copying to datanode " + node + ": " + failure.getMessage());
     var reason =
         switch (code) {
           case NO_SPACE -> "datanode %s is full; delete snapshots, or add a disk or a datanode";
           case DAMAGED ->
-              "datanode %s finds a block damaged in every replica; overwrite it or restore the volume";
-          default -> "copying to datanode %s fails; check its log and its network";
+              "datanode %s found a block that is damaged in every replica; overwrite it or"
+                  + " restore the volume";
+          default -> "cannot copy to datanode %s; check its log and its network";
         };
     return new Setback(nanos, reason.formatted(node), avoid);
   }

@@ -9,9 +9,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
-/// Has a datanode copy from others, and asks after that until it is done.
+/// Starts resyncs on datanodes and polls them until they finish.
 public final class Syncs {
-  /// Told of each answer; gives false to stop asking, which stops the sync.
+  /// A listener for each progress reply. Returning false stops polling, which cancels the resync.
   interface Watcher {
     boolean goesOn(DatanodeRequest.SyncProgress progress);
   }
@@ -21,12 +21,11 @@ public final class Syncs {
 
   public Syncs(Term term) {
     this.term = term;
-    // Rounds must rise from leader to leader too, since two may sync under the same decision.
+    // Rounds must also increase across leaders, which may resync under the same command index.
     this.round = term.tenure() << 32;
   }
 
-  /// Changes a current replica in place: each block becomes that of the first source that can read
-  /// it.
+  /// Updates a current replica in place, taking each block from the first source that can read it.
   public CompletableFuture<DatanodeRequest.SyncProgress> reconcile(
       Extent extent, String node, long decision, long generation, List<String> sources) {
     var request =
@@ -44,9 +43,9 @@ public final class Syncs {
     return follow(node, () -> request, _ -> true);
   }
 
-  /// One round of copying to a replica that is not current.
+  /// Runs one round of copying to a replica that is not current.
   ///
-  /// @param limited whether the limit of speed applies; not while a writer waits
+  /// @param limited whether the rate limit applies; false while a writer is waiting
   CompletableFuture<DatanodeRequest.SyncProgress> copy(
       Extent extent,
       String node,
@@ -99,7 +98,8 @@ public final class Syncs {
         result::completeExceptionally);
   }
 
-  /// A fragment is computed where no replica can give its blocks.
+  /// Adds the stripe as a source, to reconstruct the blocks of a fragment that no replica can
+  /// supply.
   private DatanodeRequest<DatanodeRequest.SyncProgress> withStripe(DatanodeRequest.Sync sync) {
     var stripe = term.state().stripes().ofFragment(sync.pid());
     if (stripe.isEmpty()

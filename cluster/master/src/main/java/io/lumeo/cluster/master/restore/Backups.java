@@ -26,14 +26,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/// Hands out the state for backups, and holds the extents of a data backup for as long as its taker
-/// asks.
+/// Serves state snapshots for backups, and holds the extents of a data backup while its client
+/// renews the hold.
 public final class Backups {
   private static final Logger LOG = System.getLogger(Backups.class.getName());
   private static final int PART_BYTES = 256 << 10;
   private static final int MAX_IMAGES = 2;
 
-  /// A backup whose taker is silent for so long is given up.
+  /// A backup is aborted after its client has been inactive for this long.
   private static final Duration PATIENCE = Duration.ofMinutes(2);
 
   private record Image(MemorySegment bytes, long savedNanos) {}
@@ -43,7 +43,7 @@ public final class Backups {
   private final Drains drains;
   private final Findings findings;
 
-  /// By backup, the oldest first.
+  /// Keyed by backup id, oldest first.
   private final LinkedHashMap<String, Image> images = new LinkedHashMap<>();
 
   private long heldNanos;
@@ -108,13 +108,13 @@ public final class Backups {
                 }));
   }
 
-  /// A repeat of the request must not replace what the taker has begun to read.
+  /// A retried request must not replace a snapshot that the client has started to read.
   private Done save(String id) {
     var bytes = new ByteArrayOutputStream();
     try {
       state.save(bytes);
     } catch (IOException e) {
-      throw new AssertionError("writing to memory has failed", e);
+      throw new AssertionError("in-memory write failed", e);
     }
     images.putIfAbsent(id, new Image(MemorySegment.ofArray(bytes.toByteArray()), term.nanos()));
     if (images.size() > MAX_IMAGES) {
@@ -140,13 +140,13 @@ public final class Backups {
     images.values().removeIf(image -> term.hasPassed(PATIENCE, image.savedNanos()));
     var backup = state.dataBackup();
     if (backup.isPresent() && term.hasPassed(PATIENCE, heldNanos)) {
-      LOG.log(Level.WARNING, "a backup of the data is given up: its taker is silent");
+      LOG.log(Level.WARNING, "aborting a data backup: its client stopped responding");
       term.background(term.commit(new Command.Thaw(backup.get())));
     }
   }
 
   private static <T> CompletableFuture<T> givenUp() {
     return ClusterException.failure(
-        Code.STALE, "the masters have given this backup up; take it again");
+        Code.STALE, "the backup was aborted by the masters; start it again");
   }
 }

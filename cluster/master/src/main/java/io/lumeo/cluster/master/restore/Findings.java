@@ -25,9 +25,9 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 
-/// Looks after what a restore has left to the operator: extents that belong to no volume, and
-/// datanodes that have missed it. Such a latecomer may hold the newest generation of anything, so
-/// it is kept out, where nothing of it is read or deleted, until it is empty.
+/// Tracks the orphan extents and stale datanodes that an operator must resolve after a restore. A
+/// stale datanode missed the restore and may hold the latest generation of any extent. It is
+/// therefore excluded until it is empty, and its replicas are neither read nor garbage-collected.
 public final class Findings {
   private static final Logger LOG = System.getLogger(Findings.class.getName());
 
@@ -40,7 +40,8 @@ public final class Findings {
     this.state = term.state();
   }
 
-  /// For a datanode that is not [admitted][ClusterState#isAdmitted]; fails unless it is empty.
+  /// Admits a datanode that is not yet [admitted][ClusterState#isAdmitted]. Fails unless it is
+  /// empty.
   public CompletableFuture<Done> admit(DatanodeStatus status) {
     var node = status.node();
     return replicas(status, 1)
@@ -82,7 +83,7 @@ public final class Findings {
             failure ->
                 failure.code() == Code.UNREACHABLE
                     ? ClusterException.failure(
-                        Code.REFUSED, "datanode " + found + " does not answer; start it")
+                        Code.REFUSED, "datanode " + found + " is not responding; start it")
                     : failedFuture(failure));
   }
 

@@ -41,13 +41,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// Restores the masters' state from a backup. It asks every datanode what it holds, has the two
-/// [settled][Settlement], and loads the result through the log. Until then the state is blank and
-/// nothing is served or deleted, so a leader that takes over just begins again.
+/// The leader role that restores the masters' state from a backup. It lists every datanode's
+/// replicas, [reconciles][Settlement] them with the backup, and loads the result through the log.
+/// Until then the state is empty and nothing is served or deleted, so a new leader simply starts
+/// over.
 public final class Restoration implements Office {
   private static final Logger LOG = System.getLogger(Restoration.class.getName());
 
-  /// Fits an entry of the log in Base64.
+  /// Fits in a log entry after Base64 encoding.
   private static final int PART_BYTES = 40 << 10;
 
   private static final int PAGE = 1000;
@@ -69,7 +70,7 @@ public final class Restoration implements Office {
   private boolean loading;
   private @Nullable String lastFailure;
 
-  /// @param backup null on a master that was not given the one that the others restore
+  /// @param backup null if this master was not given the backup that the others are restoring
   public Restoration(Term term, @Nullable MetadataBackup backup) {
     this.term = term;
     this.backup = backup;
@@ -89,7 +90,7 @@ public final class Restoration implements Office {
     return 0;
   }
 
-  /// Tokens are made, because after the loss of the authority the datanodes must join again.
+  /// Join tokens can be created during a restore, because datanodes must rejoin if the CA was lost.
   @Override
   public CompletableFuture<? extends Record> handle(Peer from, Request<?> request) {
     return switch (request) {
@@ -101,7 +102,7 @@ public final class Restoration implements Office {
           ClusterException.failure(
               Code.BUSY,
               "the masters are being restored from a backup",
-              RemedyAction.SHOW_RESTORE.of().withInstruction("{command} tells how far that is"));
+              RemedyAction.SHOW_RESTORE.of().withInstruction("check the progress with '{command}'"));
     };
   }
 
@@ -121,7 +122,7 @@ public final class Restoration implements Office {
             term.log().status().members().stream().map(ReplicatedLog.Member::address).toList()));
   }
 
-  /// A datanode that has restarted may have got a disk back.
+  /// A restart invalidates the listing, because the datanode may have regained a disk.
   private boolean isListed(String node) {
     var listing = listings.get(node);
     return listing != null && Objects.equals(seen.get(node), listing.status().incarnation());
@@ -160,11 +161,12 @@ public final class Restoration implements Office {
             List.of()));
   }
 
-  /// Any replica that is not heard of may be the only one of the newest generation.
+  /// Any unreported replica may be the only one with the latest generation.
   private List<String> waitsFor() {
     if (backup == null) {
       return List.of(
-          "master %s leads and has no backup; unpack it there too, and restart that master"
+          ("master %s is the leader but has no backup; unpack it there too, and restart"
+              + " that master")
               .formatted(term.log().status().self()));
     }
     var reasons = new ArrayList<>(duplicates.problems().map(Problem::message).toList());
@@ -173,20 +175,20 @@ public final class Restoration implements Office {
     expected.removeAll(without);
     for (var node : expected) {
       if (!isListed(node)) {
-        reasons.add("datanode %s has not told what it holds; start it".formatted(node));
+        reasons.add("datanode %s has not reported its replicas; start it".formatted(node));
         continue;
       }
       for (var disk : backup.absentDisks(requireNonNull(listings.get(node)).status())) {
         reasons.add(
-            "disk %s of datanode %s does not work; bring it back, and restart the datanode"
+            "disk %s of datanode %s is unavailable; bring it back, and restart the datanode"
                 .formatted(disk, node));
       }
     }
     return reasons;
   }
 
-  /// The pause lets datanodes arrive that the backup does not know, and the leases of the old
-  /// masters run out.
+  /// Waits before loading, so that datanodes unknown to the backup can report and the old masters'
+  /// leases expire.
   private void goOn() {
     if (!term.state().isLoading()) {
       // Marks the state, so that a leader without the backup does not begin an empty cluster.
@@ -201,10 +203,10 @@ public final class Restoration implements Office {
           _ ->
               LOG.log(
                   Level.WARNING,
-                  "the masters are restored; see %s"
+                  "the masters have been restored; see %s"
                       .formatted(RemedyAction.SHOW_RESTORE.of().command())),
           failure -> {
-            LOG.log(Level.WARNING, () -> "the restore is tried again: " + failure.getMessage());
+            LOG.log(Level.WARNING, () -> "restore failed and will be retried: " + failure.getMessage());
             lastFailure = failure.getMessage();
             loading = false;
           });

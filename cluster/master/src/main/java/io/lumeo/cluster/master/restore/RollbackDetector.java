@@ -22,11 +22,11 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 
-/// Detects that the masters' state is older than one which a datanode has seen.
+/// Detects that the masters' state is older than a state that a datanode has seen.
 ///
-/// The leader commits a marker for each datanode and then has the datanode store it. It raises a
-/// marker only after comparing it with that datanode's, so a log that was rolled back never catches
-/// up, however far it grows. `docs/design/cluster.md` has the reasons and the limits.
+/// The leader commits a marker for each datanode and then has the datanode store it. It advances a
+/// marker only after comparing it with the datanode's, so a rolled-back log never catches up,
+/// however much it grows. See `docs/design/cluster.md` for the rationale and limits.
 public final class RollbackDetector {
   private static final Logger LOG = System.getLogger(RollbackDetector.class.getName());
 
@@ -67,7 +67,7 @@ public final class RollbackDetector {
     if (known.version() == datanode.version()) {
       return Futures.done();
     }
-    // Masters that are resumed with their memory also remember a comparison that no longer holds.
+    // Masters resumed from a memory snapshot may remember a comparison that is no longer valid.
     return exchange(datanode, 0)
         .thenApply(done -> {
           agreeing.replace(datanode.node(), known, datanode);
@@ -75,7 +75,7 @@ public final class RollbackDetector {
         });
   }
 
-  /// Stops waiting for a datanode, on an operator's word.
+  /// Stops waiting for a datanode at the operator's request.
   public void excuse(String node) {
     excused.add(node);
     compareAll();
@@ -110,7 +110,8 @@ public final class RollbackDetector {
         });
   }
 
-  /// Masters that may be old leave no markers, so their newer directories can still be put back.
+  /// Possibly stale masters write no markers, so that their newer directories can still be
+  /// restored.
   private boolean mayMark() {
     return !contradicted
         && markers.witness().isEmpty()
@@ -133,7 +134,7 @@ public final class RollbackDetector {
     term.background(Futures.andFinally(stored, () -> marking.remove(node)));
   }
 
-  /// The marker stays as it is while no property can be added.
+  /// Leaves the marker unchanged if the memory limit prevents adding a property.
   private CompletableFuture<Done> advance(String node) {
     return Futures.recover(
         term.commit(markers.advance(node, term.loop().now()))
@@ -144,7 +145,7 @@ public final class RollbackDetector {
         failure -> failure.code() == Code.NO_SPACE ? Futures.done() : failedFuture(failure));
   }
 
-  /// Rises with every decision except the markers, so that an idle cluster commits nothing.
+  /// Counts all commands except marker updates, so that an idle cluster commits nothing.
   private long progress() {
     return state.lastDecision() - ownDecisions;
   }

@@ -12,7 +12,7 @@ class PidsTest {
     var pids = new Pids();
     var model = new TreeSet<Long>();
     for (int step = 0; step < 3000; step++) {
-      // Around the borders of chunks.
+      // Near chunk boundaries.
       long pid = (1 + random.nextInt(3)) * 4096L + random.nextInt(20) - 10;
       if (random.nextBoolean()) {
         pids.add(pid);

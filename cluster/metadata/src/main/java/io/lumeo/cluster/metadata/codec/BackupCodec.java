@@ -7,8 +7,8 @@ import io.lumeo.cluster.protocol.ReplicaLabel;
 import io.lumeo.cluster.protocol.status.RestoreReport;
 import java.util.Objects;
 
-/// The commands about backups as entries of the log, and
-/// [io.lumeo.cluster.metadata.restore.BackupTables] as a part of the saved state.
+/// The codec for backup commands in the log, and for
+/// [io.lumeo.cluster.metadata.restore.BackupTables] in a snapshot.
 public final class BackupCodec {
   private BackupCodec() {}
 
@@ -38,7 +38,7 @@ public final class BackupCodec {
       case 74 ->
           new Command.AdoptFound(in.text(), in.text(), in.text(), in.optionalText(), in.instant());
       case 75 -> new Command.DiscardFound(in.text());
-      default -> throw new AssertionError(kind + " is no command about backups");
+      default -> throw new AssertionError(kind + " is not a backup command");
     };
   }
 

@@ -14,7 +14,8 @@ import java.util.TreeSet;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// Reads what an [Encoder] wrote. What it cannot have written is an [IllegalArgumentException].
+/// A decoder for the output of an [Encoder]. All read methods throw [IllegalArgumentException] on
+/// malformed input. Not thread-safe.
 public final class Decoder {
   private final List<String> texts = new ArrayList<>();
   private byte[] bytes;
@@ -24,7 +25,7 @@ public final class Decoder {
     this.bytes = bytes;
   }
 
-  /// Goes on with the next bytes that were taken from the same encoder.
+  /// Continues with the next bytes from the same encoder.
   void resume(byte[] next) {
     bytes = next;
     at = 0;
@@ -37,23 +38,23 @@ public final class Decoder {
   public long number() {
     long value = 0;
     for (int shift = 0; shift < Long.SIZE; shift += 7) {
-      require(!isAtEnd(), "ends too early");
+      require(!isAtEnd(), "unexpected end of input");
       byte next = bytes[at++];
       value |= (next & 0x7fL) << shift;
       if (next >= 0) {
         return value;
       }
     }
-    throw new IllegalArgumentException("it has a number of more than 64 bits");
+    throw new IllegalArgumentException("number exceeds 64 bits");
   }
 
   public int integer() {
     long value = number();
-    require(value == (int) value, "has a number that is too large");
+    require(value == (int) value, "number exceeds 32 bits");
     return (int) value;
   }
 
-  /// Of things that follow, each of at least a byte.
+  /// Reads the number of following elements, each of which takes at least one byte.
   public int count() {
     return below(number(), bytes.length - at + 1L);
   }
@@ -84,7 +85,7 @@ public final class Decoder {
 
   byte[] bytes() {
     int length = count();
-    require(length <= bytes.length - at, "ends too early");
+    require(length <= bytes.length - at, "unexpected end of input");
     at += length;
     return Arrays.copyOfRange(bytes, at - length, at);
   }
@@ -93,7 +94,7 @@ public final class Decoder {
     try {
       return Records.fromTree(Json.read(bytes()), type);
     } catch (InvalidJson e) {
-      throw new IllegalArgumentException("it has an unknown record: " + e.getMessage(), e);
+      throw new IllegalArgumentException("unknown record: " + e.getMessage(), e);
     }
   }
 
@@ -105,7 +106,7 @@ public final class Decoder {
     long seconds = number();
     require(
         seconds >= Instant.MIN.getEpochSecond() && seconds <= Instant.MAX.getEpochSecond(),
-        "has an impossible time");
+        "timestamp out of range");
     return Instant.ofEpochSecond(seconds, below(number(), 1_000_000_000));
   }
 
@@ -132,12 +133,12 @@ public final class Decoder {
 
   public static void require(boolean holds, String otherwise) {
     if (!holds) {
-      throw new IllegalArgumentException("it " + otherwise);
+      throw new IllegalArgumentException(otherwise);
     }
   }
 
   private static int below(long value, long limit) {
-    require(value >= 0 && value < limit, "has a number that is out of range");
+    require(value >= 0 && value < limit, "number out of range");
     return (int) value;
   }
 }

@@ -11,8 +11,8 @@ import java.util.Map;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// Writes values compactly: numbers in as many bytes as they need, seven bits to each, and a text
-/// that it has written before as its number. [Decoder] reads them.
+/// A compact binary encoder. It writes numbers as varints and repeated strings as back-references.
+/// [Decoder] reads the output. Not thread-safe.
 public final class Encoder {
   private static final int MAX_NUMBER_BYTES = 10;
 
@@ -20,7 +20,7 @@ public final class Encoder {
   private byte[] bytes = new byte[64];
   private int size;
 
-  /// Negative numbers take ten bytes.
+  /// Writes a varint. Negative numbers take ten bytes.
   public Encoder number(long value) {
     makeRoom(MAX_NUMBER_BYTES);
     long rest = value;
@@ -39,7 +39,7 @@ public final class Encoder {
     return value == null ? flag(false) : flag(true).flag(value);
   }
 
-  /// By its position: constants may be added only at the end.
+  /// Writes the ordinal, so new constants may only be appended.
   @SuppressWarnings("EnumOrdinal")
   public Encoder constant(Enum<?> value) {
     return number(value.ordinal());
@@ -66,7 +66,7 @@ public final class Encoder {
     return this;
   }
 
-  /// A record, as [io.lumeo.common.json.Records] binds it.
+  /// Writes a record as JSON, mapped by [io.lumeo.common.json.Records].
   public Encoder json(Object value) {
     return bytes(Json.write(value));
   }
@@ -97,7 +97,7 @@ public final class Encoder {
     return size;
   }
 
-  /// What was written since the last call.
+  /// Returns and clears the bytes written since the last call.
   public byte[] take() {
     var taken = Arrays.copyOf(bytes, size);
     size = 0;

@@ -20,9 +20,10 @@ import java.util.Collection;
 import java.util.List;
 import java.util.function.Consumer;
 
-/// The saved form of [FileTables], which follows the [StateImage]: segments, spans, versions,
-/// drafts, uploads, rules, properties and recent changes, each as a count and its rows, in
-/// [Frames]. Counts of referrers are not saved, but computed again.
+/// The snapshot codec for [FileTables], whose output follows that of [StateImage]. It writes
+/// segments, spans, versions, pending uploads, multipart uploads, rules, properties and recent
+/// changes, each as a count followed by rows, using [Frames]. Reference counts are recomputed on
+/// load.
 final class FileImage {
 
   private FileImage() {}
@@ -110,7 +111,7 @@ final class FileImage {
       this.stream = stream;
     }
 
-    /// Each span has one referrer too many until all have been read.
+    /// Holds an extra reference to each span until all rows have been read.
     void run() throws IOException {
       in.resume(frames.read(stream));
       rows(this::segment);
@@ -182,7 +183,7 @@ final class FileImage {
       return in.list(() -> {
         var segment = files.segments.get(in.number());
         var span = segment == null ? null : segment.spanAt(in.integer());
-        Decoder.require(span != null, "refers to a span that it does not have");
+        Decoder.require(span != null, "reference to an unknown span");
         return requireNonNull(span);
       });
     }

@@ -11,8 +11,9 @@ import java.util.Collection;
 import java.util.function.Consumer;
 import java.util.zip.CRC32C;
 
-/// A stream of pieces, each proved before it is read: its length, its bytes, and a CRC32C over all
-/// lengths and bytes so far, so that pieces cannot be lost or exchanged either.
+/// A codec for checksummed frames. Each frame has a length, a payload, and a running CRC32C over
+/// all frames so far, which also detects missing or reordered frames. A frame is verified before it
+/// is decoded.
 final class Frames {
   private static final int FRAME_BYTES = 64 << 10;
 
@@ -27,8 +28,8 @@ final class Frames {
     out.write(bytesOf((int) crc.getValue()));
   }
 
-  /// Encodes a count and the rows, and writes a piece whenever one is full. The last stays in
-  /// `out`.
+  /// Encodes a count and the rows, writing each frame as it fills. The last partial frame remains
+  /// in `out`.
   <T> void writeRows(OutputStream stream, Encoder out, Collection<T> rows, Consumer<T> encode)
       throws IOException {
     out.number(rows.size());
@@ -40,14 +41,14 @@ final class Frames {
     }
   }
 
-  /// Fails with `DAMAGED` if the piece is not what was written.
+  /// Reads a frame. Fails with `DAMAGED` if it is corrupt.
   byte[] read(InputStream in) throws IOException {
     var length = take(in, Integer.BYTES);
     var piece = take(in, ByteBuffer.wrap(length).getInt());
     crc.update(length);
     crc.update(piece);
     if (!Arrays.equals(take(in, Integer.BYTES), bytesOf((int) crc.getValue()))) {
-      throw damaged("it fails its checksum");
+      throw damaged("checksum mismatch");
     }
     return piece;
   }
@@ -55,16 +56,17 @@ final class Frames {
   static ClusterException damaged(String why) {
     return new ClusterException(
         Code.DAMAGED,
-        "the saved state of a master is damaged: "
+        "the master's metadata snapshot is damaged: "
             + why
-            + "; remove this master and add it anew, so that it gets the state of the others");
+            + "; remove this master and add it again so that it copies the state from"
+                + " the others");
   }
 
-  /// Allocates only as much as is there, whatever a damaged length says.
+  /// Allocates no more than the stream contains, even if the length is corrupt.
   private static byte[] take(InputStream in, int length) throws IOException {
     var bytes = in.readNBytes(Math.max(length, 0));
     if (bytes.length != length) {
-      throw damaged("it is cut short");
+      throw damaged("unexpected end of input");
     }
     return bytes;
   }

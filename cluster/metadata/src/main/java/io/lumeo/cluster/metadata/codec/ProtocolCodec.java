@@ -3,7 +3,7 @@ package io.lumeo.cluster.metadata.codec;
 import io.lumeo.cluster.protocol.VolumeChange;
 import io.lumeo.cluster.protocol.status.DatanodeStatus;
 
-/// The records of the protocol that are kept in the log or in a saved state.
+/// The codec for protocol records that are stored in the log or in a snapshot.
 public final class ProtocolCodec {
   private ProtocolCodec() {}
 
@@ -58,7 +58,7 @@ public final class ProtocolCodec {
       case 7 -> new VolumeChange.Delete(in.text());
       case 8 -> new VolumeChange.Batch(in.list(() -> change(in)));
       case 9 -> new VolumeChange.RequireTags(in.text(), in.sortedTexts());
-      default -> throw new IllegalArgumentException("it has the unknown volume change " + kind);
+      default -> throw new IllegalArgumentException("unknown volume change type " + kind);
     };
   }
 

@@ -29,20 +29,29 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
 
-/// The saved form of the state: a head, then datanodes, extents, volumes, leases, tokens, enrolled
-/// peers, recent changes and stale lineages, each as a count and its rows, in [Frames] that end
-/// between rows. Indexes and counts of referrers are not saved, but computed again.
+/// The codec for snapshots of the masters' state. A header is followed by datanodes, extents,
+/// volumes, leases, tokens, enrolled peers, recent changes and stale lineages, each as a count
+/// followed by rows. It uses [Frames], and never splits a row across frames. Indexes and reference
+/// counts are recomputed on load.
 public final class StateImage {
   private static final String MAGIC = "lumeofs-state";
   private static final int FORMAT = 2;
 
   private StateImage() {}
 
+  /// Writes a snapshot.
+  ///
+  /// @throws IOException if the stream cannot be written
   public static void write(Tables tables, OutputStream stream) throws IOException {
     new Saving(tables, stream).run();
     FileImage.write(tables.files, stream);
   }
 
+  /// Reads a snapshot.
+  ///
+  /// @throws ClusterException `DAMAGED` if it is corrupt, `INVALID` if it has a different format or
+  ///     geometry
+  /// @throws IOException if the stream cannot be read
   public static Tables read(Geometry geometry, InputStream stream) throws IOException {
     try {
       return new Loading(new Tables(geometry), stream).run();
@@ -133,7 +142,8 @@ public final class StateImage {
       out.constant(peer.role()).text(peer.id()).number(revocations);
     }
 
-    /// Its id, and the first time the rest. That of a stripe is marked by 0 replicas.
+    /// Writes the id, and on first occurrence the other fields. A replica count of 0 marks a
+    /// stripe.
     private void lineage(Lineage lineage) {
       out.number(lineage.id);
       if (lineages.add(lineage)) {
@@ -189,19 +199,20 @@ public final class StateImage {
     }
 
     private void head() throws ClusterException {
-      Decoder.require(in.text().equals(MAGIC), "is something else");
+      Decoder.require(in.text().equals(MAGIC), "bad magic number");
       int format = in.integer();
       if (format != FORMAT) {
         throw new ClusterException(
             Code.INVALID,
-            "the saved state of a master has format %d, and this release reads %d; upgrade Lumeo"
+            ("the master's metadata snapshot has format %d, but this release supports"
+                + " format %d; upgrade Lumeo")
                 .formatted(format, FORMAT));
       }
       var geometry = new Geometry(in.integer(), in.integer());
       if (!geometry.equals(tables.geometry)) {
         throw new ClusterException(
             Code.INVALID,
-            "the saved state of a master has %s, not %s; it is of another cluster"
+            "the master's metadata snapshot belongs to another cluster: found %s, expected %s"
                 .formatted(geometry, tables.geometry));
       }
       tables.decision = in.number();

@@ -1,2 +1,2 @@
-/// The binary forms of log entries and of the saved state.
+/// Binary codecs for log entries and snapshots.
 package io.lumeo.cluster.metadata.codec;

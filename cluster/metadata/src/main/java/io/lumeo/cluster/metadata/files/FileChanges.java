@@ -20,9 +20,9 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/// The rules of each [FileChange]. Each refuses before it has changed anything.
+/// Validates and applies [FileChange]s. A rejected change has no effect.
 public final class FileChanges {
-  /// Some seconds of changes at the highest rate: a client repeats one no longer than that.
+  /// Covers several seconds of changes at peak rate, which is as long as a client retries.
   private static final int RECENT_CHANGES = 1 << 16;
 
   private static final int MAX_RULES = 10_000;
@@ -33,7 +33,7 @@ public final class FileChanges {
   private final SegmentChanges segments;
   private final Instant at;
 
-  /// Of what the change makes.
+  /// The id of the object that the change creates.
   private final long id;
 
   private FileChanges(Tables tables, Instant at) {
@@ -43,7 +43,9 @@ public final class FileChanges {
     this.id = tables.nextDecision();
   }
 
-  /// Gives the id that the change is answered with.
+  /// Applies a change and returns the id for its reply.
+  ///
+  /// @throws ClusterException if the change is invalid, a precondition fails or a limit is reached
   public static long commit(Tables tables, Command.ChangeFiles command) throws ClusterException {
     var recent = tables.files.recentChanges;
     var earlier = recent.get(command.id());
@@ -92,7 +94,7 @@ public final class FileChanges {
     return id;
   }
 
-  // Drafts
+  // Pending uploads
 
   private void append(FileChange.Append change) throws ClusterException {
     requireMemory();
@@ -116,7 +118,8 @@ public final class FileChanges {
     if (found.size() != spans) {
       throw new ClusterException(
           Code.FAILED,
-          "the upload was given up, because the masters did not hear from it for too long; upload the file again");
+          "the upload expired because the client lost contact with the masters; upload the"
+              + " file again");
     }
     return found;
   }
@@ -130,7 +133,7 @@ public final class FileChanges {
     return spans;
   }
 
-  /// After its spans have got their new referrer.
+  /// Must be called after the spans are referenced by their new owner.
   private void consumed(FileChange.Content content, List<SpanRow> spans) {
     discard(content.draft());
     if (!spans.isEmpty()) {
@@ -205,7 +208,7 @@ public final class FileChanges {
       throw files.current.containsKey(path)
           ? new ClusterException(Code.ALREADY_EXISTS, "file %s is not deleted".formatted(path))
           : new ClusterException(
-              Code.NOT_FOUND, "the trash has no file %s; it may have expired".formatted(path));
+              Code.NOT_FOUND, "file %s is not in the trash; it may have expired".formatted(path));
     }
     while (!files.current.containsKey(path)) {
       files.remove(requireNonNull(files.latest(path)));
@@ -225,22 +228,22 @@ public final class FileChanges {
       case Precondition.None _ -> {}
       case Precondition.Absent _ -> {
         if (row != null) {
-          throw new ClusterException(Code.STALE, "file %s exists already".formatted(path));
+          throw new ClusterException(Code.STALE, "file %s already exists".formatted(path));
         }
       }
       case Precondition.HasEtag(var etag) -> {
         if (row == null) {
-          throw new ClusterException(Code.NOT_FOUND, "there is no file " + path);
+          throw new ClusterException(Code.NOT_FOUND, "file " + path + " does not exist");
         }
         if (!row.etag().equals(etag)) {
           throw new ClusterException(
-              Code.STALE, "file %s has changed meanwhile; look again and repeat".formatted(path));
+              Code.STALE, "file %s was modified concurrently; check it and try again".formatted(path));
         }
       }
     }
   }
 
-  // Uploads in parts
+  // Multipart uploads
 
   private void beginUpload(FileChange.BeginUpload change) throws ClusterException {
     requireMemory();
@@ -253,11 +256,11 @@ public final class FileChanges {
     var row = upload(change.upload());
     if (change.number() < 1 || change.number() > Upload.MAX_PARTS) {
       throw invalid(
-          "there is no part %d; number them from 1 to %d"
+          "invalid part number %d: expected 1 to %d"
               .formatted(change.number(), Upload.MAX_PARTS));
     }
     if (change.checksum().length() > MAX_CHECKSUM_LENGTH) {
-      throw invalid("the checksum of a part has at most " + MAX_CHECKSUM_LENGTH + " characters");
+      throw invalid("a part checksum must not exceed " + MAX_CHECKSUM_LENGTH + " characters");
     }
     var spans = spans(change.content());
     var part =
@@ -281,7 +284,7 @@ public final class FileChanges {
       var part = row.parts.get(number);
       if (part == null || number <= previous) {
         throw invalid(
-            "part %d is not uploaded, or not in order; name those that are, ascending"
+            "part %d is missing or out of order; list uploaded parts in ascending order"
                 .formatted(number));
       }
       idSum += part.part().id();
@@ -323,13 +326,13 @@ public final class FileChanges {
     for (var keep : List.of(rule.keepVersions(), rule.keepTrash())) {
       if (keep.isNegative() || keep.compareTo(DirectoryRule.FOREVER) > 0) {
         throw invalid(
-            "a rule cannot keep files for %s; give 0 to %d days"
+            "invalid retention period %s: expected 0 to %d days"
                 .formatted(keep, DirectoryRule.FOREVER.toDays()));
       }
     }
     if (files.rules.size() >= MAX_RULES && !files.rules.containsKey(rule.prefix())) {
       throw new ClusterException(
-          Code.REFUSED, "the masters keep at most %d rules; remove some".formatted(MAX_RULES));
+          Code.REFUSED, "the limit of %d directory rules has been reached; remove some first".formatted(MAX_RULES));
     }
     files.rules.put(rule.prefix(), rule);
   }
@@ -359,7 +362,7 @@ public final class FileChanges {
 
   private static String directory(String bucket) throws ClusterException {
     if (FilePaths.checked(bucket).contains("/")) {
-      throw invalid("%s is no bucket; name a top directory, without a slash".formatted(bucket));
+      throw invalid("invalid bucket name '%s': expected a top-level directory name without a slash".formatted(bucket));
     }
     return bucket + "/";
   }
@@ -373,12 +376,12 @@ public final class FileChanges {
         requireMemory();
       }
       if (FilePaths.bytesOf(value) > MAX_PROPERTY_BYTES) {
-        throw invalid("property %s may have at most %d bytes".formatted(key, MAX_PROPERTY_BYTES));
+        throw invalid("property %s must not exceed %d bytes".formatted(key, MAX_PROPERTY_BYTES));
       }
     }
     if (!Objects.equals(files.properties.get(key), change.expected())) {
       throw new ClusterException(
-          Code.STALE, "property %s has changed meanwhile; look again and repeat".formatted(key));
+          Code.STALE, "property %s was modified concurrently; check it and try again".formatted(key));
     }
     files.setProperty(key, value);
   }
@@ -387,9 +390,9 @@ public final class FileChanges {
     if (files.memoryBytes >= FileTables.MAX_MEMORY_BYTES) {
       throw new ClusterException(
           Code.NO_SPACE,
-          "the masters keep %d versions of files and have no memory for more"
+          "the masters have reached their memory limit with %d file versions"
               .formatted(files.versions.size()),
-          RemedyAction.DELETE_FILES.of().withInstruction("delete some for good, with '{command}'"));
+          RemedyAction.DELETE_FILES.of().withInstruction("permanently delete some with '{command}'"));
     }
   }
 

@@ -7,8 +7,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 
-/// What must hold of files after every command: above all, that a segment keeps exactly the spans
-/// that something refers to.
+/// Checks the invariants of file metadata, chiefly that each segment contains exactly the
+/// referenced spans.
 public final class FileInvariants {
   private FileInvariants() {}
 
@@ -20,19 +20,19 @@ public final class FileInvariants {
       int end = 0;
       for (var span : segment.spans) {
         if (span.offset < end || !Objects.equals(referrers.remove(span), span.referrers)) {
-          found.add(span.view() + " overlaps another, or has other referrers than it counts");
+          found.add(span.view() + " overlaps another span or has a wrong reference count");
         }
         end = span.end();
       }
       if (end > segment.endBytes || segment.liveBytes != SpanRow.bytesOf(segment.spans)) {
-        found.add("segment " + segment.id + " counts its bytes wrongly");
+        found.add("segment " + segment.id + " has a wrong byte count");
       }
       var volume = tables.volumes.get(segment.volume());
       if (volume == null || volume.volume.snapshot() != (segment.sealedAt != null)) {
-        found.add("segment " + segment.id + " must have a volume, a snapshot exactly if sealed");
+        found.add("segment " + segment.id + " must have a volume, which is a snapshot if and only if the segment is sealed");
       }
     }
-    referrers.keySet().forEach(span -> found.add(span.view() + " is referred to and collected"));
+    referrers.keySet().forEach(span -> found.add(span.view() + " is still referenced but was garbage-collected"));
     files.history.forEach((path, rows) -> {
       if (!files.current.containsKey(path) && !rows.getLast().marker) {
         found.add("file " + path + " is neither current nor deleted");

@@ -10,12 +10,13 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// Answers one [FileQuery]. A directory costs one step, however much is in it.
+/// Executes one [FileQuery]. A directory takes one step regardless of its size.
 public final class FileListing {
-  /// Paths that show nothing are passed over only so long: a page may be empty and not the last.
+  /// Limits how many paths without results are skipped, so an empty page is not necessarily the
+  /// last.
   private static final int MAX_STEPS = 20_000;
 
-  /// Keeps a page of files with much metadata within a message.
+  /// Keeps a page of files with large metadata within the message size limit.
   private static final int MAX_PAGE_BYTES = 1 << 20;
 
   private final FileTables tables;
@@ -27,7 +28,7 @@ public final class FileListing {
   private long afterVersion;
   private long pageBytes;
 
-  /// The first current version from the path on that is looked at, and those after it.
+  /// The first current version at or after the scan position, and the versions that follow it.
   private @Nullable VersionRow cursor;
 
   private Iterator<VersionRow> ahead = Collections.emptyIterator();
@@ -103,7 +104,7 @@ public final class FileListing {
     return at < 0 ? null : path.substring(0, at + delimiter.length());
   }
 
-  /// One more than fit a page.
+  /// Returns a path's matching rows, up to one more than the page limit.
   private List<VersionRow> rowsOf(String path) {
     long below = path.equals(query.after()) ? query.afterVersion() : Long.MAX_VALUE;
     return switch (query.scope()) {

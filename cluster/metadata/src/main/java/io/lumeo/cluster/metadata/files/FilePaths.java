@@ -10,14 +10,14 @@ import java.util.Comparator;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/// What the paths and the metadata of files may be, and how paths are ordered.
+/// Validation and ordering of file paths, and validation of file metadata.
 public final class FilePaths {
-  /// As their UTF-8 is, which `String.compareTo` is not beyond U+D7FF.
+  /// UTF-8 byte order, which differs from `String.compareTo` above U+D7FF.
   static final Comparator<String> ORDER = FilePaths::compare;
 
   private FilePaths() {}
 
-  /// Comes after all paths that begin with `prefix`, and before all later ones.
+  /// Returns a string that sorts after all paths with `prefix` and before all later paths.
   public static String beyond(String prefix) {
     return prefix + Character.MAX_LOW_SURROGATE;
   }
@@ -30,7 +30,7 @@ public final class FilePaths {
     if (path.isEmpty() || bytesOf(path) > FileVersion.MAX_PATH_BYTES || path.indexOf(0) >= 0) {
       throw new ClusterException(
           Code.INVALID,
-          "a path has 1 to %d bytes and no NUL, and this one has %d; choose another"
+          "invalid path of %2$d bytes: expected 1 to %1$d bytes without NUL characters"
               .formatted(FileVersion.MAX_PATH_BYTES, bytesOf(path)));
     }
     return path;
@@ -45,7 +45,8 @@ public final class FilePaths {
     if (bytes > FileVersion.MAX_METADATA_BYTES) {
       throw new ClusterException(
           Code.INVALID,
-          "the metadata of a file has at most %d bytes, not %d; put the rest into the file"
+          ("file metadata of %2$d bytes exceeds the limit of %1$d bytes; store the rest in"
+              + " the file")
               .formatted(FileVersion.MAX_METADATA_BYTES, bytes));
     }
     return Collections.unmodifiableSortedMap(new TreeMap<>(metadata));

@@ -16,11 +16,12 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// The state of files, and the few ways to change it that keep its counts and indexes right.
+/// The tables of file metadata, with mutators that keep counters and indexes consistent. Not
+/// thread-safe.
 public final class FileTables {
-  /// How far files may make a master's heap grow, as the rows estimate it. It fits 2 GiB twice, as
-  /// it must while a master loads the leader's snapshot. Like every rule, it must be the same on
-  /// all masters.
+  /// The limit on the estimated heap usage of file metadata. Two copies must fit in 2 GiB while a
+  /// master loads the leader's snapshot. Like all state machine limits, it must be equal on all
+  /// masters.
   public static final long MAX_MEMORY_BYTES = 768L << 20;
 
   final Geometry geometry;
@@ -44,7 +45,7 @@ public final class FileTables {
   /// The sealed segments that are sparse.
   public final TreeMap<Long, SegmentRow> sparse = new TreeMap<>();
 
-  /// The answers to the last changes by their ids, the oldest first.
+  /// The results of recent changes by change id, oldest first.
   public final LinkedHashMap<Long, Long> recentChanges = new LinkedHashMap<>();
 
   public long fileBytes;
@@ -55,7 +56,7 @@ public final class FileTables {
     rules.put("", DirectoryRule.DEFAULT);
   }
 
-  /// That of the longest prefix.
+  /// Returns the rule with the longest matching prefix.
   DirectoryRule rule(String path) {
     for (var bound = path; ; ) {
       var rule = requireNonNull(rules.floorEntry(bound)).getValue();
@@ -74,7 +75,7 @@ public final class FileTables {
     return older == null ? row : older.getLast();
   }
 
-  /// Whether some version or delete marker has a path that begins so.
+  /// Whether any version or delete marker has a path with this prefix.
   boolean hasVersions(String prefix) {
     return Stream.of(current.ceilingKey(prefix), history.ceilingKey(prefix))
         .anyMatch(path -> path != null && path.startsWith(prefix));
@@ -90,7 +91,7 @@ public final class FileTables {
             .orElse(null);
   }
 
-  /// Makes it the latest of its path; the one that was goes into the history.
+  /// Adds the latest version of a path, and moves the previous one to the history.
   public void push(VersionRow row) {
     var replaced = current.remove(row.path);
     if (replaced != null) {
@@ -107,7 +108,7 @@ public final class FileTables {
     refer(row.spans);
   }
 
-  /// If it was the latest, the one before it takes its place.
+  /// Removes a version. If it was the latest, its predecessor takes over.
   void remove(VersionRow row) {
     var older = history.getOrDefault(row.path, new ArrayList<>());
     if (current.remove(row.path, row)) {
@@ -169,7 +170,7 @@ public final class FileTables {
     memoryBytes += memoryBytes(key, value) - memoryBytes(key, old);
   }
 
-  /// Of the access keys of S3, those that are not suspended yet.
+  /// Suspends all S3 access keys that are not already suspended.
   public void suspendKeys() {
     new TreeMap<>(keys())
         .forEach((key, value) -> {
@@ -179,7 +180,7 @@ public final class FileTables {
         });
   }
 
-  /// Their ids.
+  /// Returns the ids of the suspended access keys.
   public List<String> suspendedKeys() {
     return keys().entrySet().stream()
         .filter(key -> key.getValue().startsWith(S3Properties.SUSPENDED))
@@ -197,7 +198,8 @@ public final class FileTables {
 
   // Spans and segments
 
-  /// A span is in its segment exactly while something refers to it.
+  /// Increments the spans' reference counts. A span is listed in its segment only while it is
+  /// referenced.
   public void refer(List<SpanRow> spans) {
     for (var span : spans) {
       if (span.referrers++ == 0) {
@@ -221,7 +223,7 @@ public final class FileTables {
     place(span);
   }
 
-  /// Adds a segment, or takes note that it has changed.
+  /// Adds a segment, or reindexes it after a change.
   public void index(SegmentRow segment) {
     segments.put(segment.id, segment);
     if (segment.sealedAt == null) {

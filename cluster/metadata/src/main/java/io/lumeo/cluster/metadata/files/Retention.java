@@ -4,14 +4,14 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Which old versions and delete markers their directories' rules no longer keep.
+/// Determines which old versions and delete markers have expired under their directory rules.
 public final class Retention {
-  /// The work of one [io.lumeo.cluster.protocol.files.FileChange.Expire].
+  /// The number of paths that one [io.lumeo.cluster.protocol.files.FileChange.Expire] processes.
   private static final int PAGE_PATHS = 500;
 
   private Retention() {}
 
-  /// The paths with a history that one command looks at.
+  /// Returns the next page of paths that have old versions.
   public static List<String> page(FileTables files, String after) {
     var page = new ArrayList<String>();
     var paths = files.history.tailMap(after, false).keySet().iterator();
@@ -21,8 +21,8 @@ public final class Retention {
     return page;
   }
 
-  /// The oldest first. The marker of a deleted file goes only with all before it, which would
-  /// otherwise come back.
+  /// Returns a path's expired rows, oldest first. A deleted file's marker expires only together
+  /// with all older versions, which would otherwise reappear.
   public static List<VersionRow> expired(FileTables files, String path, Instant now) {
     var rule = files.rule(path);
     var rows = files.history.getOrDefault(path, List.of());

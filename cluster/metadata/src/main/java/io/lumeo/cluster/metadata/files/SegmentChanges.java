@@ -14,8 +14,8 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.TreeSet;
 
-/// The rules of segments. The lease of a segment's volume fences its writer's bytes, and the epoch
-/// of that lease fences the writer's commits.
+/// Validates and applies changes to segments. The lease on a segment's volume fences data writes,
+/// and the lease epoch fences metadata commits.
 final class SegmentChanges {
   private static final int MAX_REPLICAS = 3;
 
@@ -33,7 +33,7 @@ final class SegmentChanges {
     if (redundancy.replicas() < 1 || redundancy.replicas() > MAX_REPLICAS) {
       throw new ClusterException(
           Code.INVALID,
-          "files cannot have %d replicas; give 1 to %d"
+          "invalid replica count %d for files: expected 1 to %d"
               .formatted(redundancy.replicas(), MAX_REPLICAS));
     }
     if (redundancy.coding() != null) {
@@ -66,7 +66,7 @@ final class SegmentChanges {
     if (span == null) {
       throw new ClusterException(
           Code.NOT_FOUND,
-          "segment %d has no span at %d any more".formatted(change.segment(), change.offset()));
+          "segment %d no longer has a span at offset %d".formatted(change.segment(), change.offset()));
     }
     var copy = admit(change.written());
     if (copy.lengthBytes != span.lengthBytes || !Arrays.equals(copy.checksums, span.checksums)) {
@@ -80,13 +80,13 @@ final class SegmentChanges {
   void drop(long id) throws ClusterException {
     var segment = segment(id);
     if (!segment.spans.isEmpty()) {
-      throw new ClusterException(Code.BUSY, "segment %d holds bytes of files".formatted(id));
+      throw new ClusterException(Code.BUSY, "segment %d still contains file data".formatted(id));
     }
     change(new VolumeChange.Delete(segment.volume()));
     files.remove(segment);
   }
 
-  /// The row of a span that may be committed. Nothing is changed until something refers to it.
+  /// Validates a span and returns its row. The state is unchanged until the row is referenced.
   SpanRow admit(FileChange.Written written) throws ClusterException {
     var span = written.span();
     var segment = files.segments.get(span.segment());
@@ -96,7 +96,7 @@ final class SegmentChanges {
         || tables.volume(segment.volume()).resumableEpoch != written.epoch()) {
       throw new ClusterException(
           Code.LEASE_LOST,
-          "segment %d has been sealed or taken over; write the bytes again"
+          "segment %d was sealed or taken over by another writer; write the data again"
               .formatted(span.segment()));
     }
     var geometry = tables.geometry;

@@ -9,20 +9,20 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// A [Segment], with the spans in it that something refers to.
+/// The mutable state of a [Segment], with its referenced spans.
 public final class SegmentRow {
   public final long id;
   public final Redundancy redundancy;
 
-  /// Ascending by offset; they do not overlap.
+  /// Sorted by offset and non-overlapping.
   public final List<SpanRow> spans = new ArrayList<>();
 
-  /// Never goes back, so bytes that were once committed are never written again.
+  /// Never decreases, so committed data is never overwritten.
   public int endBytes;
 
   public int liveBytes;
 
-  /// When it was made, or last got a span.
+  /// The time of creation or of the last added span.
   public Instant writtenAt;
 
   public @Nullable Instant sealedAt;
@@ -57,12 +57,13 @@ public final class SegmentRow {
     return index < spans.size() && spans.get(index).offset == offset ? spans.get(index) : null;
   }
 
-  /// Leaves room for a note before each span.
+  /// Returns the unreferenced bytes, allowing for a header before each span.
   public long garbageBytes(Geometry geometry) {
     return Math.max(0, endBytes - liveBytes - (long) spans.size() * Span.noteBytes(geometry));
   }
 
-  /// Whether it is empty, or at least half of it and a block are garbage.
+  /// Whether the segment is empty, or its garbage is at least half of its content and at least one
+  /// block.
   public boolean isSparse(Geometry geometry) {
     return spans.isEmpty() || garbageBytes(geometry) >= Math.max(liveBytes, geometry.blockBytes());
   }

@@ -4,8 +4,8 @@ import io.lumeo.cluster.protocol.files.Span;
 import java.util.Arrays;
 import java.util.List;
 
-/// A [Span] that versions, parts or drafts refer to. Compaction changes its place, and so moves it
-/// for all of them.
+/// The mutable state of a [Span], shared by versions, parts and pending uploads. Compaction updates
+/// its location for all of them.
 public final class SpanRow {
   public final int lengthBytes;
   public final int[] checksums;

@@ -6,9 +6,9 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.TreeMap;
 
-/// An [Upload] with its parts.
+/// The mutable state of an [Upload], with its parts.
 public final class UploadRow {
-  /// Orders uploads as they are listed.
+  /// The sort key for upload listings.
   public record Key(String path, long id) {
     public static final Comparator<Key> ORDER =
         Comparator.comparing(Key::path, FilePaths.ORDER).thenComparingLong(Key::id);
@@ -37,7 +37,7 @@ public final class UploadRow {
         && parts.values().stream().allMatch(row -> row.part().modifiedAt().isBefore(since));
   }
 
-  /// Without its parts.
+  /// Returns the estimated heap usage, excluding the parts.
   long memoryBytes() {
     long bytes = 400L + 2L * upload.path().length();
     for (var each : upload.metadata().entrySet()) {

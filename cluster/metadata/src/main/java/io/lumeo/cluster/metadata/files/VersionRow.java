@@ -9,11 +9,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/// A [FileVersion]. There are millions, so its etag and metadata are kept encoded.
+/// The stored form of a [FileVersion]. There can be millions, so the etag and metadata are kept
+/// encoded.
 public final class VersionRow {
   private static final byte[] OF_A_MARKER = pack("", Map.of());
 
-  /// Of so many spans, the position of one is kept.
+  /// The number of spans per entry in the sparse position index.
   private static final int STRIDE = 128;
 
   private static final long[] ONLY_THE_FIRST = {0};
@@ -28,10 +29,10 @@ public final class VersionRow {
 
   private final long[] positions;
 
-  /// When it ceased to be the latest.
+  /// The time at which this version was superseded.
   public long replacedMillis;
 
-  /// Whether that was by a delete marker.
+  /// Whether a delete marker superseded it.
   public boolean deleted;
 
   public VersionRow(
@@ -61,11 +62,11 @@ public final class VersionRow {
         .take();
   }
 
-  /// A span by its number, with the position of its first byte.
+  /// A span's index and the file offset of its first byte.
   public record Located(int number, long position) {}
 
-  /// The span that holds a byte, or the end. A file of terabytes has too many to walk for each
-  /// read.
+  /// Finds the span that contains a position, or the end of the file. Uses the index, because a
+  /// multi-terabyte file has too many spans to scan on each read.
   public Located locate(long position) {
     int found = Arrays.binarySearch(positions, position);
     int stride = found >= 0 ? found : Math.max(0, -found - 2);

@@ -18,12 +18,12 @@ import java.util.OptionalLong;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/// Chooses the replicas to take from a datanode: those that are surplus, and those to be moved.
+/// Chooses which surplus replicas to drop and which replicas to move between datanodes.
 public final class Balance {
-  /// Datanodes whose fullness differs by no more than this are even.
+  /// The maximum difference in utilization between balanced datanodes.
   private static final double TOLERANCE = 0.05;
 
-  /// The most extents of one datanode that are considered for a move.
+  /// The maximum number of extents per datanode to consider for a move.
   private static final int CANDIDATES = 4096;
 
   private final Tables tables;
@@ -69,8 +69,8 @@ public final class Balance {
     return Optional.empty();
   }
 
-  /// Of so many extents after a pid, those that are in fewer zones or on fewer hosts than the
-  /// cluster has for them, be those up or down.
+  /// Scans up to `limit` extents for those that span fewer zones or hosts than they could, counting
+  /// datanodes that are down.
   public Crowded crowded(long afterPid, int limit) {
     var nodes =
         tables.nodes.values().stream()
@@ -98,8 +98,8 @@ public final class Balance {
     return new Crowded(pids, page.size() < limit ? 0 : page.getLast().pid);
   }
 
-  /// A move that takes a replica further from the others, with what it shares blocks with. No move
-  /// brings replicas closer together, so this one is never made back.
+  /// Finds a move that improves an extent's spread, and includes the extents that share blocks with
+  /// it. No move worsens the spread, so this one is never reversed.
   public Optional<Move> spread(ExtentRow extent) {
     for (var to : emptiestFirst()) {
       for (var from : tables.located(extent)) {
@@ -115,7 +115,8 @@ public final class Balance {
     return Optional.empty();
   }
 
-  /// A stripe has more fragments than there are zones, so only another place shows that it is.
+  /// A stripe has more fragments than there are zones, so a fragment is misplaced only if a better
+  /// datanode exists.
   private boolean isCrowdedFragment(ExtentRow extent, List<NodeRow> nodes) {
     return extent.stripe() != null
         && nodes.stream().anyMatch(to -> isFurther(to, tables.located(extent).getFirst(), extent));
@@ -130,7 +131,7 @@ public final class Balance {
         && tables.keepsApart(to, extent);
   }
 
-  /// The first ancestor that has to go along, or the blocks that they share would be there twice.
+  /// Returns the oldest ancestor that must move too, to avoid duplicating shared blocks.
   private static ExtentRow eldest(ExtentRow extent, NodeRow from, NodeRow to) {
     var eldest = extent;
     while (eldest.parent != null
@@ -156,8 +157,8 @@ public final class Balance {
     return new Move(family.stream().map(extent -> extent.pid).toList(), from.id(), to.id());
   }
 
-  /// The candidates begin at another pid with each decision, so that none is overlooked for good.
-  /// Reservations go first, for nothing has to be copied.
+  /// The starting pid varies with the command index, so that every extent is eventually considered.
+  /// Reservations are preferred, because they need no copying.
   private Optional<Move> moveOff(NodeRow from, List<NodeRow> targets) {
     long afterPid = Math.floorMod(tables.decision * CANDIDATES, tables.lastPid + 1);
     var candidates = new LinkedHashSet<>(tables.rows(from.located, afterPid, CANDIDATES));
@@ -181,7 +182,7 @@ public final class Balance {
     return Optional.empty();
   }
 
-  /// Whether it is thick, was never opened, and has all its places.
+  /// Whether the extent is thick, was never opened, and is fully placed.
   private boolean isReservation(ExtentRow extent) {
     return extent.generation == 0
         && extent.pending == 0
@@ -205,12 +206,12 @@ public final class Balance {
     return family;
   }
 
-  /// The target must not end up fuller than the source, or the move would be made back.
+  /// The target must not end up fuller than the source, or the move would be reversed.
   private static boolean evensOut(long bytes, NodeRow from, NodeRow to) {
     return bytes > 0 && to.space.fullness(bytes) <= from.space.fullness(-bytes);
   }
 
-  /// Empty if the family may not be moved there, or has no room.
+  /// Returns the size of the move; empty if it is not allowed or the target lacks space.
   private OptionalLong movedBytes(List<ExtentRow> family, NodeRow from, NodeRow to) {
     var placement = new Placement(tables);
     long bytes = 0;

@@ -18,14 +18,14 @@ import java.util.Set;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/// Chooses datanodes for replicas, and changes nothing. Of those with room it takes: the local one
-/// if the volume has no replica there, then a new zone, a new host, the parent's datanode, one that
-/// does not throttle, the least full, the first by id.
+/// Chooses datanodes for replicas, without modifying the state. Among datanodes with free space it
+/// prefers, in order: the local one if the volume has no replica there, a new zone, a new host, the
+/// parent's datanode, an unthrottled one, the least utilized, and the lowest id.
 public final class Placement {
   private static final String NO_SPACE =
-      "no further datanode has room; add a disk or a datanode, or delete volumes";
+      "no other datanode has enough free space; add a disk or a datanode, or delete volumes";
 
-  /// What a replica needs of a datanode.
+  /// The space that a replica requires on a datanode.
   private record Need(long bytes, boolean pinned, boolean mayUseReserve) {}
 
   private final Tables tables;
@@ -34,14 +34,17 @@ public final class Placement {
     this.tables = tables;
   }
 
-  /// The places of a reserved extent that has none: all replicas, or while too few datanodes are in
-  /// service, one on each; the scan adds the others later.
+  /// Chooses datanodes for an unplaced thick extent. If too few are in service, it uses each of
+  /// them, and the scan adds the remaining replicas later.
+  ///
+  /// @throws ClusterException `REFUSED` if the cluster has too few datanodes, `BUSY` if none is in
+  ///     service, `NO_SPACE` if too few have free space
   public List<NodeRow> forReservation(VolumeRow volume, ExtentRow extent) throws ClusterException {
     int wanted = extent.lineage.replicas;
     if (tables.nodes.size() < wanted) {
       throw new ClusterException(
           Code.REFUSED,
-          "%s cannot reserve %d replicas on %d datanodes; add datanodes, or ask for fewer"
+          "%s cannot reserve %d replicas on %d datanodes; add datanodes or use fewer replicas"
               .formatted(volume, wanted, tables.nodes.size()));
     }
     var nodes = complete(extent, need(extent.wanted(), false), _ -> true);
@@ -55,10 +58,12 @@ public final class Placement {
     return nodes;
   }
 
-  /// The places at which an extent that was never opened is to be. It holds nothing, so a place on
-  /// a datanode that takes no replicas is exchanged.
+  /// Chooses datanodes for an extent that was never opened. It holds no data, so any assigned
+  /// datanode that accepts no replicas is replaced.
   ///
-  /// @param child whether they are for a child of it, which may use the reserve and go into debt
+  /// @param child whether to place a child of the extent, which may use the reserve and incur debt
+  /// @throws ClusterException `BUSY` if too few datanodes are in service, `NO_SPACE` if too few
+  ///     have free space
   public List<NodeRow> forFirstWrite(
       VolumeRow volume, ExtentRow extent, Provisioning provisioning, boolean child)
       throws ClusterException {
@@ -73,7 +78,8 @@ public final class Placement {
     return nodes;
   }
 
-  /// Better places for the reservation of an extent that was never opened; at worst its own.
+  /// Chooses better datanodes for the reservation of a never-opened extent, falling back to its
+  /// current ones.
   public List<NodeRow> forStranded(ExtentRow extent) {
     return complete(extent, need(extent.admitted(), false), NodeRow::keepsReplicas);
   }
@@ -91,8 +97,8 @@ public final class Placement {
         further(extent, Set.of()) instanceof Target.None(var reason) ? reason : NO_SPACE);
   }
 
-  /// Where [#forStranded] would put the reservation that `from` gives up. Null if nowhere, or if
-  /// `from` is the better place, and might get it back.
+  /// Returns the datanode on which [#forStranded] would place a reservation removed from `from`.
+  /// Null if there is none, or if `from` ranks higher and might be chosen again.
   @Nullable NodeRow insteadOf(NodeRow from, ExtentRow extent) {
     var others = tables.located(extent);
     others.remove(from);
@@ -116,12 +122,13 @@ public final class Placement {
     }
     if (others.isEmpty()) {
       return new Target.None(
-          "no further datanode is up and in service; bring one back, or add a datanode");
+          "no other datanode is up and in service; bring one back, or add a datanode");
     }
     others.removeIf(node -> !tables.keepsApart(node, extent));
     if (others.isEmpty()) {
       return new Target.None(
-          "every machine in service has a fragment of the stripe already; bring one back, or add a machine");
+          "every machine in service already has a fragment of the stripe; bring another"
+              + " machine back, or add one");
     }
     located.addAll(tables.siblings(extent));
     located.removeIf(node -> !node.keepsReplicas());
@@ -132,7 +139,7 @@ public final class Placement {
     }
     return new Target.None(
         extent.admitted() == Provisioning.PINNED
-            ? "no further datanode has room in a performance tier; add a fast disk"
+            ? "no other datanode has enough free space in its performance tier; add a fast disk"
             : NO_SPACE);
   }
 
@@ -141,7 +148,7 @@ public final class Placement {
     return meets(node, new Need(bytes, extent.admitted() == Provisioning.PINNED, true));
   }
 
-  /// What one more replica of an extent costs.
+  /// Returns the space that one more replica of the extent would use.
   long copyBytes(ExtentRow extent, boolean besideParent) {
     if (!extent.isThin() || extent.admitted() != Provisioning.THIN) {
       return tables.geometry.extentBytes();
@@ -149,12 +156,13 @@ public final class Placement {
     return (long) extent.copyBlocks(besideParent) * tables.geometry.blockBytes();
   }
 
-  /// Whether all these datanodes can reserve one more extent, be it from their reserve.
+  /// Whether all these datanodes can reserve one more extent, using their reserve if necessary.
   public boolean canReserve(List<NodeRow> nodes, Provisioning provisioning) {
     return nodes.stream().allMatch(node -> meets(node, need(provisioning, true)));
   }
 
-  /// How close a datanode is to others: zones count before hosts.
+  /// Scores how much a datanode is colocated with others; lower is better. Shared zones outweigh
+  /// shared hosts.
   public static int crowding(NodeRow node, List<NodeRow> others) {
     int zones = 0;
     int hosts = 0;
@@ -176,10 +184,12 @@ public final class Placement {
         Code.NO_SPACE,
         switch (provisioning) {
           case THIN ->
-              "no space for a new extent of %s: too few datanodes have room outside the reserve of %d %%; add a disk or a datanode, or delete volumes"
+              ("no space for a new extent of %s: too few datanodes have free space outside"
+                  + " the %d%% reserve; add a disk or a datanode, or delete volumes")
                   .formatted(volume, NodeSpace.RESERVE_PERCENT);
           case THICK ->
-              "no space to reserve all of %s outside the reserve of %d %%; make it thin, or add a disk or a datanode"
+              ("no space to reserve all of %s outside the %d%% reserve; make it thin, or"
+                  + " add a disk or a datanode")
                   .formatted(volume, NodeSpace.RESERVE_PERCENT);
           case PINNED ->
               "no space to pin all of %s in the performance tier; make it thin, or add a fast disk"
@@ -187,8 +197,8 @@ public final class Placement {
         });
   }
 
-  /// Keeps the places that are to `stay`, and adds the best others. If these are too few, the old
-  /// places are better than none.
+  /// Keeps the assigned datanodes that match the predicate and adds the best others. If that is not
+  /// enough, it falls back to the remaining assigned datanodes.
   private List<NodeRow> complete(ExtentRow extent, Need need, Predicate<NodeRow> stay) {
     var located = tables.located(extent);
     var chosen = new ArrayList<>(located);
@@ -258,7 +268,8 @@ public final class Placement {
         mayUseReserve);
   }
 
-  /// A datanode whose disks have all failed is not full but away: writers wait for it.
+  /// A datanode whose disks have all failed counts as unavailable, not full, so writers wait for
+  /// it.
   private int inService() {
     int count = 0;
     for (var node : tables.nodes.values()) {
@@ -270,7 +281,7 @@ public final class Placement {
   private ClusterException tooFewInService(VolumeRow volume, int least) {
     return new ClusterException(
         Code.BUSY,
-        "%s needs %d datanodes that are up and in service, and there are %d; bring more back"
+        "%s needs %d datanodes up and in service, but has only %d; bring more back"
             .formatted(volume, least, inService()));
   }
 }

@@ -9,8 +9,8 @@ import io.lumeo.cluster.metadata.tables.Tables;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 
-/// The rules by which replicas come and go. The current ones change here only while the extent is
-/// closed; otherwise that takes a generation. Methods answer with the pid.
+/// Applies the commands that add and remove replicas. It changes the current replicas only while
+/// the extent is closed; otherwise a new generation is required. Methods return the pid.
 public final class Repairs {
   private final Tables tables;
 
@@ -18,14 +18,21 @@ public final class Repairs {
     this.tables = tables;
   }
 
+  /// Updates the repair settings.
+  ///
+  /// @throws ClusterException `INVALID` if the rate is negative
   public void configure(Command.SetRepair command) throws ClusterException {
     if (command.bytesPerSecond() < 0) {
       throw new ClusterException(
-          Code.INVALID, "the speed of repair cannot be negative; give 0 for no limit");
+          Code.INVALID, "the repair rate must not be negative; use 0 for no limit");
     }
     tables.repair = command;
   }
 
+  /// Assigns an extent to a datanode.
+  ///
+  /// @throws ClusterException if either does not exist, the extent was never opened, or the
+  ///     datanode is already current, full, or on a machine with another fragment of the stripe
   public long add(Command.AddReplica command) throws ClusterException {
     var extent = tables.extent(command.pid());
     var node = tables.node(command.node());
@@ -35,17 +42,17 @@ public final class Repairs {
     }
     if (extent.isCurrentOn(node)) {
       throw new ClusterException(
-          Code.STALE, "extent " + extent.pid + " is current on " + node.id() + " already");
+          Code.STALE, "extent " + extent.pid + " is already current on " + node.id());
     }
     if (extent.placeOf(node) < 0) {
       if (!tables.keepsApart(node, extent)) {
         throw new ClusterException(
-            Code.STALE, "the machine of " + node.id() + " has another fragment; choose another");
+            Code.STALE, "the machine of " + node.id() + " already has a fragment of this stripe; choose another datanode");
       }
       if (!new Placement(tables).hasRoomForCopy(node, extent)) {
         throw new ClusterException(
             Code.NO_SPACE,
-            node.id() + " has no room for extent " + extent.pid + "; choose another");
+            node.id() + " has no free space for extent " + extent.pid + "; choose another datanode");
       }
       var nodes = tables.located(extent);
       nodes.add(node);
@@ -60,6 +67,10 @@ public final class Repairs {
     return extent.pid;
   }
 
+  /// Marks a resynced replica as current.
+  ///
+  /// @throws ClusterException if the replica does not exist, or the extent has changed, is active
+  ///     or was never opened
   public long synced(Command.ReplicaSynced command) throws ClusterException {
     var node = tables.node(command.node());
     var extent = located(command.pid(), command.version(), node);
@@ -72,6 +83,10 @@ public final class Repairs {
     return extent.pid;
   }
 
+  /// Removes or evicts a replica.
+  ///
+  /// @throws ClusterException if the replica does not exist or is not
+  ///     [removable][#requireDispensable], or the extent has changed
   public long drop(Command.DropReplica command) throws ClusterException {
     var node = tables.node(command.node());
     var extent = located(command.pid(), command.version(), node);
@@ -84,6 +99,10 @@ public final class Repairs {
     return extent.pid;
   }
 
+  /// Checks that a replica can be removed safely.
+  ///
+  /// @throws ClusterException `REFUSED` if it is the only current replica and cannot be
+  ///     reconstructed, `BUSY` if it is current and the extent is active
   public void requireDispensable(ExtentRow extent, NodeRow node) throws ClusterException {
     if (!extent.isCurrentOn(node)) {
       return;

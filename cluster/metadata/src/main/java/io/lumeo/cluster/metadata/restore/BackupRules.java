@@ -12,7 +12,7 @@ import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 
-/// The rules of the commands about backups.
+/// Applies the backup and restore commands.
 public final class BackupRules {
   private final Tables tables;
   private final BackupTables backups;
@@ -22,6 +22,9 @@ public final class BackupRules {
     this.backups = tables.backups;
   }
 
+  /// Applies a command.
+  ///
+  /// @throws ClusterException if the command is rejected
   public void apply(Command.OfBackups command) throws ClusterException {
     switch (command) {
       case Command.Freeze(var backup) -> freeze(backup);
@@ -33,7 +36,7 @@ public final class BackupRules {
     }
   }
 
-  /// Whether nothing has been decided that loading a state would undo.
+  /// Whether the state contains nothing that loading a snapshot would overwrite.
   public boolean isBlank() {
     return tables.nodes.isEmpty() && tables.volumeChanges == 0 && backups.restoredAt == null;
   }
@@ -41,7 +44,7 @@ public final class BackupRules {
   private void freeze(String backup) throws ClusterException {
     if (backups.holder != null && !backups.holder.equals(backup)) {
       throw new ClusterException(
-          Code.REFUSED, "another backup of the data is being taken; wait until it has ended");
+          Code.REFUSED, "another data backup is in progress; wait for it to finish");
     }
     for (var row : tables.volumes.values()) {
       if (!row.active.isEmpty()) {
@@ -71,7 +74,7 @@ public final class BackupRules {
 
   private void load(Command.LoadState part) throws ClusterException {
     if (!isBlank() || (part.part() != 0 && part.part() != backups.loaded.size())) {
-      throw new ClusterException(Code.STALE, "this part of a backup is not the next");
+      throw new ClusterException(Code.STALE, "backup part received out of order");
     }
     if (part.last()) {
       var all = new ArrayList<>(backups.loaded.subList(0, part.part()));
@@ -86,7 +89,7 @@ public final class BackupRules {
     }
   }
 
-  /// Parts of two attempts may have been mixed; the checksums find that.
+  /// The checksums detect a mix of parts from two attempts.
   private Tables read(List<String> parts) throws ClusterException {
     var image = new ByteArrayOutputStream();
     parts.forEach(part -> image.writeBytes(Base64.getDecoder().decode(part)));

@@ -13,38 +13,39 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/// The part of the state that is about backups: one that is being taken, one that is being loaded,
-/// and what the last restore has left.
+/// The state of a running backup, of a restore in progress, and of the last completed restore.
 public final class BackupTables {
-  /// The data backup that runs, or null. No extent up to [#heldPid] is deleted meanwhile.
+  /// The id of the running data backup, or null. While it runs, no extent up to [#heldPid] is
+  /// deleted.
   public @Nullable String holder;
 
   public long heldPid;
 
-  /// The parts of the state that is to replace this one.
+  /// The parts received so far of the snapshot being restored.
   public final List<String> loaded = new ArrayList<>();
 
-  /// That state, once its last part is in. It is not saved: it takes over at once.
+  /// The restored state, once its last part has arrived. Not persisted, because it takes over
+  /// immediately.
   public @Nullable Tables successor;
 
   /// Null unless this state comes from a backup.
   public @Nullable Instant restoredAt;
 
-  /// The datanodes whose replicas the restore has accounted for, or that came empty afterwards.
+  /// The datanodes that took part in the restore or joined empty afterwards.
   public final TreeSet<String> admitted = new TreeSet<>();
 
   public final List<RestoreReport.Changed> changed = new ArrayList<>();
   public final List<String> missingFiles = new ArrayList<>();
   public final TreeMap<Long, FoundExtent> found = new TreeMap<>();
 
-  /// Whether a datanode is to keep an extent that is not in the table of extents.
+  /// Whether a datanode must keep an extent that is not in the extent table.
   public boolean keeps(long pid, String node) {
     var extent = found.get(pid);
     return pid <= heldPid || (extent != null && extent.nodes().contains(node));
   }
 
-  /// Whether the restore has told that a segment may have files that the masters do not know. Until
-  /// the operator discards those, it is not written, compacted, coded or deleted.
+  /// Whether the restore reported that a segment may contain files unknown to the masters. Until
+  /// the operator discards them, the segment is not written, compacted, erasure-coded or deleted.
   public boolean holds(SegmentRow segment) {
     return !changed.isEmpty()
         && changed.contains(new RestoreReport.Changed(segment.volume(), 1, 0));
@@ -55,7 +56,7 @@ public final class BackupTables {
     changed.removeIf(it -> Segment.isHidden(id) && it.name().equals(id));
   }
 
-  /// The found extents by [FoundExtent#group].
+  /// Returns the orphan extents by [FoundExtent#group].
   public SortedMap<String, List<FoundExtent>> groups() {
     return found.values().stream()
         .collect(Collectors.groupingBy(FoundExtent::group, TreeMap::new, Collectors.toList()));

@@ -7,13 +7,13 @@ import java.util.Collection;
 import java.util.List;
 import java.util.TreeMap;
 
-/// An extent that datanodes hold and that no volume of a restored state refers to.
+/// An extent that exists on datanodes but belongs to no volume of a restored state.
 ///
-/// @param nodes those that have its newest generation, which is `generation`
+/// @param nodes the datanodes that hold its latest generation, `generation`
 public record FoundExtent(
     long pid, long generation, ReplicaLabel label, int mappedBlocks, List<String> nodes) {
 
-  /// One that has no label counts as a volume of its own.
+  /// Creates an orphan from replica reports. An unlabeled extent is treated as a volume of its own.
   public static FoundExtent of(long pid, Census.Newest newest, Geometry geometry) {
     var label = newest.label();
     return new FoundExtent(
@@ -28,8 +28,8 @@ public record FoundExtent(
     return label.group();
   }
 
-  /// For each slot the one that was written last. A child is younger than its parent's last
-  /// generation, since a parent is never opened again.
+  /// Returns the most recently written extent of each slot. A child always has a later generation
+  /// than its parent, because a parent is never reopened.
   public static Collection<FoundExtent> newestOfEachSlot(List<FoundExtent> group) {
     var newest = new TreeMap<Integer, FoundExtent>();
     for (var found : group) {

@@ -21,7 +21,7 @@ import java.util.Objects;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/// What becomes of the extents that a restore has found: they are listed, or put into volumes.
+/// Lists the orphan extents left by a restore, and adopts them into volumes.
 public final class FoundExtents {
   private static final VolumeChange.Options THIN =
       new VolumeChange.Options(3, 1, false, null, false);
@@ -63,13 +63,13 @@ public final class FoundExtents {
     if (group == null) {
       throw new ClusterException(
           Code.NOT_FOUND,
-          "nothing was found that is called %s".formatted(command.found()),
-          RemedyAction.SHOW_RESTORE.of().withInstruction("{command} lists what was"));
+          "orphan extent group %s does not exist".formatted(command.found()),
+          RemedyAction.SHOW_RESTORE.of().withInstruction("list the groups with '{command}'"));
     }
     if (group.getFirst().label().branch() == ReplicaLabel.FRAGMENT) {
       throw new ClusterException(
           Code.REFUSED,
-          "%s is fragments of files whose names are lost, and makes no volume; discard it"
+          "%s contains only fragments of unknown files and cannot become a volume; discard it"
               .formatted(command.found()));
     }
     VolumeChanges.commit(tables, making(command, FoundExtent.sizeBytes(group)), command.at());
@@ -83,9 +83,9 @@ public final class FoundExtents {
     }
   }
 
-  /// Puts an extent into its slot, to be recovered: nobody knows whether it was left open.
+  /// Puts an orphan into its slot and marks it for recovery, because it may have been left open.
   ///
-  /// @return the extent that was there
+  /// @return the replaced extent
   public ExtentRow put(VolumeRow row, FoundExtent found) {
     int slot = found.label().slot();
     var claim = row.volume.claim();
@@ -112,7 +112,7 @@ public final class FoundExtents {
     return replaced;
   }
 
-  /// Takes a datanode from the found extents.
+  /// Removes a datanode from all orphan extents.
   public void leave(NodeRow node) {
     tables.backups.found.replaceAll((pid, found) ->
         new FoundExtent(
@@ -123,12 +123,16 @@ public final class FoundExtents {
             found.nodes().stream().filter(id -> !id.equals(node.id())).toList()));
   }
 
+  /// Checks that removing a datanode would not lose an orphan extent.
+  ///
+  /// @throws ClusterException `REFUSED` if it holds the only replica of one
   public void requireDispensable(NodeRow node) throws ClusterException {
     for (var found : tables.backups.found.values()) {
       if (found.nodes().equals(List.of(node.id()))) {
         throw new ClusterException(
             Code.REFUSED,
-            "%s alone holds a part of %s, which a restore has found; adopt or discard that first"
+            ("%s holds the only replica of an extent in orphan group %s; adopt or discard"
+                + " the group first")
                 .formatted(node.id(), found.group()));
       }
     }

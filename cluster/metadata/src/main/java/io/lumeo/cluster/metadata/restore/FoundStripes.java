@@ -14,7 +14,7 @@ import io.lumeo.cluster.metadata.tables.VolumeRow;
 import java.util.Arrays;
 import java.util.List;
 
-/// Makes a stripe again of the fragments that a restore has found.
+/// Reassembles a stripe from orphan fragments after a restore.
 public final class FoundStripes {
   private final Tables tables;
 
@@ -22,8 +22,8 @@ public final class FoundStripes {
     this.tables = tables;
   }
 
-  /// Puts the stripe in place of a segment's volume, if enough of its fragments are there. Repair
-  /// computes the others. Of several attempts at coding only the last can have been finished.
+  /// Replaces a segment's volume with its stripe if enough fragments exist; repair reconstructs the
+  /// rest. If there were several encoding attempts, only the last can have finished.
   public boolean replace(SegmentRow segment, List<FoundExtent> group) {
     var coding = segment.redundancy.coding();
     long first = group.stream().mapToLong(FoundStripes::firstPid).max().orElseThrow();

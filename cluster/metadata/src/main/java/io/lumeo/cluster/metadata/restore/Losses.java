@@ -13,8 +13,8 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.stream.IntStream;
 
-/// The rules by which a volume goes on without extents that have no replica left, and the questions
-/// which those are. Whoever had the volume cannot resume its lease: its unflushed writes are gone.
+/// Finds extents that have no replica left, and lets a volume continue without them. The last lease
+/// holder cannot resume afterwards, because its unflushed writes are lost.
 public final class Losses {
   private final Tables tables;
 
@@ -22,6 +22,10 @@ public final class Losses {
     this.tables = tables;
   }
 
+  /// Marks a recovering extent as lost.
+  ///
+  /// @throws ClusterException `NOT_FOUND` if it does not exist, `STALE` if it has changed or is not
+  ///     recovering
   public void markLost(Command.MarkLost command) throws ClusterException {
     var extent = tables.extent(command.pid(), command.version());
     if (extent.phase != Extent.Phase.RECOVERING) {
@@ -30,16 +34,20 @@ public final class Losses {
     markLost(extent);
   }
 
+  /// Marks or discards a volume's unreadable extents.
+  ///
+  /// @throws ClusterException `NOT_FOUND` if the volume does not exist, `INVALID` if it is a
+  ///     snapshot or segment, `BUSY` if it is leased
   public void salvage(Command.Salvage command) throws ClusterException {
     var row = tables.volume(command.volume());
     if (Segment.isHidden(row.uuid())) {
       throw new ClusterException(
           Code.INVALID,
-          row + " holds files, which cannot be salvaged; delete those that cannot be read");
+          row + " stores files and cannot be salvaged; delete the unreadable files instead");
     }
     if (row.volume.snapshot()) {
       throw new ClusterException(
-          Code.INVALID, row + " never changes; delete it, or clone it and salvage the clone");
+          Code.INVALID, row + " is read-only; delete it, or clone it and salvage the clone");
     }
     new Leases(tables).requireUnused(row);
     var pids = Set.copyOf(command.pids());
@@ -78,7 +86,7 @@ public final class Losses {
     tables.revise(extent, () -> extent.phase = Extent.Phase.LOST);
   }
 
-  /// It is never refused for space: the scan reserves the new extent when there is room.
+  /// Never fails for lack of space: the scan reserves the new extent when space is available.
   private void discard(VolumeRow row, int slot) {
     var lost = row.slots[slot];
     var claim = row.volume.claim();

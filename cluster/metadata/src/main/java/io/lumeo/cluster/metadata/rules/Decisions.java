@@ -12,8 +12,8 @@ import io.lumeo.cluster.metadata.tables.Tables;
 import io.lumeo.cluster.protocol.ClusterException;
 import java.util.List;
 
-/// Hands each command to the class that knows its rules, and numbers those that are applied. A rule
-/// refuses by a [ClusterException], before it has changed anything.
+/// Dispatches each command to its handler, and assigns an index to those that are applied. A
+/// handler rejects a command by throwing a [ClusterException] before it changes anything.
 public final class Decisions {
   private static final int RECENT_CHANGES = 4096;
 

@@ -15,8 +15,8 @@ import io.lumeo.problem.RemedyAction;
 import java.util.ArrayList;
 import java.util.List;
 
-/// The rules by which extents are opened, copied on write, closed and recovered. Methods answer
-/// with the pids that they applied to.
+/// Applies the commands that open, copy on write, close and recover extents. Methods return the
+/// affected pids.
 final class Generations {
   private final Tables tables;
 
@@ -59,13 +59,13 @@ final class Generations {
         || (extent == inSlot && row.cow.get(slot))) {
       throw new ClusterException(
           Code.STALE,
-          "generation %d of extent %d is not pending any more; open it again"
+          "generation %d of extent %d is no longer pending; reopen the extent"
               .formatted(command.generation(), command.pid()));
     }
     if (!mayBeCurrent(extent, command.current())) {
       throw new ClusterException(
           Code.STALE,
-          "%s cannot be the current replicas of extent %d; open it again"
+          "%s cannot be the current replicas of extent %d; reopen the extent"
               .formatted(command.current(), extent.pid));
     }
     tables.revise(extent, () -> commit(extent, command.current(), Extent.Phase.OPEN));
@@ -81,7 +81,7 @@ final class Generations {
   List<Long> close(Command.CloseExtents command) throws ClusterException {
     var row = new Leases(tables).leased(command.volume(), command.epoch());
     if (command.pids().size() != command.generations().size()) {
-      throw new ClusterException(Code.INVALID, "each extent to be closed needs its generation");
+      throw new ClusterException(Code.INVALID, "a generation is required for each extent to close");
     }
     var closed = new ArrayList<Long>();
     for (int at = 0; at < command.pids().size(); at++) {
@@ -129,13 +129,14 @@ final class Generations {
     var row = new Leases(tables).leased(uuid, epoch);
     if (slot < 0 || slot >= row.slots.length) {
       throw new ClusterException(
-          Code.INVALID, "%s has no slot %d: it has %d".formatted(row, slot, row.slots.length));
+          Code.INVALID, "%s has no slot %d; it has %d slots".formatted(row, slot, row.slots.length));
     }
     return row;
   }
 
-  /// A child lives where its parent's blocks are. It is not refused for want of a reservation, but
-  /// made thin and a debt; whether a block is free, the datanodes know better.
+  /// Places a child on its parent's datanodes. If space cannot be reserved, the child becomes thin
+  /// and is recorded as debt instead of being rejected: the datanodes know best whether blocks are
+  /// free.
   private ExtentRow beginChild(VolumeRow row, int slot, ExtentRow parent) throws ClusterException {
     var begun = row.unborn.get(slot);
     var placement = new Placement(tables);

@@ -10,8 +10,8 @@ import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.Lease;
 
-/// The rules of leases: a volume has at most one, and gets it only when its extents are closed or
-/// lost.
+/// Applies the lease commands. A volume has at most one lease, which is granted only when all its
+/// extents are closed or lost.
 public final class Leases {
   private final Tables tables;
 
@@ -26,16 +26,16 @@ public final class Leases {
     }
     if (row.volume.snapshot()) {
       throw new ClusterException(
-          Code.INVALID, row + " never changes, so it is read without a lease");
+          Code.INVALID, row + " is read-only and needs no lease");
     }
     if (command.resumes() != 0 && command.resumes() != row.resumableEpoch) {
       throw new ClusterException(
-          Code.LEASE_LOST, row + " has been attached or rolled back meanwhile; attach it again");
+          Code.LEASE_LOST, row + " has since been attached or rolled back; attach it again");
     }
     requireUnused(row);
     if (tables.rows(row.active).stream().anyMatch(extent -> extent.phase != Extent.Phase.LOST)) {
       throw new ClusterException(
-          Code.BUSY, row + " is being recovered after its last gateway; try again in a moment");
+          Code.BUSY, row + " is being recovered after its previous lease ended; try again in a moment");
     }
     var lease = new Lease(row.uuid(), tables.nextDecision());
     if (command.resumes() == 0) {
@@ -51,20 +51,23 @@ public final class Leases {
             command.attachment()));
   }
 
+  /// Ends a lease and marks its open extents for recovery.
+  ///
+  /// @throws ClusterException `LEASE_LOST` if the lease has already ended
   public void end(Command.EndLease command) throws ClusterException {
     var row = leased(command.volume(), command.epoch());
     tables.leases.remove(row.uuid());
     tables.rows(row.active).forEach(this::abandon);
   }
 
-  /// Answers with the pid.
+  /// Aborts the opening of an extent and returns its pid.
   long abandon(Command.AbandonOpen command) throws ClusterException {
     var extent = tables.extent(command.pid(), command.version());
     abandon(extent);
     return extent.pid;
   }
 
-  /// The volume, if this is its lease.
+  /// Returns the volume if its lease has this epoch.
   VolumeRow leased(String uuid, long epoch) throws ClusterException {
     var holder = tables.leases.get(uuid);
     if (holder == null || holder.lease().epoch() != epoch) {
@@ -74,6 +77,9 @@ public final class Leases {
     return tables.volume(uuid);
   }
 
+  /// Checks that a volume is not leased.
+  ///
+  /// @throws ClusterException `BUSY` if it is
   public void requireUnused(VolumeRow row) throws ClusterException {
     var holder = tables.leases.get(row.uuid());
     if (holder != null) {
@@ -86,7 +92,7 @@ public final class Leases {
     }
   }
 
-  /// A recovery that has begun goes on.
+  /// Does not interrupt a recovery in progress.
   private void abandon(ExtentRow extent) {
     var writer = extent.writer;
     if (writer == null || extent.phase.needsRecovery()) {

@@ -14,9 +14,9 @@ import io.lumeo.cluster.protocol.status.DatanodeStatus;
 import io.lumeo.problem.RemedyAction;
 import java.util.Locale;
 
-/// The rules by which nodes join, report and leave.
+/// Applies the commands with which nodes join, report and leave.
 public final class Membership {
-  /// The spender of a token that nobody may use.
+  /// The redeemer id that marks a revoked token.
   private static final String VOID = "";
 
   private final Tables tables;
@@ -25,6 +25,9 @@ public final class Membership {
     this.tables = tables;
   }
 
+  /// Registers a datanode or applies its report.
+  ///
+  /// @throws ClusterException `REFUSED` if a new datanode would exceed the limit
   public void report(Command.Report command) throws ClusterException {
     var status = command.status();
     var known = tables.nodes.get(status.node());
@@ -35,7 +38,7 @@ public final class Membership {
         tables.change(extent, () -> take(usage, extent, extent.placeOf(node)));
       }
     }
-    // Proposals may overtake one another.
+    // Proposals may be reordered.
     var last = node.status();
     if (status.incarnation() == last.incarnation() && status.version() < last.version()) {
       return;
@@ -51,6 +54,9 @@ public final class Membership {
     node.throttled = tier != null && tier.throttles(node.throttled);
   }
 
+  /// Marks a datanode as up or down.
+  ///
+  /// @throws ClusterException `NOT_FOUND` if it does not exist
   public void setLiveness(Command.SetLiveness command) throws ClusterException {
     var node = tables.node(command.node());
     if (node.up != command.up()) {
@@ -65,6 +71,10 @@ public final class Membership {
     }
   }
 
+  /// Removes a datanode.
+  ///
+  /// @throws ClusterException `NOT_FOUND` if it does not exist, `REFUSED` if it holds the only
+  ///     replica of an extent, `BUSY` if it holds a current replica of an active extent
   public void remove(Command.RemoveNode command) throws ClusterException {
     var node = tables.node(command.node());
     var repairs = new Repairs(tables);
@@ -87,7 +97,7 @@ public final class Membership {
     tables.ledger.setNode(node.index, null);
   }
 
-  /// A repeat does not make a spent token new.
+  /// A retry does not reset a redeemed token.
   void addToken(Command.AddToken command) {
     tables.tokens.putIfAbsent(
         command.secretHash(), new Tables.Token(command.role(), command.expires(), null));
@@ -101,6 +111,10 @@ public final class Membership {
     tables.enrolled.putIfAbsent(command.node(), 0);
   }
 
+  /// Returns the token if the command may redeem it.
+  ///
+  /// @throws ClusterException `DENIED` if it is unknown, expired, revoked, already used or for
+  ///     another role
   public Tables.Token goodToken(Command.SpendToken command) throws ClusterException {
     var token = tables.tokens.get(command.secretHash());
     if (token == null || !command.at().isBefore(token.expires())) {
@@ -113,7 +127,7 @@ public final class Membership {
       throw denied("was revoked");
     }
     if (token.spentBy() != null && !token.spentBy().equals(spender(command))) {
-      throw denied("has been used already");
+      throw denied("has already been used");
     }
     return token;
   }
@@ -140,15 +154,15 @@ public final class Membership {
     if (index >= Place.MAX_NODES) {
       throw new ClusterException(
           Code.REFUSED,
-          "a cluster has at most " + Place.MAX_NODES + " datanodes; remove one first");
+          "a cluster can have at most " + Place.MAX_NODES + " datanodes; remove one first");
     }
     var node = new NodeRow(index, tables.geometry, status);
     tables.add(node);
     return node;
   }
 
-  /// Calls go by address. So a datanode that has taken one over would answer for the one that had
-  /// it, keep that from being declared down, and be counted as two replicas.
+  /// Requests are routed by address. A datanode that took over another's address would otherwise
+  /// reply in its place, keep it from being declared down, and count as two replicas.
   private void takeAddressFromOthers(NodeRow node) {
     for (var other : tables.nodes.values()) {
       var old = other.status();
@@ -189,6 +203,6 @@ public final class Membership {
     return new ClusterException(
         Code.DENIED,
         "the join token %s".formatted(why),
-        RemedyAction.CREATE_JOIN_TOKEN.of().withInstruction("make a new one with {command}"));
+        RemedyAction.CREATE_JOIN_TOKEN.of().withInstruction("create a new one with '{command}'"));
   }
 }

@@ -16,13 +16,13 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/// The steps of which volume changes are made, each with its undoing. So a batch is all or nothing,
-/// and a preview runs the very code that the change will.
+/// A transaction of volume operations with an undo log. It makes batches atomic, and lets a preview
+/// run the same code as the real change.
 public final class Transaction {
   private final Tables tables;
   private final Deque<Runnable> undo = new ArrayDeque<>();
 
-  /// The volumes that have given up their tables.
+  /// The volumes whose extent tables were cleared.
   private final List<VolumeRow> emptied = new ArrayList<>();
 
   private final Map<ExtentRow, Integer> released = new LinkedHashMap<>();
@@ -34,7 +34,7 @@ public final class Transaction {
     this.tables = tables;
   }
 
-  /// Extents that were left open and have lost their volume need no recovery.
+  /// Commits the changes. Open extents that lost their volume are closed without recovery.
   public void commit() {
     for (var row : emptied) {
       for (var extent : tables.rows(row.active)) {
@@ -44,14 +44,14 @@ public final class Transaction {
     undo.clear();
   }
 
-  /// Undoes all that has not been committed.
+  /// Undoes all uncommitted changes.
   public void rollBack() {
     while (!undo.isEmpty()) {
       undo.pop().run();
     }
   }
 
-  /// The extents that have lost a referrer, with the slot that each was in.
+  /// Returns the extents that lost a reference, each with its former slot.
   public Map<ExtentRow, Integer> released() {
     return released;
   }
@@ -82,14 +82,14 @@ public final class Transaction {
     undo.push(() -> row.resumableEpoch = before);
   }
 
-  /// Tells what is written from now on from what was written before a rollback.
+  /// Starts a new branch, which distinguishes writes after a rollback from earlier ones.
   void branch(VolumeRow row) {
     long before = row.branch;
     row.branch = tables.nextDecision();
     undo.push(() -> row.branch = before);
   }
 
-  /// Changes all of a volume but its table.
+  /// Replaces a volume's attributes and keeps its extent table.
   public void redefine(VolumeRow row, Volume volume) {
     remember(row);
     var before = row.volume;
@@ -119,7 +119,7 @@ public final class Transaction {
     row.slots = slots;
   }
 
-  /// Gives `target` the table of `source`, and makes both copy on write.
+  /// Copies the extent table of `source` to `target`, and marks both copy-on-write.
   void copyTable(VolumeRow source, VolumeRow target) {
     empty(target);
     refer(source.slots, target.volume.claim(), 1);
@@ -129,7 +129,7 @@ public final class Transaction {
     share(target);
   }
 
-  /// Makes all slots copy on write.
+  /// Marks all slots copy-on-write.
   public void share(VolumeRow row) {
     remember(row);
     var all = new BitSet();
@@ -141,7 +141,7 @@ public final class Transaction {
     row.cow = all;
   }
 
-  /// Places an extent that has no place.
+  /// Assigns an unplaced extent to datanodes.
   void place(ExtentRow extent, List<NodeRow> nodes) {
     long version = extent.version;
     tables.revise(extent, () -> extent.locate(nodes));
@@ -165,7 +165,8 @@ public final class Transaction {
     row.uniqueBytes = VolumeRow.NOT_COMPUTED;
   }
 
-  /// Comes before any change of a volume's table or sizes; tables are replaced, never changed.
+  /// Must precede any change to a volume's table or sizes. Tables are replaced, never modified in
+  /// place.
   private void remember(VolumeRow row) {
     if (tables.staleLineages.add(row.lineage)) {
       undo.push(() -> tables.staleLineages.remove(row.lineage));

@@ -20,21 +20,21 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 
-/// The rules of each [VolumeChange], carried out in a [Transaction].
+/// Validates [VolumeChange]s and applies them in a [Transaction].
 public final class VolumeChanges {
-  /// What a change is held to.
+  /// The set of checks that a change must pass.
   public enum Scrutiny {
     ALL,
-    /// As if its volumes had been drained.
+    /// Assumes that the volumes are drained.
     DRAINED,
-    /// As if, besides, no volume were in use and there were room: for the figures of a refusal.
+    /// Also ignores leases and free space, to estimate the effect of a rejected change.
     FORCED
   }
 
   private static final int MAX_REPLICAS = 3;
   private static final int MAX_NAME_LENGTH = 255;
 
-  /// One command makes all extents of a volume: 64 TiB of standard ones.
+  /// Limits the extents that one command creates: 64 TiB with standard extents.
   private static final int MAX_SLOTS = 1 << 18;
 
   private final Tables tables;
@@ -49,6 +49,9 @@ public final class VolumeChanges {
     this.scrutiny = scrutiny;
   }
 
+  /// Applies a change atomically.
+  ///
+  /// @throws ClusterException if the change is rejected; the state is then unchanged
   public static void commit(Tables tables, VolumeChange change, Instant at)
       throws ClusterException {
     var transaction = new Transaction(tables);
@@ -60,12 +63,12 @@ public final class VolumeChanges {
     }
   }
 
-  /// Keeps people's hands off the volumes that hold files.
+  /// Rejects user changes to the hidden volumes that store files.
   static void requireVisible(VolumeChange change) throws ClusterException {
     var hidden = names(change).filter(Segment::isHidden).findFirst();
     if (hidden.isPresent()) {
       throw invalid(
-          "names such as %s are the cluster's own; choose one that does not begin with ~"
+          "the name %s is reserved for internal use; choose one that does not begin with ~"
               .formatted(hidden.get()));
     }
   }
@@ -85,7 +88,7 @@ public final class VolumeChanges {
     };
   }
 
-  /// The volumes whose content a change needs.
+  /// Returns the volumes whose content a change reads.
   public static SortedSet<String> sources(Tables tables, VolumeChange change) {
     var found = new TreeSet<String>();
     switch (change) {
@@ -106,6 +109,9 @@ public final class VolumeChanges {
     return found;
   }
 
+  /// Applies a change within the transaction.
+  ///
+  /// @throws ClusterException if the change is rejected; the caller must then roll back
   public void apply(VolumeChange change) throws ClusterException {
     long extents = tables.extents.size();
     long slots = tables.ledger.references;
@@ -118,7 +124,8 @@ public final class VolumeChanges {
     if (after > before && after > most) {
       throw new ClusterException(
           Code.REFUSED,
-          "volumes and snapshots would have %d extents, and the masters keep at most %d; ask for less, or delete some"
+          ("volumes and snapshots would have %d extents, but the masters support at most"
+              + " %d; use a smaller size or delete some")
               .formatted(after, most));
     }
   }
@@ -151,7 +158,8 @@ public final class VolumeChanges {
         || options.minReplicas() < 1
         || options.minReplicas() > options.replicas()) {
       throw invalid(
-          "volume %s cannot have %d replicas and need %d of them; give 1 to %d, and need at least 1"
+          ("volume %s cannot have %d replicas with a minimum of %d; use 1 to %d replicas"
+              + " and a minimum between 1 and the replica count")
               .formatted(change.name(), options.replicas(), options.minReplicas(), MAX_REPLICAS));
     }
     long sizeBytes = checkedSize(change.name(), change.sizeBytes());
@@ -235,7 +243,8 @@ public final class VolumeChanges {
     var source = untrashed(change.snapshot());
     if (!source.volume.snapshot() || source.lineage != row.lineage) {
       throw invalid(
-          "%s cannot be rolled back to %s, which is no snapshot of it or of a relative; clone that instead"
+          ("cannot roll back %s to %s: not a snapshot of this volume or a related one;"
+              + " clone it instead")
               .formatted(row, source));
     }
     transaction.redefine(row, row.volume.withContent(source.volume.sizeBytes(), source.uuid()));
@@ -287,12 +296,12 @@ public final class VolumeChanges {
     var row = tables.volume(change.volume());
     if (!row.volume.tags().equals(change.tags())) {
       throw new ClusterException(
-          Code.STALE, "the tags of " + row + " have changed meanwhile; look again and repeat");
+          Code.STALE, "the tags of " + row + " were modified concurrently; check them and try again");
     }
   }
 
-  /// Makes a step by which a volume claims extents, places those that are to be reserved, and
-  /// refuses if that takes a datanode into its reserve. Later nobody could be told "no".
+  /// Runs a step that makes a volume reference extents, and places those that need a reservation.
+  /// Rejects the change if it would use a datanode's reserve, because it cannot be rejected later.
   private void admit(VolumeRow row, Runnable step) throws ClusterException {
     var nodes = List.copyOf(tables.nodes.values());
     var committed = nodes.stream().mapToLong(node -> node.space.committedBytes()).toArray();
@@ -327,17 +336,17 @@ public final class VolumeChanges {
     return transaction.add(volume, lineage);
   }
 
-  /// Either may stand for a volume, so names and uuids must not meet.
+  /// Names and uuids share one namespace, because either can identify a volume.
   private void requireFree(String nameOrUuid) throws ClusterException {
     if (nameOrUuid.isEmpty() || nameOrUuid.length() > MAX_NAME_LENGTH) {
-      throw invalid("the name of a volume must have 1 to " + MAX_NAME_LENGTH + " characters");
+      throw invalid("a volume name must have 1 to " + MAX_NAME_LENGTH + " characters");
     }
     var other = tables.find(nameOrUuid);
     if (other != null) {
       throw new ClusterException(
           Code.ALREADY_EXISTS,
-          "%s exists already%s; choose another name"
-              .formatted(other, other.volume.trashed() ? ", in the trash" : ""));
+          "%s already exists%s; choose another name"
+              .formatted(other, other.volume.trashed() ? " in the trash" : ""));
     }
   }
 
@@ -345,7 +354,7 @@ public final class VolumeChanges {
     long mostBytes = MAX_SLOTS * tables.geometry.extentBytes();
     if (sizeBytes < 1 || sizeBytes > mostBytes) {
       throw invalid(
-          "volume %s cannot have %d bytes; give 1 to %d".formatted(name, sizeBytes, mostBytes));
+          "invalid size for volume %s: %d bytes; expected 1 to %d".formatted(name, sizeBytes, mostBytes));
     }
     return sizeBytes;
   }
@@ -361,7 +370,7 @@ public final class VolumeChanges {
   private VolumeRow writable(String uuid) throws ClusterException {
     var row = untrashed(uuid);
     if (row.volume.snapshot()) {
-      throw invalid(row + " never changes; clone it instead");
+      throw invalid(row + " is read-only; clone it instead");
     }
     return row;
   }

@@ -1,2 +1,2 @@
-/// The rules of the commands about volumes, leases, generations and nodes.
+/// Command handlers for volumes, leases, generations and nodes.
 package io.lumeo.cluster.metadata.rules;

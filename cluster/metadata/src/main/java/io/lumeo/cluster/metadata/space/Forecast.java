@@ -22,7 +22,8 @@ import java.util.Map;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/// Tells what a change would do to space: it makes the change, reads the books, and undoes it.
+/// Estimates the effect of a change on space usage by applying it, reading the totals, and rolling
+/// it back.
 public final class Forecast {
   private final Tables tables;
 
@@ -30,10 +31,16 @@ public final class Forecast {
     this.tables = tables;
   }
 
+  /// Estimates the effect of a change, assuming that its volumes are drained.
+  ///
+  /// @throws ClusterException if the change would be rejected
   public Explanation.Effect preview(VolumeChange change) throws ClusterException {
     return tryOut(change, VolumeChanges.Scrutiny.DRAINED, null);
   }
 
+  /// Explains a volume's space usage.
+  ///
+  /// @throws ClusterException `NOT_FOUND` if the volume does not exist
   public Explanation explain(String uuidOrName) throws ClusterException {
     var found = tables.find(uuidOrName);
     var row = found == null ? tables.volume(uuidOrName) : found;
@@ -55,7 +62,7 @@ public final class Forecast {
         diskLosses(row));
   }
 
-  /// A change that would be refused still gets its figures, if it has any.
+  /// Estimates the effect even of a change that would be rejected, where possible.
   private Explanation.Effect effect(VolumeChange change) {
     try {
       return preview(change);
@@ -90,8 +97,8 @@ public final class Forecast {
     return new Views(tables).space(tables.nodes.values()).allocatedBytes();
   }
 
-  /// The blocks of deleted extents that stay, and that a thin heir pays for from then on. In doubt
-  /// which heir shares them it is a thin one: no more is promised than will be freed.
+  /// Returns the space of deleted extents that stays in use and is charged to a thin successor. If
+  /// the successor is ambiguous, a thin one is assumed, so that freed space is never overestimated.
   private long inheritedBytes(Map<ExtentRow, Integer> released) {
     long blocks = 0;
     for (var entry : released.entrySet()) {
@@ -108,8 +115,8 @@ public final class Forecast {
     return blocks * tables.geometry.blockBytes();
   }
 
-  /// Any younger extent in the same slot may be an heir: siblings still share the blocks of a
-  /// deleted parent.
+  /// Any newer extent in the same slot may inherit blocks: siblings still share those of a deleted
+  /// parent.
   private static boolean hasThinHeir(ExtentRow extent, int slot, NodeRow node) {
     return extent.lineage.members.values().stream()
         .filter(row -> slot < row.slots.length)
@@ -182,7 +189,7 @@ public final class Forecast {
     return List.copyOf(losses);
   }
 
-  /// Whether what the datanode's other disks cannot take would fit on other datanodes.
+  /// Whether the data that does not fit on the datanode's other disks would fit on other datanodes.
   private boolean isReplaceable(NodeRow node, DatanodeStatus.Disk disk, int replicas) {
     long homelessBytes =
         node.space.committedBytes() - (node.space.validBytes() - disk.capacityBytes());

@@ -12,20 +12,21 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/// The indexes and sums over all extents. An extent is taken out of them before it changes and put
-/// back afterwards, both by [#count], so no command has to know which of them it affects.
+/// Indexes and totals over all extents. [#count] removes an extent before it changes and adds it
+/// back afterwards, so commands need not know which indexes they affect.
 public final class Ledger {
   public final PidSet open = new PidSet();
   public final PidSet recovering = new PidSet();
 
-  /// By the number of current replicas that are up.
+  /// The repair queues, indexed by the number of current replicas that are up.
   public final List<PidSet> toRepair =
       List.of(new PidSet(), new PidSet(), new PidSet(), new PidSet());
 
-  /// Garbage, and extents to be flipped between thin and thick: the next scan does it.
+  /// Extents that the next scan will delete, or convert between thin and thick.
   final PidSet unsettled = new PidSet();
 
-  /// Debts, and extents never opened that lack a place: the scan does it if there is room.
+  /// Extents with debt, and never-opened extents that need placement. The scan handles them when
+  /// space allows.
   final PidSet waiting = new PidSet();
 
   public final StripeLedger stripes = new StripeLedger(this);
@@ -33,10 +34,10 @@ public final class Ledger {
   public int degraded;
   public int unavailable;
 
-  /// What all extents will cost after the next scan.
+  /// The total cost of all extents after the next scan.
   long settledBytes;
 
-  /// The slots of all volumes and snapshots.
+  /// The total slot count of all volumes and snapshots.
   public long references;
 
   private final Geometry geometry;
@@ -46,7 +47,7 @@ public final class Ledger {
     this.geometry = geometry;
   }
 
-  /// The lowest index that no datanode has.
+  /// Returns the lowest unused datanode index.
   public int freeIndex() {
     int free = nodes.indexOf(null);
     return free < 0 ? nodes.size() : free;
@@ -60,10 +61,10 @@ public final class Ledger {
   }
 
   public NodeRow nodeOf(long place) {
-    return Objects.requireNonNull(nodes.get(Place.node(place)), "a replica on no datanode");
+    return Objects.requireNonNull(nodes.get(Place.node(place)), "replica refers to an unknown datanode");
   }
 
-  /// The current replicas whose datanodes are up.
+  /// Counts the current replicas whose datanodes are up.
   public int upReplicas(ExtentRow extent) {
     int count = 0;
     for (long place : extent.places) {
@@ -72,7 +73,8 @@ public final class Ledger {
     return count;
   }
 
-  /// The replicas that are as wanted, or of an extent that was never opened the places.
+  /// Counts the replicas that need no replacement. For a never-opened extent, they need not be
+  /// current.
   public int soundReplicas(ExtentRow extent) {
     int count = 0;
     for (long place : extent.places) {
@@ -86,7 +88,7 @@ public final class Ledger {
     return costBytes(extent, extent.provisioning);
   }
 
-  /// Whether an extent that was never opened is to be placed again.
+  /// Whether a never-opened extent must be placed again.
   boolean lacksPlace(ExtentRow extent) {
     if (extent.generation > 0 || extent.pending > 0) {
       return false;
@@ -95,7 +97,7 @@ public final class Ledger {
     return soundReplicas(extent) < (thin ? extent.places.length : extent.lineage.replicas);
   }
 
-  /// Puts an extent in, or with a negative `sign` takes it out.
+  /// Adds an extent to the indexes and totals, or removes it if `sign` is negative.
   public void count(ExtentRow extent, int sign) {
     for (long place : extent.places) {
       countReplica(extent, place, sign);
@@ -140,7 +142,7 @@ public final class Ledger {
     }
   }
 
-  /// All that is derived, for [io.lumeo.cluster.metadata.tables.Invariants].
+  /// Dumps the derived state for [io.lumeo.cluster.metadata.tables.Invariants].
   @Override
   public String toString() {
     return List.of(

@@ -11,9 +11,9 @@ import io.lumeo.cluster.protocol.status.TierSpace;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// The books of one datanode: its last report, and sums over the replicas located on it.
+/// Space accounting for one datanode: its last report, and totals over its assigned replicas.
 public final class NodeSpace {
-  /// The part of a datanode that new extents leave to repair and copy-on-write.
+  /// The share of capacity that is reserved for repair and copy-on-write.
   public static final int RESERVE_PERCENT = 20;
 
   private final Geometry geometry;
@@ -22,7 +22,7 @@ public final class NodeSpace {
   private long failedBytes;
   private long usedBytes;
 
-  // Replicas that count in full.
+  // Replicas that count at full extent size.
   private int thick;
   private int unreported;
   private int releasing;
@@ -30,7 +30,7 @@ public final class NodeSpace {
   /// The blocks of unreported replicas that will stay thin, beyond those they are known to hold.
   private long guessedBlocks;
 
-  /// The blocks of replicas that count in full, but are in the reported thin use too.
+  /// The blocks of replicas that count at full size but are also in the reported thin usage.
   private long twiceCountedBlocks;
 
   /// The blocks of the other replicas.
@@ -38,7 +38,7 @@ public final class NodeSpace {
 
   private long promisedBlocks;
 
-  /// What the datanode is to keep from thin writers.
+  /// The blocks that the datanode must withhold from thin writers.
   private long reservedBlocks;
 
   private int pinned;
@@ -69,7 +69,7 @@ public final class NodeSpace {
     }
   }
 
-  /// Adds a replica to the sums, or with a negative `sign` takes it out.
+  /// Adds a replica to the totals, or removes it if `sign` is negative.
   void count(ExtentRow extent, long place, int sign) {
     var admitted = extent.admitted();
     long held = Place.heldBlocks(place);
@@ -110,7 +110,8 @@ public final class NodeSpace {
     return validBytes * RESERVE_PERCENT / 100;
   }
 
-  /// Strictly, never less than its disks hold, which includes garbage that it has yet to delete.
+  /// Returns the allocated space. In the strict profile it is at least the actual disk usage, which
+  /// includes undeleted garbage.
   public long allocatedBytes(SpaceProfile profile) {
     return switch (profile) {
       case STRICT -> Math.max(bookedBytes(), usedBytes);
@@ -118,19 +119,20 @@ public final class NodeSpace {
     };
   }
 
-  /// What is allocated or promised, but for the guess that new thin extents are full: nobody is
-  /// told "no space" because of a guess.
+  /// Returns the allocated and promised space without assuming that new thin extents are full, so
+  /// that an estimate never causes an out-of-space error.
   public long committedBytes() {
     return Math.max(
         bookedBytes() + (promisedBlocks - guessedBlocks) * geometry.blockBytes(), usedBytes);
   }
 
-  /// The share of it that is committed, with the guess, which spreads a burst of new extents.
+  /// Returns the utilization assuming that new thin extents are full, which spreads a burst of new
+  /// extents.
   public double load() {
     return fullness(guessedBlocks * geometry.blockBytes());
   }
 
-  /// The share of it that would be committed with so much more.
+  /// Returns the fraction of capacity that would be committed after adding the given bytes.
   public double fullness(long moreBytes) {
     return (committedBytes() + moreBytes) / (double) Math.max(1, validBytes);
   }
@@ -143,13 +145,13 @@ public final class NodeSpace {
     return pinnedOrPlanned;
   }
 
-  /// Whether so many further extents may be pinned here.
+  /// Whether this many more extents can be pinned here.
   public boolean hasRoomToPin(int extents) {
     var tier = tier();
     return tier != null && tier.admitsPinned(extents * geometry.extentBytes());
   }
 
-  /// Null without a performance tier.
+  /// Returns the accounting of the performance tier, or null if there is none.
   public @Nullable TierSpace tier() {
     var report = status.performance();
     long extentBytes = geometry.extentBytes();
@@ -169,7 +171,7 @@ public final class NodeSpace {
         reserveBytes());
   }
 
-  /// All sums, for [io.lumeo.cluster.metadata.tables.Invariants].
+  /// Dumps the totals for [io.lumeo.cluster.metadata.tables.Invariants].
   @Override
   public String toString() {
     return List.of(thick, unreported, releasing, pinned, pinnedOrPlanned)

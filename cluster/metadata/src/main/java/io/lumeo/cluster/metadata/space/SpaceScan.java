@@ -10,8 +10,8 @@ import io.lumeo.cluster.metadata.tables.Tables;
 import java.util.List;
 import java.util.Set;
 
-/// One step of the space scan. It visits only what has changed, and only so much of that as holds
-/// up the masters for some milliseconds.
+/// Runs one step of the incremental space scan. A step visits only changed state, and is bounded so
+/// that it blocks the masters for only milliseconds.
 public final class SpaceScan {
   private static final int EXTENTS_PER_STEP = 8192;
   private static final int SLOTS_PER_STEP = 131_072;
@@ -67,7 +67,7 @@ public final class SpaceScan {
         });
   }
 
-  /// Answers whether it helped some and there are more.
+  /// Returns true if it made progress and more extents remain.
   private boolean helpWaiting() {
     var page = tables.rows(ledger.waiting, tables.scanCursor, EXTENTS_PER_STEP);
     int before = ledger.waiting.size();
@@ -91,7 +91,7 @@ public final class SpaceScan {
     return more && ledger.waiting.size() < before;
   }
 
-  /// A debt is not paid from the reserve: the next copy-on-write may need it more.
+  /// Debt is not repaid from the reserve, which the next copy-on-write may need.
   private boolean canPay(ExtentRow extent) {
     var geometry = tables.geometry;
     for (long place : extent.places) {
@@ -105,7 +105,7 @@ public final class SpaceScan {
     return true;
   }
 
-  /// Answers how many slots it visited.
+  /// Returns the number of slots visited.
   private long computeSizes(Lineage lineage) {
 
     long slots = 0;

@@ -7,7 +7,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.TreeMap;
 
-/// Sums up the space of each k+m that is in use. Visits all stripes.
+/// Calculates the space usage of each k+m scheme in use. Scans all stripes.
 public final class CodingFigures {
   private record Key(int data, int parity) {}
 

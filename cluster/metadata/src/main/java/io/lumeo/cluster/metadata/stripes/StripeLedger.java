@@ -12,13 +12,13 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 
-/// The part of the [Ledger] that counts the health of fragments. What the loss of one means depends
-/// on the others of its stripe, so stripes are counted whole, at the end of each command.
+/// The part of [Ledger] that tracks the health of fragments. The impact of losing a fragment
+/// depends on the rest of its stripe, so entire stripes are reassessed at the end of each command.
 public final class StripeLedger {
-  /// What a stripe has added to the ledger.
+  /// A stripe's contribution to the totals.
   ///
-  /// @param queue the index of [Ledger#toRepair]
-  /// @param indispensable the datanodes without which it could not be read
+  /// @param queue the index in [Ledger#toRepair]
+  /// @param indispensable the datanodes without which the stripe would be unreadable
   private record Entry(
       int missing, boolean readable, int queue, List<Long> toRepair, List<NodeRow> indispensable) {}
 
@@ -26,7 +26,7 @@ public final class StripeLedger {
   private final Set<StripeRow> changed = new LinkedHashSet<>();
   private final Map<StripeRow, Entry> entries = new HashMap<>();
 
-  // By the ids of their lineages.
+  // Keyed by lineage id.
   private final TreeMap<Long, StripeRow> all = new TreeMap<>();
   private final TreeMap<Long, StripeRow> unfinished = new TreeMap<>();
 
@@ -50,7 +50,7 @@ public final class StripeLedger {
     changed.add(stripe);
   }
 
-  /// Counts those again that have changed.
+  /// Reassesses the dirty stripes.
   public void settle() {
     for (var stripe : changed) {
       var before = entries.remove(stripe);
@@ -66,7 +66,7 @@ public final class StripeLedger {
     changed.clear();
   }
 
-  /// All that is derived, for [io.lumeo.cluster.metadata.tables.Invariants].
+  /// Dumps the derived state for [io.lumeo.cluster.metadata.tables.Invariants].
   @Override
   public String toString() {
     return List.of(all.keySet(), unfinished.keySet()).toString();

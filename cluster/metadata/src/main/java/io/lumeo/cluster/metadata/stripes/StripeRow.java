@@ -9,11 +9,11 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/// A stripe as it is kept: a snapshot whose slots are the fragments, each with one replica. It is
-/// alone in its lineage, and exists as long as that snapshot does.
+/// The stored form of a stripe: a snapshot whose slots are the fragments, each with one replica.
+/// The snapshot is the only member of its lineage, and the stripe exists as long as it does.
 public final class StripeRow {
-  /// While it is being made, its snapshot has this before the uuid of the original.
-  public static final String UNFINISHED = "~coding";
+  /// Prefixes the original's uuid to form the uuid of an unfinished stripe.
+  public static final String UNFINISHED = "~encoding";
 
   public final Lineage lineage;
   public final int data;
@@ -41,13 +41,13 @@ public final class StripeRow {
     return Math.ceilDiv(blocks, data);
   }
 
-  /// The uuid of the volume that it is being made of; null once it has replaced that.
+  /// Returns the uuid of the volume being encoded, or null once the stripe has replaced it.
   public @Nullable String original() {
     var uuid = volume().uuid();
     return uuid.startsWith(UNFINISHED) ? uuid.substring(UNFINISHED.length()) : null;
   }
 
-  /// The pids of its fragments follow one another from the id of its lineage on.
+  /// Returns a fragment's label. Fragment pids are consecutive, starting at the lineage id.
   public ReplicaLabel label(long pid, Geometry geometry) {
     return new ReplicaLabel(
         ReplicaLabel.key(Objects.requireNonNullElse(original(), volume().uuid())),

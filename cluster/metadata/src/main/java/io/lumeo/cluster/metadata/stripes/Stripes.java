@@ -17,7 +17,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 
-/// The rules by which a snapshot of one extent is replaced by a stripe.
+/// Applies the commands that replace a single-extent snapshot with an erasure-coded stripe.
 public final class Stripes {
   private static final VolumeChange.Options FRAGMENTS =
       new VolumeChange.Options(1, 1, false, null, false);
@@ -28,16 +28,24 @@ public final class Stripes {
     this.tables = tables;
   }
 
+  /// Validates an erasure coding scheme.
+  ///
+  /// @throws ClusterException `INVALID` if it is below 2+1 or has more than [Stripe#MAX_FRAGMENTS]
+  ///     fragments
   public static void requireValid(int data, int parity) throws ClusterException {
     if (data < 2 || parity < 1 || data > Stripe.MAX_FRAGMENTS - parity) {
       throw new ClusterException(
           Code.INVALID,
-          "there is no coding %d+%d; give at least 2+1 and at most %d fragments in all, such as 6+3"
+          ("invalid erasure coding scheme %d+%d: expected at least 2+1 and at most %d"
+              + " fragments in total, such as 6+3")
               .formatted(data, parity, Stripe.MAX_FRAGMENTS));
     }
   }
 
-  /// The fragments have a generation and a place but no current replica, so repair makes them.
+  /// Creates an unfinished stripe. Its fragments have a generation and a datanode but no current
+  /// replica, so repair computes them.
+  ///
+  /// @throws ClusterException under the same conditions as [#plan]
   public void begin(Command.BeginCoding command) throws ClusterException {
     var nodes = plan(command);
     var of = tables.volume(command.volume()).volume;
@@ -61,7 +69,10 @@ public final class Stripes {
     }
   }
 
-  /// Where the fragments would go; changes nothing.
+  /// Chooses datanodes for the fragments without modifying the state.
+  ///
+  /// @throws ClusterException if the scheme or volume is invalid, no replica is up, the extent
+  ///     limit is reached, or too few machines have free space
   public List<NodeRow> plan(Command.BeginCoding command) throws ClusterException {
     requireValid(command.data(), command.parity());
     var row = tables.volume(command.volume());
@@ -71,7 +82,7 @@ public final class Stripes {
         || command.blocks() > tables.geometry.extentBlocks()
         || tables.find(StripeRow.UNFINISHED + row.uuid()) != null) {
       throw new ClusterException(
-          Code.STALE, row + " is no sealed extent of that length, or is coded already");
+          Code.STALE, row + " is not a sealed extent of that length, or is already erasure-coded");
     }
     if (tables.ledger.upReplicas(row.slots[0]) == 0) {
       throw new ClusterException(Code.BUSY, "no replica is up; start the datanodes that are down");
@@ -79,13 +90,16 @@ public final class Stripes {
     if (tables.extents.size() + command.data() + command.parity() > tables.limits.extents()) {
       throw new ClusterException(
           Code.REFUSED,
-          "the masters keep at most %d extents, and each fragment is one; delete something"
+          "the fragments would exceed the masters' limit of %d extents; delete files or volumes"
               .formatted(tables.limits.extents()));
     }
     return place(command);
   }
 
-  /// The one step after which the fragments count, and the replicas are garbage.
+  /// Atomically replaces the replicas with the fragments.
+  ///
+  /// @throws ClusterException `NOT_FOUND` if the volume or stripe does not exist, `STALE` if a
+  ///     fragment has changed or is down
   public void finish(Command.FinishCoding command) throws ClusterException {
     var original = tables.volume(command.volume());
     var row = tables.volume(StripeRow.UNFINISHED + command.volume());
@@ -93,7 +107,7 @@ public final class Stripes {
     if (version(stripe) != command.version()
         || tables.ledger.stripes.upFragments(stripe) < row.slots.length) {
       throw new ClusterException(
-          Code.STALE, "the fragments of " + original + " have changed since they were proved");
+          Code.STALE, "the fragments of " + original + " have changed since they were verified");
     }
     var of = original.volume;
     var transaction = new Transaction(tables);
@@ -103,6 +117,9 @@ public final class Stripes {
     tables.ledger.stripes.changed(stripe);
   }
 
+  /// Deletes an unfinished stripe.
+  ///
+  /// @throws ClusterException `NOT_FOUND` if it does not exist
   public void abandon(Command.AbandonCoding command) throws ClusterException {
     var row = tables.volume(StripeRow.UNFINISHED + command.volume());
     var transaction = new Transaction(tables);
@@ -110,7 +127,7 @@ public final class Stripes {
     transaction.commit();
   }
 
-  /// Whether a fragment could be computed if none of its replicas were left.
+  /// Whether a fragment could be reconstructed after losing all its replicas.
   public boolean isComputable(ExtentRow fragment) {
     var stripe = fragment.stripe();
     if (stripe == null) {
@@ -121,24 +138,26 @@ public final class Stripes {
         || tables.ledger.stripes.upFragments(stripe) - itself >= stripe.data;
   }
 
-  /// How many could take a fragment, if they have room.
+  /// Returns the number of machines that could store a fragment, ignoring free space.
   public int machines() {
     return machines(inService());
   }
 
-  /// The last decision that changed where a fragment is.
+  /// Returns the index of the last command that changed a fragment's placement.
   public static long version(StripeRow stripe) {
     return stripe.fragments().stream().mapToLong(fragment -> fragment.version).max().orElseThrow();
   }
 
-  /// One on each machine, in the zone that has the fewest, on the datanode that is least full.
+  /// Places each fragment on a different machine, preferring the zone with the fewest fragments and
+  /// then the least utilized datanode.
   private List<NodeRow> place(Command.BeginCoding command) throws ClusterException {
     int count = command.data() + command.parity();
     var candidates = inService();
     if (machines(candidates) < count) {
       throw new ClusterException(
           Code.REFUSED,
-          "%d+%d needs %d machines with a datanode in service, and there are %d; add machines, or choose a rule with fewer fragments"
+          ("%d+%d needs %d machines with a datanode in service, but the cluster has %d; add"
+              + " machines, or choose a rule with fewer fragments")
               .formatted(command.data(), command.parity(), count, machines(candidates)));
     }
     long bytes =
@@ -147,7 +166,8 @@ public final class Stripes {
     if (machines(candidates) < count) {
       throw new ClusterException(
           Code.NO_SPACE,
-          "%d+%d needs %d machines with room outside the reserve, and there are %d; rebalance, or add disks"
+          ("%d+%d needs %d machines with free space outside the reserve, but the cluster"
+              + " has %d; rebalance, or add disks")
               .formatted(command.data(), command.parity(), count, machines(candidates)));
     }
     var chosen = new ArrayList<NodeRow>();

@@ -9,7 +9,8 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// An [Extent] as it is kept. Once it is in the [Tables], it changes only in [Tables#change].
+/// The mutable state of an [Extent]. Once added to [Tables], it may be modified only through
+/// [Tables#change].
 public final class ExtentRow {
   public static final ExtentRow[] NONE = {};
   public static final long[] NOWHERE = {};
@@ -25,13 +26,13 @@ public final class ExtentRow {
   public Provisioning provisioning;
   public Extent.Phase phase = Extent.Phase.CLOSED;
 
-  /// Whether it is thin because its reservation failed at a copy-on-write.
+  /// Whether the extent is thin because space could not be reserved during copy-on-write.
   public boolean debt;
 
-  /// Each a [Place].
+  /// The replicas, each encoded as a [Place].
   public long[] places = NOWHERE;
 
-  /// Not null while it is not closed or has a pending generation.
+  /// Null only while the extent is closed and has no pending generation.
   public @Nullable VolumeRow writer;
 
   /// The nearest ancestor that still exists.
@@ -55,7 +56,7 @@ public final class ExtentRow {
     return provisioning == Provisioning.THIN;
   }
 
-  /// The stripe of which it is a fragment; null for garbage too.
+  /// Returns the stripe of this fragment; null if the extent is not a fragment or is unreferenced.
   public @Nullable StripeRow stripe() {
     return referrers > 0 ? lineage.stripe : null;
   }
@@ -65,7 +66,7 @@ public final class ExtentRow {
     return phase == Extent.Phase.CLOSED && pending == 0;
   }
 
-  /// The most that a referrer claims.
+  /// Returns the strongest provisioning that a referencing volume requires.
   public Provisioning wanted() {
     if (pinnedClaims > 0) {
       return Provisioning.PINNED;
@@ -73,19 +74,19 @@ public final class ExtentRow {
     return thickClaims > 0 ? Provisioning.THICK : Provisioning.THIN;
   }
 
-  /// What it will be after the next scan.
+  /// Returns the provisioning that the extent will have after the next scan.
   public Provisioning admitted() {
     return debt ? Provisioning.THIN : wanted();
   }
 
-  /// Counts a referrer, or with a negative `sign` forgets one.
+  /// Adds a reference, or removes one if `sign` is negative.
   public void refer(Provisioning claim, int sign) {
     referrers += sign;
     thickClaims += claim == Provisioning.THICK ? sign : 0;
     pinnedClaims += claim == Provisioning.PINNED ? sign : 0;
   }
 
-  /// The index in [#places], or -1.
+  /// Returns the index of a datanode's replica in [#places], or -1.
   public int placeOf(NodeRow node) {
     for (int at = 0; at < places.length; at++) {
       if (Place.node(places[at]) == node.index) {
@@ -108,7 +109,7 @@ public final class ExtentRow {
     return count;
   }
 
-  /// Over all replicas.
+  /// Returns the total of held blocks over all replicas.
   public long heldBlocks() {
     long sum = 0;
     for (long place : places) {
@@ -117,7 +118,8 @@ public final class ExtentRow {
     return sum;
   }
 
-  /// Until a child has been reported, those of its parent. A fragment may be yet to come.
+  /// Returns the number of mapped blocks. An unreported child uses its parent's count, and a
+  /// fragment counts in full even before it is written.
   public int mappedBlocks() {
     var stripe = stripe();
     int most = stripe == null ? 0 : stripe.rows();
@@ -127,27 +129,27 @@ public final class ExtentRow {
     return most;
   }
 
-  /// What a further replica would hold.
+  /// Returns the number of blocks that an additional replica would hold.
   public int copyBlocks(boolean besideParent) {
     return besideParent
         ? Arrays.stream(places).mapToInt(Place::heldBlocks).max().orElse(0)
         : mappedBlocks();
   }
 
-  /// Until it is reported, a replica that is being copied counts with what it will hold.
+  /// Accounts a replica that is being copied at its expected size until it is reported.
   public void expectCopy(NodeRow node, boolean besideParent) {
     int at = placeOf(node);
     places[at] = Place.holding(places[at], copyBlocks(besideParent), 0, mappedBlocks());
   }
 
-  /// A new child maps what its parent does, and holds nothing.
+  /// Initializes a new child, which maps its parent's blocks and holds none of its own.
   public void startFrom(ExtentRow elder) {
     for (int at = 0; at < places.length; at++) {
       places[at] = Place.holding(places[at], 0, 0, elder.mappedBlocks());
     }
   }
 
-  /// Makes these its places; those that it had keep what is known of them.
+  /// Assigns the extent to exactly these datanodes. Existing replicas keep their state.
   public void locate(List<NodeRow> nodes) {
     var next = new long[nodes.size()];
     for (int at = 0; at < next.length; at++) {
@@ -187,7 +189,7 @@ public final class ExtentRow {
     child.parent = this;
   }
 
-  /// Leaves its family; its children go to its parent.
+  /// Removes the extent from its tree and attaches its children to its parent.
   void unlink() {
     var elder = parent;
     for (var child : children) {

@@ -5,8 +5,8 @@ import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// All extents by pid. Pids only rise, so two sorted arrays do the work of a tree in a third of its
-/// memory.
+/// A map of all extents by pid. Pids only increase, so two sorted arrays replace a tree and use a
+/// third of the memory.
 public final class ExtentTable {
   private static final int FIRST_CAPACITY = 16;
 
@@ -24,16 +24,18 @@ public final class ExtentTable {
     return at < 0 ? null : rows[at];
   }
 
-  /// An extent that must be there.
+  /// Returns an extent that must exist.
+  ///
+  /// @throws AssertionError if it does not
   public ExtentRow at(long pid) {
     var row = get(pid);
     if (row == null) {
-      throw new AssertionError("extent " + pid + " is referred to, but not in the table");
+      throw new AssertionError("extent " + pid + " is referenced but missing from the extent table");
     }
     return row;
   }
 
-  /// Quick if its pid is above all others, which it is except after a restore.
+  /// Adds an extent. Fast if its pid is the highest, which is always true except after a restore.
   public void add(ExtentRow row) {
     if (end == pids.length) {
       resize(end + end / 4);
@@ -53,7 +55,7 @@ public final class ExtentTable {
   void remove(ExtentRow row) {
     rows[indexOf(row.pid)] = null;
     size--;
-    // The pid of an extent whose creation was undone is given out again.
+    // The pid of an extent whose creation was rolled back is reused.
     while (end > 0 && rows[end - 1] == null) {
       end--;
     }
@@ -86,7 +88,7 @@ public final class ExtentTable {
     return page;
   }
 
-  /// Only gaps among the pids leave anything to search.
+  /// Narrows the binary search, so that the lookup is direct when the pids have no gaps.
   private int indexOf(long pid) {
     if (end == 0 || pid < pids[0] || pid > pids[end - 1]) {
       return -1;

@@ -13,7 +13,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Set;
 
-/// What must hold after every command.
+/// Checks the invariants that must hold after every command.
 public final class Invariants {
   private final Tables tables;
   private final List<String> violations = new ArrayList<>();
@@ -40,13 +40,13 @@ public final class Invariants {
 
   private void checkReplicas(ExtentRow extent) {
     var located = tables.located(extent);
-    check(Set.copyOf(located).size() == located.size(), extent, "is twice on one datanode");
+    check(Set.copyOf(located).size() == located.size(), extent, "has two replicas on one datanode");
     check(
         (extent.generation > 0) == (extent.currentReplicas() > 0)
             || extent.referrers == 0
             || extent.stripe() != null,
         extent,
-        "must have a current replica exactly if it has been opened");
+        "must have a current replica if and only if it has been opened");
     check(
         extent.pending == 0 || extent.pending > extent.generation,
         extent,
@@ -56,14 +56,14 @@ public final class Invariants {
             && extent.version <= tables.decision,
         extent,
         "has a version that is out of order");
-    check(!extent.debt || extent.isThin(), extent, "is reserved and a debt");
+    check(!extent.debt || extent.isThin(), extent, "is reserved but marked as debt");
   }
 
   private void checkWriter(ExtentRow extent) {
     var writer = extent.writer;
-    check(extent.isQuiet() == (writer == null), extent, "must have a writer exactly if active");
+    check(extent.isQuiet() == (writer == null), extent, "must have a writer if and only if it is active");
     if (writer != null) {
-      check(extent.referrers == 1, extent, "is active and not of one volume alone");
+      check(extent.referrers == 1, extent, "is active but does not have exactly one reference");
       check(extent.children.length == 0, extent, "is active although it has children");
       check(
           tables.leases.containsKey(writer.uuid()) || extent.phase.needsRecovery(),
@@ -74,7 +74,7 @@ public final class Invariants {
 
   private void checkTable(VolumeRow row) {
     var volume = row.volume;
-    check(row.slots.length == tables.geometry.slots(volume.sizeBytes()), row, "lacks slots");
+    check(row.slots.length == tables.geometry.slots(volume.sizeBytes()), row, "has the wrong number of slots");
     check(
         !tables.leases.containsKey(row.uuid()) || !(volume.snapshot() || volume.trashed()),
         row,
@@ -82,8 +82,8 @@ public final class Invariants {
     for (int slot = 0; slot < row.slots.length; slot++) {
       var extent = row.slots[slot];
       boolean readOnly = volume.snapshot() || extent.referrers > 1 || extent.children.length > 0;
-      check(tables.extents.get(extent.pid) == extent, extent, "is referred to, but forgotten");
-      check(row.cow.get(slot) || !readOnly, extent, "is read-only, but not copied on write");
+      check(tables.extents.get(extent.pid) == extent, extent, "is referenced but missing from the extent table");
+      check(row.cow.get(slot) || !readOnly, extent, "is read-only but not copy-on-write");
       check(!row.cow.get(slot) || extent.isQuiet(), extent, "is shared and active");
     }
   }
@@ -91,12 +91,12 @@ public final class Invariants {
   private void checkStripe(StripeRow stripe) {
     var fragments = stripe.fragments();
     var nodes = fragments.stream().flatMap(it -> tables.located(it).stream()).toList();
-    check(Set.copyOf(nodes).size() == nodes.size(), stripe.volume(), "has fragments together");
+    check(Set.copyOf(nodes).size() == nodes.size(), stripe.volume(), "has two fragments on one datanode");
     check(
         stripe.original() != null
             || fragments.stream().filter(it -> it.currentReplicas() > 0).count() >= stripe.data,
         stripe.volume(),
-        "has given up fragments that it needs");
+        "has too few current fragments");
   }
 
   /// After a scan: unique sizes and distinct shared extents add up to the cost of all extents.
@@ -110,7 +110,7 @@ public final class Invariants {
     }
     for (var row : lineage.members.values()) {
       long costBytes = Arrays.stream(row.slots).mapToLong(tables.ledger::costBytes).sum();
-      check(row.sharedBytes + row.uniqueBytes == costBytes, row, "has sizes that are not its cost");
+      check(row.sharedBytes + row.uniqueBytes == costBytes, row, "has shared and unique sizes that do not add up to its cost");
       unexplainedBytes -= row.uniqueBytes;
       unexplainedBytes -= row.unborn.values().stream().mapToLong(tables.ledger::costBytes).sum();
     }
@@ -131,7 +131,7 @@ public final class Invariants {
         "holds and reserves more than is allocated");
   }
 
-  /// What is kept up command by command must be what a master gets that loads the state afresh.
+  /// Incrementally maintained indexes must equal those rebuilt from a snapshot.
   private void checkDerived() {
     try {
       var image = new ByteArrayOutputStream();
@@ -140,7 +140,7 @@ public final class Invariants {
       var kept = derived(tables);
       var computed = derived(fresh);
       if (!kept.equals(computed)) {
-        violations.add("the indexes are " + kept + ", but computed afresh " + computed);
+        violations.add("the indexes are " + kept + ", but rebuilding them gives " + computed);
       }
     } catch (IOException e) {
       violations.add("the state cannot be saved and loaded: " + e.getMessage());

@@ -4,10 +4,10 @@ import io.lumeo.cluster.metadata.stripes.StripeRow;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// A created volume and all that was snapshotted or cloned from it. Extents are shared only within
-/// a lineage, so it is the unit in which sizes are computed again.
+/// A volume together with all snapshots and clones derived from it. Extents are shared only within
+/// a lineage, so sizes are recomputed per lineage.
 public final class Lineage {
-  /// The first pid of the created volume.
+  /// The first pid of the original volume.
   public final long id;
 
   public final int replicas;

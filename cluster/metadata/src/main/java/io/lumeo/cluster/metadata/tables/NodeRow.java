@@ -7,10 +7,10 @@ import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.status.DatanodeStatus;
 import java.util.List;
 
-/// A datanode as it is kept, with the indexes of its extents, which the
-/// [io.lumeo.cluster.metadata.space.Ledger] keeps.
+/// The mutable state of a datanode, with extent indexes maintained by
+/// [io.lumeo.cluster.metadata.space.Ledger].
 public final class NodeRow {
-  /// What stands for it in a [Place].
+  /// Identifies the datanode in a [Place].
   public final int index;
 
   public final NodeSpace space;
@@ -18,7 +18,7 @@ public final class NodeRow {
   public final PidSet disobedient = new PidSet();
   public final PidSet unreported = new PidSet();
 
-  /// The extents that are current here and on no other datanode that is up.
+  /// The number of extents that are current here and on no other datanode that is up.
   public int soleReplicas;
 
   public boolean up = true;
@@ -59,7 +59,7 @@ public final class NodeRow {
     return new Node(status(), up, mode, throttled, !unreported.isEmpty());
   }
 
-  /// All that is derived, for [Invariants].
+  /// Dumps the derived state for [Invariants].
   @Override
   public String toString() {
     return List.of(id(), space, located, disobedient, unreported, soleReplicas).toString();

@@ -4,7 +4,7 @@ import java.util.Arrays;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// An ascending set of pids, as pages of bits: pids are given out in runs.
+/// A sorted set of pids. It is stored as bitmap pages, because pids are allocated in runs.
 public final class PidSet {
   private static final int PAGE_SHIFT = 9;
   private static final int PAGE_WORDS = (1 << PAGE_SHIFT) / Long.SIZE;
@@ -12,11 +12,13 @@ public final class PidSet {
   private final TreeMap<Long, long[]> pages = new TreeMap<>();
   private int size;
 
-  // Neighbors are changed one after another, and then need no search.
+  // Caches the last page, because adjacent pids are usually updated in sequence.
   private long recentKey;
   private long @Nullable [] recent;
 
-  /// Adds a pid that is not in the set, or with a negative `sign` removes one that is.
+  /// Adds an absent pid, or removes a present one if `sign` is negative.
+  ///
+  /// @throws AssertionError if the pid was already added or removed
   public void count(long pid, int sign) {
     long key = pid >>> PAGE_SHIFT;
     var page = recent;

@@ -1,16 +1,17 @@
 package io.lumeo.cluster.metadata.tables;
 
-/// One located replica in 64 bits: five flags, the datanode's index, and three counts of blocks.
+/// The state of a replica packed into a `long`: five flags, the datanode index, and three block
+/// counts.
 public final class Place {
   public static final long CURRENT = 1;
 
-  /// Thin, but allocated since the datanode's last report: it counts in full.
+  /// Thin, but allocated since the datanode's last report, so it counts at full size.
   public static final long UNREPORTED = 2;
 
-  /// Thin, but the datanode has not confirmed that it gave up the reservation.
+  /// Thin, but the datanode has not confirmed the release of its reservation.
   public static final long RELEASING = 4;
 
-  /// Its blocks are part of the thin use that the datanode reported.
+  /// Its blocks are included in the thin usage that the datanode reported.
   public static final long REPORTED_THIN = 8;
 
   /// The datanode has not confirmed the extent's last provisioning.
@@ -46,7 +47,7 @@ public final class Place {
     return (int) (place >>> HELD_SHIFT) & MAX_BLOCKS;
   }
 
-  /// The held blocks that a younger extent shares.
+  /// Returns the number of held blocks that a newer extent shares.
   public static int sharedBlocks(long place) {
     return (int) (place >>> SHARED_SHIFT) & MAX_BLOCKS;
   }

@@ -24,18 +24,19 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// The whole state, and the few ways to change an extent that keep the [Ledger] right.
+/// All tables of the masters' state, with extent mutators that keep [Ledger] consistent. Not
+/// thread-safe.
 public final class Tables {
-  /// A token with which a node joins.
+  /// A join token.
   ///
-  /// @param spentBy the node and its key; null if it is unspent, empty if it is void
+  /// @param spentBy the node and key that redeemed it; null if unused, empty if revoked
   public record Token(Peer.Role role, Instant expires, @Nullable String spentBy) {}
 
-  /// How far volumes may make the state grow. Thin ones cost no space, and a command that masters
-  /// have no memory for would end them all, again at each start. Like every rule, it must be the
-  /// same on all masters.
+  /// Limits on the size of volume metadata. Thin volumes use no disk space, and a command that
+  /// exhausted the heap would crash all masters, again on every restart. The limits must be equal
+  /// on all masters.
   public record Limits(long extents, long slots) {
-    /// Fits a heap of 2 GiB twice, as it must while a master loads the leader's snapshot.
+    /// Two copies must fit in a 2 GiB heap while a master loads the leader's snapshot.
     static final Limits STANDARD = new Limits(3_000_000, 30_000_000);
   }
 
@@ -49,14 +50,14 @@ public final class Tables {
   public final TreeMap<String, NodeRow> nodes = new TreeMap<>();
   public final TreeMap<String, Token> tokens = new TreeMap<>();
 
-  /// How often the certificates of each were revoked.
+  /// The revocation count of each peer.
   public final TreeMap<Peer, Integer> enrolled =
       new TreeMap<>(Comparator.comparing(Peer::role).thenComparing(Peer::id));
 
-  /// The decisions of the last volume changes by id, the oldest first.
+  /// The command indexes of recent volume changes by change id, oldest first.
   public final LinkedHashMap<String, Long> recentChanges = new LinkedHashMap<>();
 
-  /// Those whose sizes the scan is to compute, the longest waiting first.
+  /// The lineages whose sizes the scan must recompute, in FIFO order.
   public final LinkedHashSet<Lineage> staleLineages = new LinkedHashSet<>();
 
   public long decision;
@@ -66,7 +67,7 @@ public final class Tables {
   public SpaceProfile profile = SpaceProfile.STRICT;
   public Command.SetRepair repair = new Command.SetRepair(false, 0);
 
-  /// Where in [Ledger#waiting] the next scan goes on.
+  /// The position in [Ledger#waiting] at which the next scan resumes.
   public long scanCursor;
 
   public boolean scanUnfinished;
@@ -87,7 +88,7 @@ public final class Tables {
     files = new FileTables(geometry);
   }
 
-  /// The number that the command gets which is being applied.
+  /// Returns the index of the command that is being applied.
   public long nextDecision() {
     return decision + 1;
   }
@@ -99,11 +100,14 @@ public final class Tables {
     return row == null ? byName.get(uuidOrName) : row;
   }
 
+  /// Returns the volume with this uuid.
+  ///
+  /// @throws ClusterException `NOT_FOUND` if it does not exist
   public VolumeRow volume(String uuid) throws ClusterException {
     var row = volumes.get(uuid);
     if (row == null) {
       throw new ClusterException(
-          Code.NOT_FOUND, "the cluster has no volume " + uuid + "; it may have been deleted");
+          Code.NOT_FOUND, "volume " + uuid + " does not exist; it may have been deleted");
     }
     return row;
   }
@@ -122,13 +126,16 @@ public final class Tables {
 
   // Datanodes
 
+  /// Returns the datanode with this id.
+  ///
+  /// @throws ClusterException `NOT_FOUND` if it does not exist
   public NodeRow node(String id) throws ClusterException {
     var row = nodes.get(id);
     if (row == null) {
       throw new ClusterException(
           Code.NOT_FOUND,
-          "the cluster has no datanode %s".formatted(id),
-          RemedyAction.SHOW_CLUSTER.of().withInstruction("{command} lists them"));
+          "datanode %s does not exist".formatted(id),
+          RemedyAction.SHOW_CLUSTER.of().withInstruction("list the datanodes with '{command}'"));
     }
     return row;
   }
@@ -138,7 +145,7 @@ public final class Tables {
     ledger.setNode(node.index, node);
   }
 
-  /// Changes a datanode in a way on which the health of its extents depends.
+  /// Modifies a datanode and recomputes the health of its extents.
   public void change(NodeRow node, Runnable change) {
     var affected = rows(node.located);
     affected.forEach(extent -> ledger.countHealth(extent, -1));
@@ -148,23 +155,28 @@ public final class Tables {
 
   // Extents
 
+  /// Returns the extent with this pid.
+  ///
+  /// @throws ClusterException `NOT_FOUND` if it does not exist
   public ExtentRow extent(long pid) throws ClusterException {
     var row = extents.get(pid);
     if (row == null) {
       throw new ClusterException(
           Code.NOT_FOUND,
-          "the cluster has no extent " + pid + "; its volume may have been deleted");
+          "extent " + pid + " does not exist; its volume may have been deleted");
     }
     return row;
   }
 
-  /// The extent, if it is still of this version.
+  /// Returns an extent that must still be at this version.
+  ///
+  /// @throws ClusterException `NOT_FOUND` if it does not exist, `STALE` if its version differs
   public ExtentRow extent(long pid, long version) throws ClusterException {
     var extent = extent(pid);
     if (extent.version != version) {
       throw new ClusterException(
           Code.STALE,
-          "extent %d has changed: it is of version %d, not %d"
+          "extent %d has changed: found version %d, expected %d"
               .formatted(pid, extent.version, version));
     }
     return extent;
@@ -178,7 +190,7 @@ public final class Tables {
     return Arrays.stream(pids.page(afterPid, limit)).mapToObj(extents::at).toList();
   }
 
-  /// The datanodes on which an extent is located, in a list that may be changed.
+  /// Returns a mutable list of the datanodes to which an extent is assigned.
   public List<NodeRow> located(ExtentRow extent) {
     var found = new ArrayList<NodeRow>(extent.places.length + 1);
     for (long place : extent.places) {
@@ -187,14 +199,15 @@ public final class Tables {
     return found;
   }
 
-  /// As [#located], those on which it is current.
+  /// Like [#located], but only the datanodes with a current replica.
   public List<NodeRow> current(ExtentRow extent) {
     var found = located(extent);
     found.removeIf(node -> !extent.isCurrentOn(node));
     return found;
   }
 
-  /// The datanodes of the other fragments of its stripe; none if it is no fragment.
+  /// Returns the datanodes of the other fragments in the extent's stripe; empty if it is not a
+  /// fragment.
   public List<NodeRow> siblings(ExtentRow extent) {
     var stripe = extent.stripe();
     return stripe == null
@@ -210,7 +223,7 @@ public final class Tables {
     return siblings(extent).stream().noneMatch(node::sharesMachineWith);
   }
 
-  /// Makes an extent that has no referrer and no place yet.
+  /// Creates an unreferenced, unplaced extent.
   public ExtentRow allocate(
       Lineage lineage, @Nullable ExtentRow parent, Provisioning provisioning) {
     var extent = new ExtentRow(++lastPid, parent == null ? 0 : parent.pid, lineage, provisioning);
@@ -237,7 +250,7 @@ public final class Tables {
     }
   }
 
-  /// Changes the generations, the phase or the replicas of an extent, and so its version.
+  /// Modifies an extent's generations, phase or replicas, and advances its version.
   public void revise(ExtentRow extent, Runnable change) {
     change(extent, change);
     extent.version = nextDecision();

@@ -12,7 +12,7 @@ import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
 
-/// Turns rows into the values that queries answer with.
+/// Converts mutable rows to immutable query results.
 public final class Views {
   private final Tables tables;
 
@@ -56,7 +56,7 @@ public final class Views {
 
   public Slot slot(VolumeRow row, int index) {
     var extent = row.slots[index];
-    // Those of a lost extent may differ when they come back, until it has been recovered.
+    // The replicas of a lost extent may differ when they return, until it is recovered.
     var current =
         extent.phase == Extent.Phase.LOST
             ? List.<Replica>of()

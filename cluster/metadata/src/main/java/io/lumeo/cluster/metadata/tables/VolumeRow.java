@@ -4,22 +4,23 @@ import io.lumeo.cluster.metadata.Volume;
 import java.util.BitSet;
 import java.util.TreeMap;
 
-/// A [Volume] with its table and the sizes of the last scan.
+/// The mutable state of a [Volume]: its extent table, and its sizes as of the last scan.
 public final class VolumeRow {
   public static final long NOT_COMPUTED = -1;
 
   public final Lineage lineage;
 
-  /// The children that are being made, by slot. Each counts this volume as its referrer.
+  /// The uncommitted copy-on-write children by slot. This volume holds a reference to each.
   public final TreeMap<Integer, ExtentRow> unborn = new TreeMap<>();
 
-  /// The extents whose writer it is; kept by the [io.lumeo.cluster.metadata.space.Ledger].
+  /// The extents that this volume is writing; maintained by
+  /// [io.lumeo.cluster.metadata.space.Ledger].
   public final PidSet active = new PidSet();
 
   public Volume volume;
   public ExtentRow[] slots = ExtentRow.NONE;
 
-  /// The slots at which a write makes a child.
+  /// The copy-on-write slots, where a write creates a child.
   public BitSet cow = new BitSet();
 
   public long sharedBytes = NOT_COMPUTED;
@@ -29,7 +30,7 @@ public final class VolumeRow {
   /// See [io.lumeo.cluster.metadata.ClusterState#resumableEpoch].
   public long resumableEpoch;
 
-  /// The decision that last rolled it back, or 0.
+  /// The command index of the last rollback, or 0.
   public long branch;
 
   public VolumeRow(Volume volume, Lineage lineage) {

@@ -80,13 +80,13 @@ class PlacementTest {
     cluster.change(create("v", EXTENT, options(3, true)));
     cluster.apply(new Command.SetMode("d1", NodeMode.DECOMMISSIONING));
     assertEquals(
-        List.of("no further datanode is up and in service; bring one back, or add a datanode"),
+        List.of("no other datanode is up and in service; bring one back, or add a datanode"),
         cluster.state.blockedReservations(10));
 
     // The extent would fit only by using the reserve.
     cluster.addNode("d4", "h4", "z", 1);
     assertEquals(
-        List.of("no further datanode has room; add a disk or a datanode, or delete volumes"),
+        List.of("no other datanode has enough free space; add a disk or a datanode, or delete volumes"),
         cluster.state.blockedReservations(10));
 
     cluster.addNode("d5", "h5", "z", 100);
@@ -108,7 +108,7 @@ class PlacementTest {
     assertEquals(new Target.Found("d3"), state.placeReplica(2, Set.of()));
     assertTrue(state.placeReplica(1, Set.of()).toString().contains("add a datanode"));
     cluster.addNode("d4", "h4", "z", 0);
-    assertTrue(state.placeReplica(1, Set.of()).toString().contains("has room"));
+    assertTrue(state.placeReplica(1, Set.of()).toString().contains("has enough free space"));
     cluster.refuse(Code.NO_SPACE, new Command.AddReplica(1, "d4"));
 
     assertEquals(Optional.empty(), state.surplusReplica(2));

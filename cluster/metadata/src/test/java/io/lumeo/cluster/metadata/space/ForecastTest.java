@@ -36,8 +36,8 @@ class ForecastTest {
     history(random, true, false);
   }
 
-  /// The masters do not know which of several heirs shares a block, so here a deletion may free
-  /// more than was said; all else is exact.
+  /// The masters do not know which successor shares a block, so a deletion may free more than
+  /// estimated here. Everything else is exact.
   @SeededTest(seeds = 10, nightly = 300)
   void amongThickAndThinClonesNoLessIsFreedThanThePreviewSaid(Random random)
       throws ClusterException {

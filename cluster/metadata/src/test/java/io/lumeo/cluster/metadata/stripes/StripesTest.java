@@ -26,7 +26,7 @@ class StripesTest {
         .forEach(id -> cluster.addNode(id, id.substring(0, 1), "east", 1000));
     seal(cluster, "v");
     assertThat(cluster.refuse(Code.REFUSED, begin("v", 3, 2)))
-        .contains("3+2 needs 5 machines", "there are 4");
+        .contains("3+2 needs 5 machines", "the cluster has 4");
     cluster.addNode("e1", "e", "west", 10);
     cluster.addNode("f1", "f", "west", 10);
 
@@ -127,7 +127,7 @@ class StripesTest {
     cluster.refuse(Code.NO_SPACE, begin("v", 2, 1));
   }
 
-  /// Gives the pid of a snapshot of one extent.
+  /// Creates a single-extent snapshot and returns its pid.
   private static long seal(ModelCluster cluster, String name) {
     cluster.change(create(name, EXTENT, options(1, false)));
     cluster.write(name, 0, 0, 1, 2, 3);
@@ -145,7 +145,7 @@ class StripesTest {
     return new Command.FinishCoding("#" + name, version);
   }
 
-  /// Makes the fragments of the unfinished stripe, and gives their pids.
+  /// Builds the fragments of the unfinished stripe and returns their pids.
   private static List<Long> make(ModelCluster cluster) {
     var fragments = cluster.state.stripes().unfinished().getFirst().stripe().fragments();
     for (var fragment : fragments) {

@@ -3,23 +3,24 @@ package io.lumeo.cluster.protocol.files;
 import java.time.Duration;
 import java.util.List;
 
-/// How the files whose paths begin with `prefix` are kept. The longest prefix decides.
+/// The retention and redundancy settings for files whose paths begin with `prefix`. The longest
+/// matching prefix wins.
 ///
-/// @param keepVersions how long a version is kept after another has replaced it
-/// @param keepTrash how long a deleted file can be restored, if that is longer
-/// @param redundancy of what is written from now on
+/// @param keepVersions how long a version is kept after it is replaced
+/// @param keepTrash how long a deleted file can be restored, if longer than `keepVersions`
+/// @param redundancy applies to new writes only
 public record DirectoryRule(
     String prefix, Duration keepVersions, Duration keepTrash, Redundancy redundancy) {
-  /// The longest time that a rule may name.
+  /// The maximum retention period.
   public static final Duration FOREVER = Duration.ofDays(365_000);
 
-  /// Holds where no other rule does.
+  /// The rule that applies when no other matches.
   public static final DirectoryRule DEFAULT =
       new DirectoryRule("", Duration.ZERO, Duration.ofDays(1), Redundancy.DEFAULT);
 
-  /// The rule for a path.
+  /// Returns the rule for a path.
   ///
-  /// @param rules ascending by prefix
+  /// @param rules sorted by prefix
   public static DirectoryRule of(String path, List<DirectoryRule> rules) {
     return rules.reversed().stream()
         .filter(rule -> path.startsWith(rule.prefix))
@@ -27,12 +28,12 @@ public record DirectoryRule(
         .orElse(DEFAULT);
   }
 
-  /// The rule that would hold for a prefix if it had none of its own.
+  /// Returns the rule that would apply to a prefix without a rule of its own.
   public static DirectoryRule inherited(String prefix, List<DirectoryRule> rules) {
     return of(prefix, rules.stream().filter(rule -> !rule.prefix.equals(prefix)).toList());
   }
 
-  /// Whether versions or deleted files are lost sooner than by the other.
+  /// Whether versions or deleted files expire sooner than under `other`.
   public boolean keepsLessThan(DirectoryRule other) {
     return keepVersions.compareTo(other.keepVersions) < 0
         || keepDeleted().compareTo(other.keepDeleted()) < 0;

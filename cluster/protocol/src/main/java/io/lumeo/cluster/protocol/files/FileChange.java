@@ -4,26 +4,28 @@ import java.util.List;
 import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
 
-/// A change to the files of a cluster. What it makes has its decision as its id. The masters' log
-/// holds these as JSON, so a record keeps its name and its components.
+/// A change to a cluster's files. The id of a created object is the command index of its change.
+/// The masters' log stores these records as JSON, so their names and components must not change.
 public sealed interface FileChange {
-  /// A span whose bytes are flushed. It is refused with `LEASE_LOST` if its segment has been sealed
-  /// or attached again since, and must then be written elsewhere.
+  /// A span whose data is flushed. If its segment has since been sealed or reattached, it is
+  /// rejected with `LEASE_LOST` and must be rewritten elsewhere.
   ///
-  /// @param epoch the first of the attachment that wrote it
+  /// @param epoch the first epoch of the attachment that wrote it
   record Written(Span span, long epoch) {}
 
-  /// The bytes of a file or part: the spans of a draft, which ends with this, and one more.
+  /// The data of a file or part: the spans of a pending upload, which is consumed, plus a final
+  /// span.
   ///
-  /// @param draftSpans how many the draft must have; with 0 there is none
+  /// @param draftSpans the expected number of spans in the pending upload; 0 if there is none
   record Content(long draft, int draftSpans, @Nullable Written last, String etag) {}
 
   // Files
 
-  /// Adds a span to a draft: bytes that have no name yet, and are kept while their writer lives.
+  /// Adds a span to a pending upload: data that has no path yet and is kept while its writer is
+  /// alive.
   ///
-  /// @param draft a random number
-  /// @param index 0 makes the draft
+  /// @param draft a random id
+  /// @param index the span's index; 0 creates the pending upload
   record Append(long draft, int index, Written written) implements FileChange {}
 
   record Discard(long draft) implements FileChange {}
@@ -32,9 +34,9 @@ public sealed interface FileChange {
       String path, Content content, SortedMap<String, String> metadata, Precondition precondition)
       implements FileChange {}
 
-  /// Makes a version that shares the spans of another.
+  /// Creates a version that shares the spans of another.
   ///
-  /// @param metadata null for that of the source
+  /// @param metadata null to keep the source's metadata
   record Copy(
       long source,
       String path,
@@ -42,26 +44,27 @@ public sealed interface FileChange {
       Precondition precondition)
       implements FileChange {}
 
-  /// Answered with the id of the delete marker, or 0.
+  /// Deletes a file. Returns the id of the delete marker, or 0.
   record Delete(String path, Precondition precondition) implements FileChange {}
 
   record Purge(long version) implements FileChange {}
 
-  /// Answered with the id of the version that is back.
+  /// Restores a deleted file. Returns the id of the restored version.
   record Restore(String path) implements FileChange {}
 
-  /// Purges what its rule no longer keeps, of some hundred paths that follow this one.
+  /// Purges the expired versions of the next few hundred paths following `after`.
   record Expire(String after) implements FileChange {}
 
-  // Uploads in parts
+  // Multipart uploads
 
   record BeginUpload(String path, SortedMap<String, String> metadata) implements FileChange {}
 
   record PutPart(long upload, int number, Content content, String checksum) implements FileChange {}
 
-  /// Makes a version of some parts.
+  /// Creates a version from the given parts.
   ///
-  /// @param idSum of the parts' ids. They only rise, so it differs if one was replaced: `STALE`
+  /// @param idSum the total of the part ids. Ids only increase, so a replaced part changes the
+  ///     total, which fails with `STALE`
   record CompleteUpload(
       long upload,
       List<Integer> numbers,
@@ -71,9 +74,9 @@ public sealed interface FileChange {
       Precondition precondition)
       implements FileChange {}
 
-  /// Drops an upload.
+  /// Aborts an upload.
   ///
-  /// @param ifIdle only if it has had no part for [Upload#PATIENCE]
+  /// @param ifIdle abort only if no part has arrived for [Upload#PATIENCE]
   record AbortUpload(long upload, boolean ifIdle) implements FileChange {}
 
   // Rules and properties
@@ -82,14 +85,14 @@ public sealed interface FileChange {
 
   record RemoveRule(String prefix) implements FileChange {}
 
-  /// Makes a top directory keep its versions for ever, unless its rule keeps them for some time.
-  /// This and [EndVersioning] are all that a gateway may do to rules.
+  /// Makes a top-level directory keep versions forever, unless its rule already sets a retention
+  /// period. This and [EndVersioning] are the only rule changes allowed to gateways.
   ///
-  /// @param bucket the directory's name, without a slash
+  /// @param bucket the directory name, without a slash
   record EnableVersioning(String bucket) implements FileChange {}
 
-  /// Removes the rule of a top directory, if it says no more than [EnableVersioning] did, and no
-  /// version is there that it keeps.
+  /// Removes the rule of a top-level directory if it is exactly as [EnableVersioning] created it
+  /// and retains no versions.
   record EndVersioning(String bucket) implements FileChange {}
 
   record SetProperty(String key, @Nullable String expected, @Nullable String value)
@@ -99,12 +102,13 @@ public sealed interface FileChange {
 
   record CreateSegment(Redundancy redundancy) implements FileChange {}
 
-  /// Makes its volume a snapshot. `BUSY` while it has a lease or is being recovered.
+  /// Converts the segment's volume to a snapshot. Fails with `BUSY` while it is leased or being
+  /// recovered.
   record SealSegment(long segment) implements FileChange {}
 
-  /// Gives a span another place, for all that refer to it.
+  /// Moves a span, updating all references to it.
   record MoveSpan(long segment, int offset, Written written) implements FileChange {}
 
-  /// Deletes a segment. `BUSY` while it has a span or a lease.
+  /// Deletes a segment. Fails with `BUSY` while it has spans or a lease.
   record DropSegment(long segment) implements FileChange {}
 }

@@ -2,12 +2,12 @@ package io.lumeo.cluster.protocol.files;
 
 import java.util.List;
 
-/// How safe the bytes of one version of a file are, as far as the masters know without reading.
+/// The redundancy state of a file version, based on metadata only.
 ///
-/// @param state that of its worst segment
-/// @param codedBytes those of its bytes that are erasure-coded; the others are replicated
-/// @param lostBytes those that cannot be read now
-/// @param missingFragments the extents that are to be rebuilt from other fragments, at most 100
+/// @param state the state of its least healthy segment
+/// @param codedBytes the erasure-coded bytes; the rest is replicated
+/// @param lostBytes the bytes that are currently unreadable
+/// @param missingFragments the pids of up to 100 fragments that must be rebuilt
 public record FileHealth(
     long id,
     String path,
@@ -15,13 +15,13 @@ public record FileHealth(
     long codedBytes,
     long lostBytes,
     List<Long> missingFragments) {
-  /// From best to worst.
+  /// The health of a file, ordered from best to worst.
   public enum State {
     /// Every replica and fragment is up.
     HEALTHY,
-    /// Some are not, but all bytes can be read, and so be repaired.
+    /// Some replicas or fragments are down, but all data is readable and can be repaired.
     DEGRADED,
-    /// Some bytes have no replica, or fewer than k fragments, unless a datanode or disk comes back.
+    /// Some data has no replica, or fewer than k fragments, until a datanode or disk returns.
     UNAVAILABLE
   }
 }

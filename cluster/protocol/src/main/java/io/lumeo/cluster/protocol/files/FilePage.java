@@ -3,9 +3,9 @@ package io.lumeo.cluster.protocol.files;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// The answer to a [FileQuery], at one moment.
+/// A consistent page of results for a [FileQuery].
 ///
-/// @param next what asks for the rest, or null if there is none
-/// @param stale whether it comes from a master that could not confirm that it leads
+/// @param next the query for the next page, or null on the last page
+/// @param stale whether the page comes from a master that could not confirm its leadership
 public record FilePage(
     List<FileVersion> files, List<String> directories, @Nullable FileQuery next, boolean stale) {}

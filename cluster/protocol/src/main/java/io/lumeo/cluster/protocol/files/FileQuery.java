@@ -1,29 +1,29 @@
 package io.lumeo.cluster.protocol.files;
 
-/// Asks for a page of files: paths ascend as their UTF-8 does, and the versions of a path begin
-/// with the latest.
+/// A query for a page of files. Paths are sorted in UTF-8 byte order, and the versions of a path
+/// newest first.
 ///
-/// @param delimiter unless empty, paths that have it after the prefix are told as one directory,
-///   which ends with it
-/// @param after the page begins after this path, or after all that is in this directory; empty at
-///   first
-/// @param afterVersion unless 0, the page begins with the versions of `after` that are older
-/// @param limit of files and directories together; more than [#MAX_LIMIT] are never given
+/// @param delimiter if not empty, paths that contain it after the prefix are rolled up into one
+///     directory, which ends with it
+/// @param after the page starts after this path, or after everything in this directory; empty for
+///     the first page
+/// @param afterVersion if not 0, the page starts with the older versions of `after`
+/// @param limit the maximum number of files and directories combined, capped at [#MAX_LIMIT]
 public record FileQuery(
     Scope scope, String prefix, String delimiter, String after, long afterVersion, int limit) {
   public static final int MAX_LIMIT = 1000;
 
-  /// Which versions are listed.
+  /// The set of versions to list.
   public enum Scope {
-    /// The latest of each file that is not deleted.
+    /// The latest version of each file that is not deleted.
     CURRENT,
-    /// All, and the delete markers.
+    /// All versions and delete markers.
     VERSIONS,
-    /// The last of each deleted file that can be restored.
+    /// The last version of each deleted file that can be restored.
     TRASH
   }
 
-  /// The first page of all that begins with `prefix`.
+  /// Returns a query for the first page of paths that begin with `prefix`.
   public static FileQuery of(Scope scope, String prefix, String delimiter) {
     return new FileQuery(scope, prefix, delimiter, "", 0, MAX_LIMIT);
   }

@@ -1,14 +1,14 @@
 package io.lumeo.cluster.protocol.files;
 
-/// The files of a cluster in figures. Sizes are of one replica.
+/// Cluster-wide file statistics. Sizes count one replica.
 ///
-/// @param files that are not deleted
-/// @param oldVersions replaced and deleted ones that are kept, and delete markers
-/// @param uploads that are not finished
-/// @param liveBytes in segments, that something refers to; copies count once
-/// @param garbageBytes in segments, that nothing refers to
-/// @param sparseSegments those that wait to be compacted
-/// @param memoryBytes about what all this takes of each master's heap
+/// @param files the files that are not deleted
+/// @param oldVersions retained versions that were replaced or deleted, plus delete markers
+/// @param uploads unfinished uploads
+/// @param liveBytes referenced bytes in segments; shared bytes count once
+/// @param garbageBytes unreferenced bytes in segments
+/// @param sparseSegments segments awaiting compaction
+/// @param memoryBytes the estimated heap usage on each master
 public record FileTotals(
     long files,
     long fileBytes,

@@ -1,14 +1,14 @@
 package io.lumeo.cluster.protocol.files;
 
-/// What must be so of a path at the moment it is changed; otherwise the change fails with `STALE`.
+/// A condition that a path must meet when it is changed; otherwise the change fails with `STALE`.
 public sealed interface Precondition {
   Precondition NONE = new None();
 
   record None() implements Precondition {}
 
-  /// It has no file, or a deleted one.
+  /// The file must be absent or deleted.
   record Absent() implements Precondition {}
 
-  /// Its file has this etag. Fails with `NOT_FOUND` if it has none.
+  /// The file must have this etag. Fails with `NOT_FOUND` if it does not exist.
   record HasEtag(String etag) implements Precondition {}
 }

@@ -3,10 +3,11 @@ package io.lumeo.cluster.protocol.files;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
-/// How the bytes of files survive their datanodes. Files share a segment only if theirs is equal.
+/// The replication and erasure coding settings for file data. Only files with equal settings share
+/// a segment.
 ///
 /// @param replicas 1 to 3
-/// @param coding what replaces the replicas later, or null
+/// @param coding the erasure coding that later replaces the replicas, or null
 public record Redundancy(int replicas, @Nullable Coding coding) {
   public static final Redundancy DEFAULT = new Redundancy(3, null);
 
@@ -16,7 +17,7 @@ public record Redundancy(int replicas, @Nullable Coding coding) {
   /// @param minFileBytes smaller files stay replicated
   public record Coding(int data, int parity, Duration after, long minFileBytes) {}
 
-  /// What this means for a file of that size.
+  /// Returns the effective policy for a file of the given size.
   public Redundancy of(long fileBytes) {
     return coding == null || fileBytes >= coding.minFileBytes()
         ? this

@@ -6,9 +6,9 @@ import io.lumeo.block.StorageException;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
-/// What an operator wants changed in a [DirectoryRule]. What is null stays as it is.
+/// A partial update to a [DirectoryRule]. Null components are left unchanged.
 ///
-/// @param coding data and parity fragments, as `6+3`; or `none`
+/// @param coding data and parity fragment counts such as `6+3`, or `none`
 public record RuleEdit(
     @Nullable Duration keepVersions,
     @Nullable Duration keepTrash,
@@ -16,9 +16,9 @@ public record RuleEdit(
     @Nullable String coding,
     @Nullable Duration codingAfter,
     @Nullable Long codingMinBytes) {
-  /// The rule for `prefix`, where `old` has held so far.
+  /// Returns the new rule for `prefix`, based on the rule `old` that applied so far.
   ///
-  /// @throws StorageException.InvalidArgument if coding lacks its numbers
+  /// @throws StorageException.InvalidArgument if the erasure coding scheme is missing or malformed
   public DirectoryRule applyTo(String prefix, DirectoryRule old) throws StorageException {
     return new DirectoryRule(
         prefix,
@@ -37,7 +37,8 @@ public record RuleEdit(
     }
     if (shape == null || !shape.matches("\\d{1,3}\\+\\d{1,3}")) {
       throw new StorageException.InvalidArgument(
-          "coding needs numbers of data and parity fragments; give the coding as 6+3");
+          "missing or invalid erasure coding scheme: expected DATA+PARITY fragment counts,"
+              + " such as 6+3");
     }
     var rest = requireNonNullElse(old, new Redundancy.Coding(0, 0, Duration.ZERO, 0));
     return new Redundancy.Coding(

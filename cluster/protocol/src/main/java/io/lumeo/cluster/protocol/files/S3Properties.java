@@ -1,18 +1,20 @@
 package io.lumeo.cluster.protocol.files;
 
-/// The properties in which S3 keeps its buckets and access keys. The masters know them, because not
-/// everybody may touch them, and because a restore must not bring a revoked key back.
+/// Key prefixes of the properties that store S3 buckets and access keys. The masters need them to
+/// restrict access, and to keep a restore from reviving a revoked key.
 public final class S3Properties {
-  /// Followed by the name of a bucket.
+  /// The prefix of a bucket's property, followed by the bucket name.
   public static final String BUCKET = "s3/bucket/";
 
-  /// Followed by the name of a bucket: when its versioning was enabled and suspended.
+  /// The prefix of a bucket's history of enabling and suspending versioning, followed by the bucket
+  /// name.
   public static final String VERSIONING = "s3/versioning/";
 
-  /// Followed by the id of an access key.
+  /// The prefix of an access key's property, followed by the key id.
   public static final String KEY = "s3/key/";
 
-  /// Stands before the value of a key that comes from a backup, until an administrator confirms it.
+  /// Prefixes the value of an access key restored from a backup, until an administrator confirms
+  /// it.
   public static final String SUSPENDED = "suspended ";
 
   private S3Properties() {}

@@ -5,25 +5,26 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.SortedMap;
 
-/// A file that is being uploaded in numbered parts. It outlives the process that began it.
+/// A file that is being uploaded in numbered parts. The upload outlives the process that started
+/// it.
 public record Upload(long id, String path, Instant begunAt, SortedMap<String, String> metadata) {
-  /// Parts are numbered from 1 to this.
+  /// The highest part number; numbering starts at 1.
   public static final int MAX_PARTS = 10_000;
 
-  /// An upload that gets no part for so long is aborted.
+  /// An upload is aborted after this time without a new part.
   public static final Duration PATIENCE = Duration.ofDays(7);
 
   public static ClusterException notFound(long id) {
     return new ClusterException(
         ClusterException.Code.NOT_FOUND,
-        "there is no upload %d; it may have been completed or aborted".formatted(id));
+        "upload %d does not exist; it may have been completed or aborted".formatted(id));
   }
 
-  /// A part that is stored.
+  /// A stored part.
   ///
-  /// @param etag the MD5 of its bytes in hex
-  /// @param checksum a note of its uploader, at most 100 characters; may be empty
-  /// @param id rises with every part that is stored
+  /// @param etag the hex MD5 of its content
+  /// @param checksum an opaque value from the uploader, 0 to 100 characters
+  /// @param id increases with every stored part
   public record Part(
       int number, long id, long sizeBytes, String etag, String checksum, Instant modifiedAt) {}
 }

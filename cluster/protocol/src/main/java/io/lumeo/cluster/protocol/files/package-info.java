@@ -1,2 +1,2 @@
-/// The messages about files.
+/// Protocol types for files.
 package io.lumeo.cluster.protocol.files;

@@ -9,8 +9,8 @@ import io.lumeo.problem.RemedyAction;
 import java.util.Map;
 import java.util.Objects;
 
-/// Creates the problems that the masters report in [ClusterStatus#problems]. The subject of each is
-/// its node, or empty if it concerns the whole cluster.
+/// A factory for the problems in [ClusterStatus#problems]. A problem's subject is its node, or
+/// empty if it concerns the whole cluster.
 public final class ClusterProblems {
   private ClusterProblems() {}
 

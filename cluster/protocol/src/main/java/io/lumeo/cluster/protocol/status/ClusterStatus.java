@@ -12,12 +12,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/// The state of a cluster for people. Sizes are bytes, over all replicas.
+/// The status of a cluster as shown to users. Sizes are in bytes and include all replicas.
 ///
-/// @param stale whether it comes from a master that could not confirm that it leads
-/// @param problems the most urgent first; see [ClusterProblems]
-/// @param versions what the nodes ran when they last answered the leader; empty if it is stale
-/// @param vitals of the datanodes whose heartbeats reach the leader
+/// @param stale whether it comes from a master that could not confirm its leadership
+/// @param problems most urgent first; see [ClusterProblems]
+/// @param versions the version that each node last reported to the leader; empty if stale
+/// @param vitals statistics of the datanodes whose heartbeats reach the leader
 public record ClusterStatus(
     String uuid,
     boolean stale,
@@ -32,8 +32,8 @@ public record ClusterStatus(
     List<Version> versions,
     List<Vitals> vitals) {
 
-  /// Whether all data is fully replicated and no operator has to act. Every interface that shows
-  /// the health of a cluster decides by this.
+  /// Whether all data is fully replicated and no action is required. All interfaces use this
+  /// definition of cluster health.
   public boolean isHealthy() {
     return !stale
         && healing.degraded() + healing.unavailable() + healing.damaged() == 0
@@ -79,13 +79,13 @@ public record ClusterStatus(
     return problems.stream().filter(problem -> problem.code() == code).findFirst();
   }
 
-  /// Why the leader serves nothing; empty if it serves.
+  /// Returns the reason why the leader has halted; empty if it is serving.
   public Optional<Problem> haltReason() {
     return problem(ProblemCode.ROLLBACK_DETECTED)
         .or(() -> problem(ProblemCode.HISTORY_UNCONFIRMED));
   }
 
-  /// Those of one datanode.
+  /// Returns the statistics of one datanode.
   public Optional<Vitals> vitals(String node) {
     return vitals.stream().filter(each -> each.node().equals(node)).findFirst();
   }
@@ -97,10 +97,10 @@ public record ClusterStatus(
 
   public record Version(String node, Software software) {}
 
-  /// A datanode.
+  /// The status of a datanode.
   ///
   /// @param safeToStop whether every extent has a current replica on another datanode that is up
-  /// @param remainingExtents of a decommission, those still to be moved
+  /// @param remainingExtents the extents that a decommission has yet to move
   public record Datanode(
       DatanodeStatus status,
       boolean up,
@@ -110,19 +110,19 @@ public record ClusterStatus(
       boolean safeToStop,
       int remainingExtents) {}
 
-  /// A gateway.
+  /// The status of a gateway.
   ///
-  /// @param uri what clients connect to, with `{name}` in place of a volume's name
+  /// @param uri the URI for clients, with `{name}` in place of the volume name
   public record Gateway(
       String node, String address, String host, String uri, boolean up, int volumes) {}
 
-  /// The space of a datanode or of all.
+  /// The space usage of one datanode or of the cluster.
   ///
-  /// @param validBytes the capacity of the disks that work
-  /// @param allocatedBytes thick extents, reported thin use, and thin extents not yet reported
-  /// @param promisedBytes admitted for extents that the next scan turns thick
-  /// @param usedBytes what the disks really hold
-  /// @param reserveBytes what placement keeps free for repair and copy-on-write
+  /// @param validBytes the capacity of the working disks
+  /// @param allocatedBytes thick extents, reported thin usage, and thin extents not yet reported
+  /// @param promisedBytes space admitted for extents that the next scan makes thick
+  /// @param usedBytes the actual disk usage
+  /// @param reserveBytes the space that placement keeps free for repair and copy-on-write
   public record Space(
       long validBytes,
       long failedBytes,
@@ -132,14 +132,14 @@ public record ClusterStatus(
       long usedBytes,
       long reserveBytes) {}
 
-  /// What is being healed.
+  /// The status of repair and rebalancing.
   ///
-  /// @param degraded extents with fewer current replicas up than wanted
-  /// @param unavailable extents with none
-  /// @param mendedReplicas damaged replicas that this leader has mended
-  /// @param waiting why repair, decommission or rebalance wait, if they do
-  /// @param unreadableVolumes the names of the first that have an unavailable extent, for people
-  /// @param overdueDatanodes those whose maintenance has lasted too long
+  /// @param degraded extents with fewer current replicas up than their target
+  /// @param unavailable extents with no current replica up
+  /// @param mendedReplicas damaged replicas that this leader has repaired
+  /// @param waiting the reasons why repair, decommission or rebalance are waiting
+  /// @param unreadableVolumes display names of the first few volumes with an unavailable extent
+  /// @param overdueDatanodes datanodes that have been in maintenance for too long
   public record Healing(
       int extents,
       int degraded,

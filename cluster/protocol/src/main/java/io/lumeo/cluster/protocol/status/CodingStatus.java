@@ -2,19 +2,19 @@ package io.lumeo.cluster.protocol.status;
 
 import java.util.List;
 
-/// The erasure coding of a cluster in figures.
+/// Cluster-wide erasure coding statistics.
 ///
-/// @param codes those that a rule names or a segment has
-/// @param machines that have a datanode in service
-/// @param waiting why segments that are due stay replicated
+/// @param codes the schemes used by a rule or a segment
+/// @param machines the number of machines with a datanode in service
+/// @param waiting the reasons why due segments are still replicated
 public record CodingStatus(
     List<Code> codes, int machines, int segmentsBeingCoded, List<ClusterStatus.Wait> waiting) {
-  /// One k+m.
+  /// The space usage of one k+m scheme.
   ///
-  /// @param dataBytes what its coded segments hold
-  /// @param storedBytes what their fragments take on the datanodes
-  /// @param usableBytes what the cluster would hold if all were coded so: its capacity without the
-  ///   reserve, times k / (k + m). 0 if it has too few machines
+  /// @param dataBytes the data in its erasure-coded segments
+  /// @param storedBytes the size of their fragments on the datanodes
+  /// @param usableBytes the cluster's usable capacity if all data used this scheme: capacity minus
+  ///     reserve, times k / (k + m); 0 if there are too few machines
   public record Code(
       int data, int parity, long segments, long dataBytes, long storedBytes, long usableBytes) {}
 }

@@ -3,12 +3,12 @@ package io.lumeo.cluster.protocol.status;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// What a datanode tells with each heartbeat. Sizes are bytes.
+/// The status that a datanode sends with each heartbeat. Sizes are in bytes.
 ///
 /// @param host the machine it runs on; replicas of an extent prefer different zones, then hosts
-/// @param incarnation new at each start
-/// @param version rises whenever the report of a replica changes
-/// @param thinUsedBytes what the replicas hold that it believes to be thin
+/// @param incarnation changes with every restart
+/// @param version increases whenever a replica report changes
+/// @param thinUsedBytes the space used by the replicas that the datanode considers thin
 /// @param performance null without a performance tier
 public record DatanodeStatus(
     String node,
@@ -20,9 +20,9 @@ public record DatanodeStatus(
     long thinUsedBytes,
     List<Disk> disks,
     @Nullable Tier performance) {
-  /// A disk of the datanode.
+  /// The status of a datanode's disk.
   ///
-  /// @param failure why it was taken out, or null
+  /// @param failure the reason why it was taken offline, or null
   public record Disk(
       String name,
       boolean performance,
@@ -38,8 +38,8 @@ public record DatanodeStatus(
     }
   }
 
-  /// The performance tier: what works of it, what thin and pinned extents hold, and what pinned
-  /// ones have reserved.
+  /// The usage of the performance tier: its working capacity, the space used by thin and pinned
+  /// extents, and the space reserved by pinned extents.
   public record Tier(
       long validBytes, long thinUsedBytes, long thickUsedBytes, long thickReservedBytes) {}
 }

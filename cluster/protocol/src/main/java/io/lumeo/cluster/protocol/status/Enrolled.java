@@ -7,12 +7,12 @@ import java.util.zip.CRC32C;
 
 /// A node or administrator that has joined with a token, or whose certificates were revoked.
 ///
-/// @param revocations how often they were. A certificate bears the count at which its holder
-///   joined, also after renewals, and is refused once this one is higher. So a name can join again,
-///   and no clock has a say.
+/// @param revocations the revocation count. A certificate records the count at the time its holder
+///     joined, even after renewals, and is rejected once the count is higher. A name can therefore
+///     rejoin, and revocation does not depend on clocks.
 public record Enrolled(Peer peer, int revocations) {
-  /// A checksum of the revocations in a list, by which two ends learn that they have the same. A
-  /// sum would not do, as masters that were restored from a backup may know fewer. Always below -1.
+  /// Returns a checksum of the revocations in a list, so that two nodes can compare their lists. A
+  /// total would not suffice, because restored masters may know fewer revocations. Always below -1.
   public static long digest(List<Enrolled> all) {
     var checksum = new CRC32C();
     all.stream()

@@ -3,9 +3,10 @@ package io.lumeo.cluster.protocol.status;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// What a volume costs and why, and what would change that. Sizes are bytes, over all replicas.
+/// A breakdown of a volume's space usage, with the effect of possible changes. Sizes are in bytes
+/// and include all replicas.
 ///
-/// @param parts its extents by kind; their costs add up to its shared and unique bytes
+/// @param parts the extents by kind; their costs add up to the volume's shared and unique bytes
 public record Explanation(
     VolumeInfo volume,
     List<Part> parts,
@@ -16,25 +17,25 @@ public record Explanation(
     List<DiskLoss> diskLosses) {
   /// The extents of one kind.
   ///
-  /// @param replicas of all these extents together
-  /// @param heldBlocks over all replicas
+  /// @param replicas the total replica count of these extents
+  /// @param heldBlocks the total over all replicas
   public record Part(
       boolean thin, boolean shared, int extents, int replicas, long heldBlocks, long costBytes) {}
 
-  /// By how much the cluster's allocated bytes would change.
+  /// The change in the cluster's allocated bytes that an operation would cause.
   ///
-  /// @param settledBytes in all, after the next scan and the datanodes' reports
-  /// @param firstWriteBytes further, in all, when each extent that it makes shared is first written
-  /// @param refusal why it would be refused, or null
+  /// @param settledBytes the total change after the next scan and datanode reports
+  /// @param firstWriteBytes the additional change once every newly shared extent has been written
+  /// @param refusal the reason why the operation would be rejected, or null
   public record Effect(
       long atOnceBytes, long settledBytes, long firstWriteBytes, @Nullable String refusal) {}
 
-  /// What losing a disk would mean.
+  /// The impact of losing a disk.
   ///
-  /// @param extents of this volume on its datanode
-  /// @param onlyReplicas of those, the ones with no other current replica
-  /// @param validBytes the capacity that the cluster would have left
-  /// @param repairable whether the other datanodes could take what it holds
+  /// @param extents the volume's extents on the disk's datanode
+  /// @param onlyReplicas how many of them have no other current replica
+  /// @param validBytes the remaining cluster capacity
+  /// @param repairable whether the other datanodes could absorb the disk's data
   public record DiskLoss(
       String node,
       String disk,

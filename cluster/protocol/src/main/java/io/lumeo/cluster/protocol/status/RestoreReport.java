@@ -5,17 +5,16 @@ import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// How far a restore of the masters from a backup is, and what it has found.
+/// The progress and result of restoring the masters from a backup.
 ///
-/// @param finishedAt null until the cluster serves again
-/// @param waitsFor what keeps it from that, each with what to do
-/// @param heard the datanodes that have told what they hold
-/// @param volumes those of the backup that the datanodes know otherwise
-/// @param missingFiles the first thousand files of the backup whose bytes are not where it has them
-/// @param found what belongs to none of them; it is kept until it is adopted or discarded
-/// @param latecomers datanodes that have missed the restore, and are kept out with what they hold
-/// @param suspendedKeys the ids of the backup's S3 access keys that are not yet confirmed or
-///   revoked
+/// @param finishedAt null until the cluster is serving again
+/// @param waitsFor the reasons why the restore is waiting, each with advice
+/// @param heard the datanodes that have reported their replicas
+/// @param volumes the volumes whose state on the datanodes differs from the backup
+/// @param missingFiles the first 1,000 files whose data is no longer where the backup expects it
+/// @param found extents that belong to no volume; kept until adopted or discarded
+/// @param latecomers datanodes that missed the restore and are excluded with their replicas
+/// @param suspendedKeys the ids of restored S3 access keys that are not yet confirmed or revoked
 public record RestoreReport(
     @Nullable Instant finishedAt,
     List<String> waitsFor,
@@ -25,26 +24,26 @@ public record RestoreReport(
     List<Found> found,
     List<String> latecomers,
     List<String> suspendedKeys) {
-  /// The most that `missingFiles` has.
+  /// The maximum length of `missingFiles`.
   public static final int MOST_FILES_TOLD = 1000;
 
-  /// The volumes of the segments that may have got files since the backup. Each stays as it is
-  /// until it is discarded, which gives up only those files.
+  /// Returns the volumes of segments that may have received files since the backup. Each is left
+  /// untouched until it is discarded, which loses only those files.
   public List<String> heldSegments() {
     return volumes.stream().map(Changed::name).filter(Segment::isHidden).toList();
   }
 
-  /// A volume or snapshot of the backup, or the hidden volume of a [Segment].
+  /// A volume, snapshot or [Segment] volume that has changed since the backup.
   ///
-  /// @param newerExtents those that were written since, and are taken as the datanodes have them
-  /// @param missingExtents those that no datanode has any more; they cannot be read
+  /// @param newerExtents extents written since the backup, for which the datanodes' version is used
+  /// @param missingExtents extents that no datanode has anymore, which are unreadable
   public record Changed(String name, int newerExtents, int missingExtents) {}
 
-  /// Extents that were written for one volume.
+  /// A group of orphan extents that were written for the same volume.
   ///
-  /// @param volume its name, if the cluster knows it
-  /// @param sizeBytes of that volume
-  /// @param mappedBytes what the extents hold, of one replica each
+  /// @param volume the volume's name, if known
+  /// @param sizeBytes the volume's size
+  /// @param mappedBytes the data in the extents, counting one replica each
   public record Found(
       String id,
       Kind kind,
@@ -53,15 +52,15 @@ public record RestoreReport(
       long sizeBytes,
       long mappedBytes) {}
 
-  /// Why extents belong to no volume.
+  /// The reason why extents belong to no volume.
   public enum Kind {
-    /// Their volume was made after the backup.
+    /// Their volume was created after the backup.
     NEW_VOLUME,
-    /// Their volume has newer ones: they are of snapshots that were taken after the backup.
+    /// Their volume has newer extents; these belong to snapshots taken after the backup.
     EARLIER_CONTENT,
-    /// Their volume was rolled back between the backup and their writing.
+    /// Their volume was rolled back after the backup and before they were written.
     ROLLED_BACK,
-    /// They are erasure-coded fragments of files that the backup does not have so.
+    /// They are erasure-coded fragments that the backup does not know.
     FRAGMENTS
   }
 }

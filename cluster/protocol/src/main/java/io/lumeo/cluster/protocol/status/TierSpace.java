@@ -1,12 +1,14 @@
 package io.lumeo.cluster.protocol.status;
 
-/// How the performance tier of a datanode divides between pinned extents (*thick*) and all others
-/// (*thin*), and when writers slow down. All parts ask this one function about one report, so they
-/// cannot disagree. Sizes are bytes; use may exceed what is valid, and that may be 0.
+/// Space accounting for a datanode's performance tier. It divides the tier between pinned extents
+/// (*thick*) and all others (*thin*), and decides when to throttle writers. All components apply
+/// this calculation to the same report, so they cannot disagree. Sizes are in bytes; usage may
+/// exceed the valid capacity, which may be 0.
 ///
-/// @param pinnedBytes what the masters have allocated for pinned extents
-/// @param plannedBytes that, and what they have admitted for more
-/// @param arrivingBytes new thin extents and thick allocation under way, which the report lacks
+/// @param pinnedBytes the space that the masters have allocated for pinned extents
+/// @param plannedBytes `pinnedBytes` plus the space admitted for further pinned extents
+/// @param arrivingBytes new thin extents and thick allocations in progress that are not yet in the
+///     report
 public record TierSpace(
     DatanodeStatus.Tier report, long pinnedBytes, long plannedBytes, long arrivingBytes) {
   private static final int THROTTLE_BELOW_FREE_PERCENT = 10;
@@ -15,12 +17,13 @@ public record TierSpace(
   private static final int CALM_BELOW_USED_PERCENT = 85;
   private static final int MOST_PINNED_PERCENT = 80;
 
-  /// As one sees it who knows only the report.
+  /// Creates an instance from the report alone.
   public static TierSpace of(DatanodeStatus.Tier report) {
     return new TierSpace(report, report.thickReservedBytes(), report.thickReservedBytes(), 0);
   }
 
-  /// What is reserved for pinned extents and is there: after a lost disk thin is served first.
+  /// Returns the available part of the pinned reservation. After a disk failure, thin data has
+  /// priority.
   public long thickValidBytes() {
     long leftBytes = report.validBytes() - Math.min(report.validBytes(), report.thinUsedBytes());
     return Math.min(report.thickReservedBytes(), leftBytes);
@@ -46,9 +49,9 @@ public record TierSpace(
     return Math.max(0, thinValidBytes() - thinAllocatedBytes());
   }
 
-  /// Whether writers to volumes that are not pinned slow down: from below 10 % free until above 15
-  /// %, and always when nothing is free. It slows them and never stops them, however much is
-  /// pinned.
+  /// Whether to throttle writes to unpinned volumes. Throttling starts below 10% free, ends above
+  /// 15%, and always applies when nothing is free. It slows writers but never stops them, however
+  /// much is pinned.
   public boolean throttles(boolean throttledBefore) {
     long free = thinFreeBytes() * 100;
     return !admitsThin()
@@ -57,7 +60,7 @@ public record TierSpace(
             : free < THROTTLE_BELOW_FREE_PERCENT * thinValidBytes());
   }
 
-  /// Whether data sinks faster to the capacity tier: from above 89 % used until below 85 %.
+  /// Whether to speed up demotion to the capacity tier. Starts above 89% used and ends below 85%.
   public boolean sinksFaster(boolean fasterBefore) {
     long used = report.thinUsedBytes() * 100;
     return fasterBefore
@@ -65,12 +68,13 @@ public record TierSpace(
         : used > HURRY_ABOVE_USED_PERCENT * thinValidBytes();
   }
 
-  /// Whether the tier takes more thin data. Writers are throttled before this is false.
+  /// Whether the tier accepts more thin data. Writers are throttled before this becomes false.
   public boolean admitsThin() {
     return thinFreeBytes() > 0;
   }
 
-  /// Whether so much more may be pinned: it must be free, and a fifth of the tier stays for others.
+  /// Whether this much more may be pinned: the space must be free, and 20% of the tier is kept for
+  /// unpinned data.
   public boolean admitsPinned(long moreBytes) {
     long thickBytes = thickOccupiedBytes() + moreBytes;
     return thickBytes * 100 <= MOST_PINNED_PERCENT * report.validBytes()

@@ -1,15 +1,15 @@
 package io.lumeo.cluster.protocol.status;
 
-/// How a datanode is set and how fast it has been lately. The leader keeps the last of each in its
-/// memory only. Times are 0 where there was too little to measure.
+/// A datanode's WAL mode and recent latencies. The leader keeps only the latest values, in memory.
+/// A latency is 0 if there were too few samples.
 ///
-/// @param asyncWal whether it has `wal_sync_mode: async`, so that clients need not wait for its
-///   disks
-/// @param slowestDisk the name of the disk that the next three figures are of
-/// @param diskMicros the mean time of a call to that disk, over a minute
+/// @param asyncWal whether it uses `wal_sync_mode: async`, so that clients need not wait for its
+///     disks
+/// @param slowestDisk the name of the disk that the next three values describe
+/// @param diskMicros the disk's mean I/O latency over one minute
 /// @param readWaitMicros the mean time that a read waited for one of the `read_threads`
-/// @param writeWaitMicros the same for a write, and `max_concurrent_writes`
-/// @param roundTripMicros the shortest time that one of its last heartbeats took
+/// @param writeWaitMicros the mean time that a write waited because of `max_concurrent_writes`
+/// @param roundTripMicros the minimum round-trip time of recent heartbeats
 public record Vitals(
     String node,
     boolean asyncWal,

@@ -7,16 +7,16 @@ import java.time.Instant;
 import java.util.SortedSet;
 import org.jspecify.annotations.Nullable;
 
-/// A volume or snapshot of a cluster. Sizes are bytes, over all replicas.
+/// The status of a cluster volume or snapshot. Sizes are in bytes and include all replicas.
 ///
-/// @param origin the uuid of the volume that a snapshot is of, or of the snapshot that a volume was
-///   cloned from or rolled back to
-/// @param sharedBytes what its extents with other referrers cost; -1 until the next scan
-/// @param uniqueBytes what its other extents cost; -1 until the next scan
-/// @param mappedBytes about how much of its size holds data
-/// @param debtBytes what a thick volume could not reserve at a copy-on-write
-/// @param gateway the holder of its lease, or null
-/// @param fewestReplicas the current replicas that are up, of the extent with the fewest
+/// @param origin the uuid of a snapshot's volume, or of the snapshot that a volume was cloned from
+///     or rolled back to
+/// @param sharedBytes the cost of its shared extents; -1 until the next scan
+/// @param uniqueBytes the cost of its unshared extents; -1 until the next scan
+/// @param mappedBytes the approximate part of its size that holds data
+/// @param debtBytes the space that a thick volume could not reserve during copy-on-write
+/// @param gateway the lease holder, or null
+/// @param fewestReplicas the lowest number of current replicas up among its extents
 public record VolumeInfo(
     String uuid,
     String name,
@@ -34,14 +34,14 @@ public record VolumeInfo(
     @Nullable String gateway,
     int fewestReplicas) {
 
-  /// Whether these tags mark a copy from another system that is not complete. Gateways do not serve
-  /// it; only the command that writes it attaches it.
+  /// Whether these tags mark an incomplete copy from another system. Gateways do not serve such a
+  /// volume; only the copying command attaches it.
   public static boolean isIncompleteCopy(SortedSet<String> tags) {
     return tags.stream().anyMatch(tag -> tag.startsWith("lumeo.arriving="));
   }
 
-  /// This volume for the rules of the storage model. Its origin is that in its tags: [#origin]
-  /// changes with a rollback, and is unknown for a copy.
+  /// Returns a reference for the storage model's rules. Its origin comes from the tags, because
+  /// [#origin] changes with a rollback and is unknown for a copy.
   public VolumeRef ref() {
     return new VolumeRef(
         uuid, name, snapshot, OwnTags.originIn(tags).orElse(snapshot ? origin : null), tags);
