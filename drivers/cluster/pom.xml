@@ -10,7 +10,7 @@
     <relativePath>../..</relativePath>
   </parent>
   <artifactId>driver</artifactId>
-  <description>A cluster through the storage model.</description>
+  <description>The storage driver for LumeoFS.</description>
   <properties>
     <tempdir.factory>io.lumeo.testing.InMemory</tempdir.factory>
     <jacoco.skip>true</jacoco.skip>

@@ -10,7 +10,7 @@
     <relativePath>../..</relativePath>
   </parent>
   <artifactId>lvm</artifactId>
-  <description>The LVM of a host as a storage system: what is there, what would change it, and the change.</description>
+  <description>The storage driver for LVM hosts.</description>
   <properties>
     <tempdir.factory>io.lumeo.testing.InMemory</tempdir.factory>
     <coverage.minimum>0.85</coverage.minimum>

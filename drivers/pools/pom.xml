@@ -10,7 +10,7 @@
     <relativePath>../..</relativePath>
   </parent>
   <artifactId>pools</artifactId>
-  <description>Lumeo's own pools as a storage system, and what can be asked of one from outside.</description>
+  <description>The storage driver for Lumeo's own pools.</description>
   <properties>
     <tempdir.factory>io.lumeo.testing.InMemory</tempdir.factory>
     <coverage.minimum>0.85</coverage.minimum>

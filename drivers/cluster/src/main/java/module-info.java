@@ -1,6 +1,6 @@
 import org.jspecify.annotations.NullMarked;
 
-/// A cluster through the storage model.
+/// The storage model driver for a cluster.
 @NullMarked
 module io.lumeo.cluster.driver {
   requires transitive io.lumeo.cluster.files;

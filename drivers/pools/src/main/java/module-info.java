@@ -1,6 +1,6 @@
 import org.jspecify.annotations.NullMarked;
 
-/// Lumeo's own pools: what can be asked of one, wherever it is open, and one as a storage system.
+/// The storage model driver for Lumeo's own thin pools.
 @NullMarked
 module io.lumeo.pools {
   requires transitive io.lumeo.storage;

@@ -14,10 +14,10 @@ import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/// A value in the JSON that a program printed. Fields that it does not ask for are ignored, as
-/// every release adds some; one that it needs and misses is a failure, never a zero.
+/// A value in the JSON output of a Ceph tool. Unknown fields are ignored, since every release adds
+/// some; a missing required field is an error, never zero.
 ///
-/// @param path where it is, for messages
+/// @param path the value's location, for messages
 record Answer(String program, String path, @Nullable Object value) {
   /// `rbd` prints the times of its zone, which is UTC for all commands, as `ctime` does.
   private static final DateTimeFormatter CTIME =
@@ -39,7 +39,7 @@ record Answer(String program, String path, @Nullable Object value) {
     return value != null;
   }
 
-  /// The elements of an array; none if it is not there.
+  /// The elements of an array; empty if the value is absent.
   List<Answer> each() throws CommandFailed {
     if (value == null) {
       return List.of();
@@ -50,7 +50,7 @@ record Answer(String program, String path, @Nullable Object value) {
     throw unexpected();
   }
 
-  /// The field names of an object; none if it is not there.
+  /// The field names of an object; empty if the value is absent.
   List<String> names() {
     return value instanceof Map<?, ?> fields
         ? fields.keySet().stream().map(String::valueOf).toList()
@@ -76,7 +76,7 @@ record Answer(String program, String path, @Nullable Object value) {
     return number().doubleValue();
   }
 
-  /// Some programs print a number as a text.
+  /// Some tools print numbers as strings.
   private Number number() throws CommandFailed {
     return switch (value) {
       case Number number -> number;
@@ -90,7 +90,7 @@ record Answer(String program, String path, @Nullable Object value) {
     return String.valueOf(value).equals("true");
   }
 
-  /// Empty for what was made before Ceph kept times.
+  /// Empty for objects created before Ceph recorded timestamps.
   Optional<Instant> time() throws CommandFailed {
     try {
       return textOr("").isEmpty()
@@ -103,7 +103,7 @@ record Answer(String program, String path, @Nullable Object value) {
 
   private CommandFailed unexpected() {
     return new CommandFailed(
-        "the answer of %s is not understood at '%s'; Lumeo knows Ceph 16 to 18"
+        "cannot parse the output of %s at '%s'; Lumeo supports Ceph 16 to 18"
             .formatted(program, path));
   }
 }

@@ -24,10 +24,10 @@ import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/// Runs Ceph's programs on one host, and turns their failures into those of the model. Safe for use
-/// by several threads.
+/// Runs Ceph's command-line tools on one host and maps their errors to storage exceptions.
+/// Thread-safe.
 record CephClient(Commands commands, CephSettings settings) {
-  /// For what passes over a whole image.
+  /// The timeout for commands that process an entire image.
   static final Duration LONG = Duration.ofHours(24);
 
   /// Without a limit, a client looks for its monitors for five minutes.
@@ -76,12 +76,12 @@ record CephClient(Commands commands, CephSettings settings) {
     return List.copyOf(line);
   }
 
-  /// A command as a person is to type it.
+  /// Formats a command for the user to run.
   String typed(String program, String... arguments) {
     return typed(settings.identity(), program, arguments);
   }
 
-  /// The same of one that Lumeo's own user may not run.
+  /// Formats a command that needs more privileges than Lumeo's Ceph user has.
   String typedByAdministrator(String program, String... arguments) {
     var cluster = settings.identity();
     cluster.keySet().retainAll(List.of("conf"));
@@ -102,7 +102,7 @@ record CephClient(Commands commands, CephSettings settings) {
     return Command.of(line).toString();
   }
 
-  /// The command that asks for an answer in JSON.
+  /// Builds a command with JSON output.
   static Command query(List<String> line) {
     return Command.of(Stream.concat(line.stream(), Stream.of("--format", "json")).toList());
   }
@@ -115,22 +115,22 @@ record CephClient(Commands commands, CephSettings settings) {
     return Answer.parse(query.program(), expectSuccess(query));
   }
 
-  /// The same host with these commands prefetched; see [Commands#ahead].
+  /// Returns a client with these commands prefetched; see [Commands#ahead].
   CephClient ahead(List<Command> batch) throws StorageFailure {
     return call(() -> new CephClient(commands.ahead(batch), settings));
   }
 
-  /// Runs it, whatever its exit status.
+  /// Runs a command and returns its result regardless of the exit status.
   CommandResult run(Command command) throws StorageFailure {
     return call(() -> commands.run(command));
   }
 
-  /// Its output; another status than 0, or more output than allowed, is a failure.
+  /// Runs a command and returns its output. A non-zero status or truncated output is an error.
   String expectSuccess(Command command) throws StorageFailure {
     return output(command, run(command));
   }
 
-  /// The same of one that has run.
+  /// Like [#expectSuccess], for a command that has already run.
   String output(Command command, CommandResult result) throws StorageFailure {
     if (!result.succeeded()) {
       throw failed(command, result);
@@ -146,11 +146,11 @@ record CephClient(Commands commands, CephSettings settings) {
   StorageFailure failed(Command command, CommandResult result) {
     if (INTERRUPTED.contains(result.exit())) {
       return new CommandFailed(
-          "%s on %s was interrupted; a signal ended it, and Ceph has reported no failure"
+          "%s on %s was interrupted by a signal; Ceph reported no error"
               .formatted(command.inShort(), commands.host()));
     }
     var message =
-        "%s on %s ended with status %d: %s"
+        "%s on %s exited with status %d: %s"
             .formatted(
                 command.inShort(),
                 commands.host(),
@@ -160,7 +160,8 @@ record CephClient(Commands commands, CephSettings settings) {
     var denied =
         new Denied(
             missing.find()
-                ? "the keyring %s is missing on %s; put it there, or name the right file with the option 'keyring'"
+                ? ("the keyring %s is missing on %s; install it, or set the 'keyring'"
+                    + " option to the correct file")
                     .formatted(
                         Words.printable(KEY.matcher(missing.group(1)).replaceAll("…")),
                         commands.host())
@@ -175,7 +176,7 @@ record CephClient(Commands commands, CephSettings settings) {
       case 28, 122 -> new OutOfSpace(message, 0);
       case 110 ->
           new Unreachable(
-              "%s; see whether most monitors are up, and can be reached from there"
+              "%s; check that a majority of the monitors are up and reachable from that host"
                   .formatted(message));
       default -> new CommandFailed(message);
     };

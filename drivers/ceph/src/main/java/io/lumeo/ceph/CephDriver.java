@@ -28,14 +28,14 @@ public final class CephDriver implements StorageDriver {
   public Map<String, String> options() {
     return Map.of(
         "client",
-            "the ssh destination of the host that runs Ceph's programs; this host if left out",
-        "privileges", "'sudo' to run them through sudo",
-        "conf", "the absolute path of ceph.conf on that host, if it is not the usual one",
-        "user", "the Ceph user, without 'client.'; admin if left out",
+            "the ssh destination of the host that runs the Ceph tools (default: this host)",
+        "privileges", "'sudo' to run the Ceph tools through sudo",
+        "conf", "the absolute path of a non-default ceph.conf on the client host",
+        "user", "the Ceph user, without 'client.' (default: admin)",
         "keyring",
-            "the absolute path of that user's keyring on that host, if it is not the usual one",
+            "the absolute path of a non-default keyring on the client host",
         "pools",
-            "the pools to look after, with commas between them; all that are marked for RBD if left out");
+            "a comma-separated list of pools to manage (default: all RBD pools)");
   }
 
   @Override
@@ -43,8 +43,8 @@ public final class CephDriver implements StorageDriver {
     return Files.exists(Path.of(USUAL_CONF));
   }
 
-  /// Another host or file may lead to the same cluster, but only asking would tell. To show one
-  /// twice is better than to leave one unexamined.
+  /// Another host or file may refer to the same cluster, but only a query could show that. Listing
+  /// a cluster twice is safer than skipping one.
   @Override
   public boolean isThatOfThisHost(Map<String, String> options) {
     try {
@@ -52,7 +52,7 @@ public final class CephDriver implements StorageDriver {
           && Files.isSameFile(
               Path.of(options.getOrDefault("conf", USUAL_CONF)), Path.of(USUAL_CONF));
     } catch (IOException | InvalidPathException _) {
-      return false; // whoever opens the system hears what is wrong with its file
+      return false; // the error is reported when the system is opened
     }
   }
 
@@ -81,10 +81,10 @@ public final class CephDriver implements StorageDriver {
         clock);
   }
 
-  /// The same on a host that the caller has reached, whatever `client` and `privileges` say.
+  /// Opens a cluster through the given host, ignoring the `client` and `privileges` options.
   ///
-  /// @param inspector looks into volumes on that host
-  /// @throws StorageFailure if the options are wrong
+  /// @param inspector inspects volumes on that host
+  /// @throws StorageFailure if an option is invalid
   public static StorageSystem on(
       Commands host,
       String name,

@@ -26,10 +26,10 @@ import java.util.UUID;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// The planning primitives of Ceph, in one RBD namespace.
+/// Builds a plan of Ceph steps for one RBD namespace.
 ///
-/// Ceph's own trash takes no snapshots, so Lumeo does not put anything there. Images that others
-/// have put there can be restored and removed.
+/// Ceph's own trash does not accept snapshots, so Lumeo does not use it. Images that other tools
+/// moved there can be restored and removed.
 final class CephPlanBuilder extends PlanBuilder<Step, CephPlanBuilder> {
   private final CephClient client;
   private final Witness witness;
@@ -50,7 +50,7 @@ final class CephPlanBuilder extends PlanBuilder<Step, CephPlanBuilder> {
     }
   }
 
-  /// @param listings that of the plan's own namespace first
+  /// @param listings the affected namespaces, starting with the plan's own
   CephPlanBuilder(
       PlanId id, CephClient client, Witness witness, String inspectorTag, List<Listing> listings) {
     super(id);
@@ -94,7 +94,8 @@ final class CephPlanBuilder extends PlanBuilder<Step, CephPlanBuilder> {
     var item = listing.get(uuid);
     if (!item.isRemovable()) {
       throw new Refused(
-          "'%s' lacks the tag lumeo.managed: somebody else made it and may count on it; remove it with rbd"
+          ("'%s' was not created by Lumeo (no tag lumeo.managed), and another tool may"
+              + " depend on it; remove it with rbd")
               .formatted(item.name()));
     }
     witness.checkIdle(item);
@@ -141,8 +142,8 @@ final class CephPlanBuilder extends PlanBuilder<Step, CephPlanBuilder> {
     }
   }
 
-  /// Ceph's snapshots cannot outlive their image. So one that has any is emptied and hidden, and
-  /// goes with the last of them.
+  /// Ceph's snapshots cannot outlive their image, so an image with snapshots is emptied and hidden,
+  /// and removed with the last of them.
   @Override
   protected CephPlanBuilder remove(String uuid) throws StorageFailure {
     var item = touch(uuid);
@@ -159,13 +160,13 @@ final class CephPlanBuilder extends PlanBuilder<Step, CephPlanBuilder> {
       label(item, Label.hiding(uuid));
       new SizePlans(this, witness).shrink(item, 0);
       renameInCeph(item, "lumeo-deleted-" + id().brief());
-      note("its snapshots stay, and for them an empty image that only rbd shows");
+      note("its snapshots are kept, under an empty image that only rbd shows");
     }
-    return expect("'%s' is gone", item.name()).note("nothing brings it back");
+    return expect("'%s' is removed", item.name()).note("this cannot be undone");
   }
 
   private void removeBy(Item item, List<String> arguments) {
-    step("remove '%s' for good".formatted(item.name()), Step.Action.REMOVE, item, "", arguments);
+    step("permanently remove '%s'".formatted(item.name()), Step.Action.REMOVE, item, "", arguments);
   }
 
   CephClient client() {
@@ -189,9 +190,9 @@ final class CephPlanBuilder extends PlanBuilder<Step, CephPlanBuilder> {
     return new Step.Target(listing.namespace().uuid(), path);
   }
 
-  // --- guards
+  // --- validation
 
-  /// What the plan changes or reads.
+  /// Records that the plan reads or changes a volume, and returns it.
   Item touch(String uuid) throws StorageFailure {
     var item = listing.get(uuid);
     addVolume(uuid);
@@ -200,7 +201,7 @@ final class CephPlanBuilder extends PlanBuilder<Step, CephPlanBuilder> {
     return item;
   }
 
-  /// The same of what Ceph's programs are to find by its name.
+  /// Like [#touch], for a volume that Ceph's tools must find by name.
   Item usable(String uuid) throws StorageFailure {
     var item = touch(uuid);
     if (item.image().inCephsTrash()) {
@@ -209,16 +210,16 @@ final class CephPlanBuilder extends PlanBuilder<Step, CephPlanBuilder> {
     return item;
   }
 
-  /// The same of an image that is to be written.
+  /// Like [#touch], for an image that will be written.
   Item writable(String uuid) throws StorageFailure {
     checkWritable(uuid);
     return touch(uuid);
   }
 
-  // --- what is new
+  // --- new volumes
 
-  /// A name that only this plan has. So a plan that was cut knows what it has made, and nothing
-  /// appears under its real name before it has its label.
+  /// Returns a name unique to this plan. An interrupted plan can thus find what it created, and no
+  /// volume gets its final name before its label.
   String temporaryName() {
     return "lumeo-new-" + id().brief() + "-" + ++sheet.temporaryNames;
   }
@@ -235,7 +236,7 @@ final class CephPlanBuilder extends PlanBuilder<Step, CephPlanBuilder> {
 
   // --- steps
 
-  /// @param path a temporary one
+  /// @param path a temporary path
   void make(String title, String path, List<String> arguments) {
     step(
         title,
@@ -248,7 +249,7 @@ final class CephPlanBuilder extends PlanBuilder<Step, CephPlanBuilder> {
             removal(client, spec(path))));
   }
 
-  /// Labels what [#make] has made.
+  /// Labels a volume created by [#make].
   void labelNew(String path, String name, Label label) {
     var text = Json.text(label);
     step(
@@ -262,11 +263,11 @@ final class CephPlanBuilder extends PlanBuilder<Step, CephPlanBuilder> {
             labels("rmomapkey", Step.NEW_KEY)));
   }
 
-  /// Labels what [#make] has made, and gives it its name. An image is not taken back after that:
-  /// somebody may have written to it.
+  /// Labels a volume created by [#make] and gives it its final name. An image is not rolled back
+  /// after that, since a client may have written to it.
   void publish(String path, String name, Label label) {
     labelNew(path, name, label);
-    rename(path, "", "give '%s' its name".formatted(name), name, path.contains("@"));
+    rename(path, "", "assign the name '%s'".formatted(name), name, path.contains("@"));
   }
 
   void label(Item item, Label label) {
@@ -312,14 +313,14 @@ final class CephPlanBuilder extends PlanBuilder<Step, CephPlanBuilder> {
         : client.rbd("rename", spec(from), spec(to));
   }
 
-  /// What clones still read stays, unseen, until the last of them is gone.
+  /// Ceph keeps a removed parent, hidden, until its last clone is removed.
   static List<String> removal(CephClient client, String spec) {
     return spec.contains("@")
         ? client.rbd("snap", "rm", "--no-progress", spec)
         : client.rbd("rm", "--no-progress", "--rbd-move-parent-to-trash-on-remove=true", spec);
   }
 
-  /// A step on what is there, which nothing takes back.
+  /// Adds an irreversible step on an existing volume.
   void step(String title, Step.Action action, Item item, Object value, List<String> arguments) {
     step(
         title,
@@ -336,7 +337,7 @@ final class CephPlanBuilder extends PlanBuilder<Step, CephPlanBuilder> {
     addStep(step, new Plan.Step(title, step.arguments(), step.undo()));
   }
 
-  /// @throws OutOfSpace if the pool is full and a step would wait for room
+  /// @throws OutOfSpace if the pool is full and a step would block
   Draft<Step> finish(String system, Change change, long sequence) throws OutOfSpace {
     var namespace = listing.namespace();
     if (!(change instanceof Change.ExtendPoolData)) {
@@ -345,7 +346,7 @@ final class CephPlanBuilder extends PlanBuilder<Step, CephPlanBuilder> {
     return build(system, change, namespace.uuid(), sequence);
   }
 
-  /// Labels and names are in an image's own pool, and only what it holds is in its data pool.
+  /// Labels and names are stored in an image's own pool; only its data is in the data pool.
   private void checkRoom() throws OutOfSpace {
     var actions =
         steps().stream().map(Step::action).filter(it -> it != Step.Action.REMOVE).toList();
@@ -363,7 +364,8 @@ final class CephPlanBuilder extends PlanBuilder<Step, CephPlanBuilder> {
     for (var pool : written) {
       if (pool.isFull()) {
         throw new OutOfSpace(
-            "the pool %s is full, and Ceph only removes there; raise its quota, add an OSD, or delete a snapshot with --now"
+            ("pool %s is full and accepts only deletions; raise its quota, add an OSD, or"
+                + " delete a snapshot with --now")
                 .formatted(pool.name()),
             0);
       }

@@ -20,29 +20,29 @@ import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
 
-/// Asks a cluster what it has. A look costs a few processes for each namespace, however many images
-/// that holds. Safe for use by several threads.
+/// Queries a Ceph cluster's pools, images and labels. A scan costs a few processes per namespace,
+/// regardless of the number of images. Thread-safe.
 final class CephReader {
   /// `rbd` opens every image that it lists.
   private static final Duration LISTING = Duration.ofMinutes(10);
 
-  /// `rbd ls --long` says so of an image, goes on, and may end with 0. Mostly something was removed
-  /// meanwhile, and the next attempt is whole.
+  /// `rbd ls --long` prints this when it skips an image, and may still exit with 0. The usual cause
+  /// is a concurrent removal, so a retry succeeds.
   private static final Pattern SKIPPED =
       Pattern.compile("rbd: error (?:opening|processing image) +(.+?): \\(");
 
   private static final int LISTINGS = 3;
 
-  /// `ceph` waits for a manager for as long as there is none.
+  /// `ceph` waits indefinitely if no manager is running.
   private static final Duration MANAGER = Duration.ofSeconds(20);
 
   private static final Pattern SLOW_TO_COUNT =
       Pattern.compile("fast-diff map is invalid for (.+)\\. operation may be slow");
 
-  /// `rados getomapval` fails so, with the status of every other failure.
+  /// The error of `rados getomapval` for a missing key, which has no exit status of its own.
   private static final Pattern NO_KEY = Pattern.compile("(?m)^No such key: ");
 
-  /// Among [Facts], that there is none.
+  /// Marks an absent value in [Facts].
   private static final long NONE = -1;
 
   private final CephClient client;
@@ -52,10 +52,10 @@ final class CephReader {
   /// In seconds since 1970.
   private final Facts snapshotTimes;
 
-  /// Their ids.
+  /// The data pool id of each image.
   private final Facts dataPools;
 
-  /// When a manager last answered.
+  /// The statistics from the last manager response.
   private volatile Map<Long, Figures.Space> lastSpaces = Map.of();
 
   /// @param directory where [Facts] are kept
@@ -80,13 +80,13 @@ final class CephReader {
     if (sums.isPresent()) {
       lastSpaces = figures.with(sums.get()).spaces();
     }
-    // Another measure in between would look like a drop, and then like a surge.
+    // Switching measures temporarily would look like a drop followed by a surge.
     var spaces = new HashMap<>(figures.spaces());
     spaces.putAll(lastSpaces);
     return new Figures(spaces, figures.checks());
   }
 
-  /// Empty if no manager answers, or the user has no rights there.
+  /// Empty if no manager responds or the user lacks manager capabilities.
   private Optional<Answer> sums() throws StorageFailure {
     var query = CephClient.query(client.ceph("pg", "dump", "pools")).within(MANAGER);
     try {
@@ -99,15 +99,15 @@ final class CephReader {
     }
   }
 
-  /// Those of the pools that are looked after.
+  /// Returns the namespaces of the managed pools.
   ///
-  /// @param warnings hears of those that are left out
+  /// @param warnings receives a message for each one skipped
   List<Namespace> namespaces(OsdMap map, Consumer<String> warnings) throws StorageFailure {
     var wanted = client.settings().pools();
     for (var name : wanted) {
       if (map.pool(name).isEmpty()) {
         throw new NotFound(
-            "Ceph has no pool '%s'; mend 'pools' in the configuration"
+            "Ceph pool '%s' does not exist; fix 'pools' in the configuration"
                 .formatted(Words.printable(name)));
       }
     }
@@ -126,7 +126,7 @@ final class CephReader {
     return found;
   }
 
-  /// The pool with this uuid, if it is of interest only for the data of images.
+  /// Returns the pool with this uuid, if it serves only as a data pool.
   Optional<Namespace> dataPool(OsdMap map, String uuid) {
     return map.pools().stream()
         .filter(pool -> !client.settings().looksAfter(pool) && Namespace.isAddressable(pool.name()))
@@ -139,14 +139,15 @@ final class CephReader {
     boolean is = Namespace.isAddressable(name);
     if (!is) {
       warnings.accept(
-          "the images of '%s' are left out, as rbd would misread that name; it must have no '/' or '@', and not start with '-'"
+          ("skipping the images of '%s': rbd cannot address a name that contains '/' or '@'"
+              + " or starts with '-'")
               .formatted(Words.printable(prefix + name)));
     }
     return is;
   }
 
-  /// Only the images of these paths, at a few processes each. Of their snapshots only those that
-  /// are named have their labels.
+  /// Reads only the images of these paths, at a few processes each. Snapshot labels are read only
+  /// for the named snapshots.
   Listing read(OsdMap map, Namespace namespace, List<String> paths) throws StorageFailure {
     var images = new ArrayList<Image>();
     var labels = new HashMap<String, Label>();
@@ -175,8 +176,8 @@ final class CephReader {
     return Listing.of(namespace, images, labels, List.of(), Set.of());
   }
 
-  /// Just these items of a listing, as they are now. Of one that `rbd` does not find by its name,
-  /// only the label is new.
+  /// Rereads these items of a listing. For an item that `rbd` cannot find by name, only the label
+  /// is reread.
   Listing readAgain(OsdMap map, Listing seen, List<Item> items) throws StorageFailure {
     var namespace = seen.namespace();
     var paths = items.stream().filter(Item::isFoundByPath).map(Item::path).toList();
@@ -198,11 +199,11 @@ final class CephReader {
     try {
       return Label.inDump(client.output(command, result).lines().toList()).orElse(Label.NONE);
     } catch (NotFound _) {
-      return Label.NONE; // nothing in this namespace has one yet
+      return Label.NONE; // the namespace has no labels yet
     }
   }
 
-  /// All of a namespace, which opens every image.
+  /// Lists an entire namespace, which opens every image.
   Listing list(OsdMap map, Namespace namespace) throws StorageFailure {
     if (!client.settings().looksAfter(namespace.pool())) {
       return Listing.empty(namespace);
@@ -244,7 +245,7 @@ final class CephReader {
             unlessGone(host, labels).orElse(""),
             key ->
                 warnings.add(
-                    "the label %s in %s cannot be read, so its tags are lost"
+                    "cannot read label %s in %s; its tags are lost"
                         .formatted(Words.printable(key), namespace.spec())));
     return Listing.of(
         namespace, withDataPools(map, namespace, all, warnings), parsed, warnings, unreadable);
@@ -263,14 +264,14 @@ final class CephReader {
             Facts.MOST_ASKED,
             id -> {
               var name = infoById(namespace, id).at("data_pool").textOr("");
-              // Of a pool that is newer than the map nothing is kept.
+              // A pool that is newer than the map is not cached.
               return name.isEmpty()
                   ? Map.of(id, NONE)
                   : map.pool(name).map(pool -> Map.of(id, pool.id())).orElse(Map.of());
             });
     if (ids.size() < images.size()) {
       warnings.add(
-          "%d images of %s count as having no data pool until a later look has asked"
+          "%d images of %s are assumed to have no data pool until a later scan"
               .formatted(images.size() - ids.size(), namespace.spec()));
     }
     return images.stream()
@@ -278,7 +279,7 @@ final class CephReader {
         .toList();
   }
 
-  /// Where the new images of a pool get their data, if that is another.
+  /// Returns the data pool for a pool's new images, if it is a different pool.
   Optional<OsdMap.RadosPool> defaultDataPool(OsdMap map, OsdMap.RadosPool pool)
       throws StorageFailure {
     if (map.mayHaveDataPool(pool)) {
@@ -291,7 +292,7 @@ final class CephReader {
     return Optional.empty();
   }
 
-  /// Its time and output grow with the images of a namespace.
+  /// Raises the limits of a command whose time and output grow with the number of images.
   private static Command large(Command command) {
     return command.within(LISTING).keeping(1 << 30);
   }
@@ -332,7 +333,7 @@ final class CephReader {
             id));
   }
 
-  /// When the snapshots that others took were taken, by their keys, as far as that is known.
+  /// Returns the known creation times of snapshots taken by other tools, by key.
   Map<String, Instant> snapshotTimes(Listing listing) throws StorageFailure {
     var images = new LinkedHashMap<String, Image>();
     listing.all().stream()
@@ -363,9 +364,9 @@ final class CephReader {
     return times;
   }
 
-  /// By keys, the bytes of the objects that were written since the snapshot before: `rbd du`.
+  /// Returns the size of the objects written since the previous snapshot, by key, from `rbd du`.
   ///
-  /// @param warnings hears of the images whose every object had to be asked
+  /// @param warnings receives a message for each image with an invalid object map
   Map<String, Long> written(Namespace namespace, Consumer<String> warnings) throws StorageFailure {
     var du = client.rbd("du", "--pool", namespace.pool().name(), "--namespace", namespace.name());
     var written = new HashMap<String, Long>();
@@ -377,7 +378,7 @@ final class CephReader {
         .map(found -> Words.printable(namespace.spec(found.group(1))))
         .forEach(spec ->
             warnings.accept(
-                "%s is slow to count, as its object map is invalid; mend it: %s"
+                "%s is slow to measure because its object map is invalid; rebuild it: %s"
                     .formatted(spec, client.typed("rbd", "object-map", "rebuild", spec))));
     for (var row : Answer.parse("rbd", client.output(query, result)).at("images").each()) {
       var snapshot = row.at("snapshot_id");
@@ -388,7 +389,7 @@ final class CephReader {
     return written;
   }
 
-  /// `rbd info`; not there if the image is gone.
+  /// Returns `rbd info`; absent if the image does not exist.
   Answer info(Item item) throws StorageFailure {
     return askUnlessGone(client.rbd("info", item.spec()));
   }
@@ -402,9 +403,9 @@ final class CephReader {
     return addresses;
   }
 
-  /// Whether nothing was written to an image since that snapshot.
+  /// Whether an image is unchanged since a snapshot.
   ///
-  /// @param quickly whether to believe its object map, and not ask every object
+  /// @param quickly whether to trust the object map instead of checking every object
   boolean isUnchangedSince(Namespace namespace, String image, String snapshot, boolean quickly)
       throws StorageFailure {
     var diff =

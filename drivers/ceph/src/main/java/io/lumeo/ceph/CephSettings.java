@@ -13,16 +13,17 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
-/// The options of one cluster. They say where a key is and never what it is, so no key can reach an
-/// argument, a log or a record. Each text is empty if it is not given.
+/// The options of one cluster. They hold only the path of a key, so no key can leak into arguments,
+/// logs or records. Unset strings are empty.
 ///
-/// @param client the ssh destination of the host that runs the programs
-/// @param pools their names; empty for all that are marked for RBD
+/// @param client the ssh destination of the host that runs the Ceph tools
+/// @param pools the pool names; empty for all RBD pools
 record CephSettings(
     String client, boolean sudo, String conf, String user, String keyring, List<String> pools) {
   private static final String PATH = "/[\\w./+@-]+";
 
-  /// @throws InvalidArgument without the wrong value, which may be a key
+  /// @throws InvalidArgument if an option is invalid; the message omits the value, which may be a
+  ///     key
   static CephSettings of(String system, Map<String, String> options) throws InvalidArgument {
     var forms =
         Map.of(
@@ -41,7 +42,7 @@ record CephSettings(
     for (var option : options.entrySet()) {
       if (!option.getValue().matches(forms.getOrDefault(option.getKey(), ".*"))) {
         throw new InvalidArgument(
-            "the option '%s' of %s is wrong; give %s"
+            "invalid option '%s' of %s: expected %s"
                 .formatted(
                     option.getKey(), system, new CephDriver().options().get(option.getKey())));
       }
@@ -58,7 +59,7 @@ record CephSettings(
             .toList());
   }
 
-  /// Whether the images of a pool are shown. An erasure-coded one can hold only their data.
+  /// Whether a pool's images are listed. An erasure-coded pool can hold only image data.
   boolean looksAfter(OsdMap.RadosPool pool) {
     return pool.isReplicated() && (pools.isEmpty() ? pool.isForRbd() : pools.contains(pool.name()));
   }
@@ -77,12 +78,12 @@ record CephSettings(
     }
   }
 
-  /// Volumes are looked into where Ceph's programs run.
+  /// Volumes are inspected on the host that runs the Ceph tools.
   VolumeInspector inspector(VolumeInspector here) throws StorageFailure {
     return client.isEmpty() && !sudo ? here : here.on(client.isEmpty() ? null : client, sudo);
   }
 
-  /// Those that are given, by the names that Ceph's programs and QEMU have for them.
+  /// Returns the options that are set, under the names that Ceph and QEMU use.
   SortedMap<String, String> identity() {
     var given = new TreeMap<>(Map.of("conf", conf, "id", user, "keyring", keyring));
     given.values().removeIf(String::isEmpty);

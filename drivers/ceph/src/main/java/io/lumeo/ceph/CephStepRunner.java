@@ -23,16 +23,16 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/// Runs the steps of one plan. For one thread.
+/// Runs the steps of one Ceph plan. Not thread-safe.
 ///
-/// Listing a namespace opens every image in it. So a new plan, which was just drafted again, goes
-/// by exit statuses, and lists only after a failure; one that was cut, or whose [Lease] has run
-/// out, lists before every step.
+/// Listing a namespace opens every image in it. A new plan, which was just revalidated, therefore
+/// relies on exit statuses and lists only after a failure. A resumed plan, or one whose [Lease] has
+/// expired, lists before every step.
 final class CephStepRunner implements StepRunner<Step> {
   /// A little longer than the limit in the step itself.
   private static final Duration AT_ONCE = Duration.ofMinutes(1);
 
-  /// How often a step's images are read, at most, to have read them under a fresh lease.
+  /// The maximum number of attempts to read a step's images under a fresh lease.
   private static final int READINGS = 3;
 
   private final CephClient client;
@@ -44,13 +44,13 @@ final class CephStepRunner implements StepRunner<Step> {
   private final boolean isResumed;
   private final List<String> effects = new ArrayList<>();
 
-  /// By the uuids of the namespaces.
+  /// Keyed by namespace uuid.
   private final Map<String, Listing> listings = new LinkedHashMap<>();
 
   private boolean isStale;
 
-  /// @param seen what was read of the namespaces of the plan under its locks
-  /// @param leases none if the plan needs none
+  /// @param seen the plan's namespaces, read under its locks
+  /// @param leases empty if the plan needs none
   CephStepRunner(
       CephClient client,
       CephReader reader,
@@ -78,8 +78,8 @@ final class CephStepRunner implements StepRunner<Step> {
     }
   }
 
-  /// After a [#look], which may have outlasted the leases: reads just what a step is about, until
-  /// they are still fresh afterwards. No other Lumeo changes that before the step has begun.
+  /// Rereads a step's images until a read completes under fresh leases, since a [#look] may have
+  /// outlasted them. No other Lumeo instance can then change them before the step starts.
   private void confirm(Step step) throws StorageFailure {
     var seen =
         step.targets().stream().map(Step.Target::namespace).distinct().map(this::listing).toList();
@@ -94,10 +94,10 @@ final class CephStepRunner implements StepRunner<Step> {
       }
     }
     throw new TimedOut(
-        "Ceph answers too slowly to change '%s' under a lock; try again".formatted(step.path()));
+        "Ceph is responding too slowly to change '%s' under a lock; try again".formatted(step.path()));
   }
 
-  /// What is there of what a step makes or changes.
+  /// Returns the existing items that a step creates or changes.
   private List<Item> concerned(Step step) {
     if (!step.key().isEmpty()) {
       return find(step).stream().toList();
@@ -110,7 +110,7 @@ final class CephStepRunner implements StepRunner<Step> {
     return items;
   }
 
-  /// What has the name that this plan gives, unless it is another's.
+  /// Returns the item with the step's new name, if this plan created it.
   private Optional<Item> published(Step rename) {
     var uuids =
         draft.steps().stream()
@@ -120,7 +120,7 @@ final class CephStepRunner implements StepRunner<Step> {
     return listing(rename).byPath(rename.value()).filter(it -> uuids.contains(it.uuid()));
   }
 
-  /// Whether a lease had to be taken anew.
+  /// Renews the leases and returns whether any had to be reacquired.
   private boolean renew() throws StorageFailure {
     boolean wasOld = false;
     for (var lease : leases) {
@@ -154,7 +154,7 @@ final class CephStepRunner implements StepRunner<Step> {
         || isHalfRemoved(step);
   }
 
-  /// An image whose removal was cut cannot be opened, only removed again.
+  /// An image whose removal was interrupted cannot be opened, only removed again.
   private boolean isHalfRemoved(Step step) {
     return step.action() == Step.Action.REMOVE && listing(step).unreadable().contains(step.path());
   }
@@ -177,7 +177,7 @@ final class CephStepRunner implements StepRunner<Step> {
               .isPresent();
       case RESTORE -> item.filter(it -> !it.image().inCephsTrash()).isPresent();
       case REMOVE -> item.isEmpty() && !listing(step).mayLack(step.path());
-      // That snapshots are of one instant can only be seen at that instant.
+      // The consistency of a snapshot group can be verified only when it is taken.
       case SNAPSHOT_AT_ONCE, ROLL_BACK, REPEATABLE -> false;
     };
   }
@@ -203,7 +203,8 @@ final class CephStepRunner implements StepRunner<Step> {
             .allMatch(step -> listing(step).unreadable().isEmpty() && find(step).isEmpty());
   }
 
-  /// Commands go by names, which may be another image's by now; and it may be held or in use.
+  /// Commands use names, which may now refer to another image. The image may also be held or in
+  /// use.
   @Override
   public Optional<String> hindrance(Step step) throws StorageFailure {
     isStale |= renew();
@@ -221,10 +222,10 @@ final class CephStepRunner implements StepRunner<Step> {
           : Optional.of("'%s' was renamed or removed".formatted(step.path()));
     }
     if (isOvertaken(step, item.get()) && !isSuperseded(step)) {
-      return Optional.of("'%s' was changed since".formatted(step.path()));
+      return Optional.of("'%s' has changed since the plan was created".formatted(step.path()));
     }
     if (step.action() == Step.Action.REMOVE && OwnTags.isHeld(item.get().tags())) {
-      return Optional.of("'%s' is held now".formatted(step.path()));
+      return Optional.of("'%s' now has a hold".formatted(step.path()));
     }
     if (isToBeEnded(step) && !reader.watchers(item.get()).isEmpty()) {
       return Optional.of("'%s' is in use".formatted(step.path()));
@@ -232,7 +233,7 @@ final class CephStepRunner implements StepRunner<Step> {
     return Optional.empty();
   }
 
-  /// Whether somebody has changed what the step would overwrite or go by.
+  /// Whether another process changed state that the step overwrites or relies on.
   private boolean isOvertaken(Step step, Item item) {
     return switch (step.action()) {
       case LABEL -> !List.of(step.value(), step.undo().getLast()).contains(Json.text(item.label()));
@@ -246,8 +247,8 @@ final class CephStepRunner implements StepRunner<Step> {
     };
   }
 
-  /// The last step of a copy hides the image that received it. That image may receive the next by
-  /// now, which is no reason to take the first back.
+  /// The last step of a copy hides the receiving image. If that image is already receiving the next
+  /// copy, the first must not be rolled back.
   private boolean isSuperseded(Step step) {
     return step.action() == Step.Action.LABEL
         && step.value().equals(Json.text(Label.hiding(null)))
@@ -277,7 +278,8 @@ final class CephStepRunner implements StepRunner<Step> {
     }
   }
 
-  /// An option and a spec for each. The hook of `rbd-nbd` would freeze again what is frozen.
+  /// Returns an option and a spec per snapshot. The `rbd-nbd` hook must not refreeze a frozen file
+  /// system.
   private String snapshots(Step step) {
     int frozen = Integer.parseInt(step.value());
     return IntStream.range(0, step.targets().size())
@@ -288,7 +290,7 @@ final class CephStepRunner implements StepRunner<Step> {
         .collect(Collectors.joining());
   }
 
-  /// The rollback may have ended after Lumeo did, and the image been used since.
+  /// The rollback may have completed after Lumeo exited, and the image may have been used since.
   private void keepWhatIsThere(Step step) throws StorageFailure {
     var path = step.path() + "@lumeo-before-finish-" + new PlanId(draft.plan().id()).brief();
     if (listing(step).byPath(path).isEmpty()) {
@@ -296,7 +298,7 @@ final class CephStepRunner implements StepRunner<Step> {
           Command.of(client.rbd("snap", "create", "--no-progress", spec(step, path))));
     }
     effects.add(
-        "what the image held before the rollback was finished is kept in %s"
+        "the image's content from before the resumed rollback is kept in %s"
             .formatted(spec(step, path)));
   }
 
@@ -309,13 +311,14 @@ final class CephStepRunner implements StepRunner<Step> {
           listing(target.namespace()).namespace(), names[0], names[1], true)) {
         throw new StepFailed(
             new Busy(
-                "'%s' was written while the snapshots were taken, so they are not of one instant; freeze it where it is used, as a policy's hooks can"
+                ("'%s' was written while the snapshots were taken, so they are"
+                    + " inconsistent; freeze it on its client, for example with a policy hook")
                     .formatted(names[0])));
       }
     }
   }
 
-  /// Ids never come back, so a label that stays does no harm. A full pool would wait.
+  /// Ids are never reused, so a leftover label is harmless. A full pool would block.
   private void forget(Listing listing, String key) throws StorageFailure {
     var namespace = listing.namespace();
     boolean isLabeled =
@@ -325,7 +328,7 @@ final class CephStepRunner implements StepRunner<Step> {
     }
   }
 
-  /// What the plan has made and somebody holds by now stays.
+  /// Keeps created volumes that have since received a hold.
   @Override
   public void takeBack(Step step) throws StorageFailure {
     confirm(step);
@@ -374,7 +377,7 @@ final class CephStepRunner implements StepRunner<Step> {
     return listing(target.namespace()).namespace().spec(target.path());
   }
 
-  /// A draft knows the uuids of what it makes.
+  /// The plan already lists the uuids that it creates.
   @Override
   public Collection<String> made() {
     return List.of();

@@ -48,13 +48,13 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// The RBD images of one Ceph cluster as a [StorageSystem]. Safe for use by several threads.
+/// The RBD images of one Ceph cluster as a [StorageSystem]. Thread-safe.
 final class CephSystem implements StorageSystem {
-  /// `ceph` takes a third of a second of a processor to start, and the manager's figures are
-  /// seconds old anyway: [#usage] and [#outline] ask no more often.
+  /// The polling limit of [#usage] and [#outline]. Starting `ceph` costs a third of a second of CPU
+  /// time, and the manager's statistics are seconds old anyway.
   private static final Duration FIGURES_LAST = Duration.ofSeconds(30);
 
-  /// For so long the clone of another host's inspection is left to that.
+  /// How long another host's inspection clone is left alone.
   private static final Duration OTHERS_INSPECT = Duration.ofDays(1);
 
   private final String name;
@@ -69,7 +69,7 @@ final class CephSystem implements StorageSystem {
   private final Locks locks;
   private final InstantSource clock;
 
-  /// What advice goes by.
+  /// The latest scan, used for previews.
   private volatile @Nullable Look lastLook;
 
   private volatile @Nullable Poll lastPoll;
@@ -107,7 +107,7 @@ final class CephSystem implements StorageSystem {
     return name;
   }
 
-  // --- looking
+  // --- inventory
 
   @Override
   public Inventory inventory() throws StorageFailure {
@@ -123,7 +123,7 @@ final class CephSystem implements StorageSystem {
     var now = clock.instant();
     var map = newMap();
     var poll = lastPoll;
-    // A pool that is new, has become full or has another quota gets new figures at once.
+    // A new pool, a full pool or a quota change refreshes the statistics immediately.
     if (withSizes
         || poll == null
         || isOld(poll.takenAt())
@@ -150,7 +150,7 @@ final class CephSystem implements StorageSystem {
     return diagnosis.of(client.ask(client.ceph("versions")), unused.in(look));
   }
 
-  /// Only of pools.
+  /// Samples pools only.
   @Override
   public List<UsageSample> usage() throws StorageFailure {
     var namespaces = anyLook().pools();
@@ -173,7 +173,7 @@ final class CephSystem implements StorageSystem {
     return poll;
   }
 
-  /// The volume as it is now.
+  /// Reads the current state of a volume.
   private Item item(String uuid) throws StorageFailure {
     return directory.read(recentMap(), List.of(uuid)).getFirst().get(uuid);
   }
@@ -189,8 +189,7 @@ final class CephSystem implements StorageSystem {
     return map;
   }
 
-  /// A change goes by the flags and names of pools as they were a moment ago, unless they would
-  /// refuse it or it is about them.
+  /// Uses the cached OSD map, unless a pool is full or the change concerns a quota.
   private OsdMap mapFor(Change change) throws StorageFailure {
     var map = recentMap();
     boolean matters =
@@ -211,7 +210,7 @@ final class CephSystem implements StorageSystem {
     var pool = listing.namespace().pool();
     if (listing.namespace().uuid().equals(uuid)) {
       fields.put("replicas", pool.replicas());
-      fields.put("fewestReplicas", pool.fewestReplicas());
+      fields.put("minReplicas", pool.fewestReplicas());
       fields.put("quotaBytes", pool.quotaBytes() == 0 ? null : pool.quotaBytes());
       fields.put("quotaObjects", pool.quotaObjects() == 0 ? null : pool.quotaObjects());
       fields.put("nearFullPercent", Math.round(map.nearFullRatio() * 100));
@@ -249,7 +248,7 @@ final class CephSystem implements StorageSystem {
         directory.list(recentMap(), List.of(pool)).getFirst(), _ -> true, Progress.none());
   }
 
-  /// Of the images that have a wanted snapshot.
+  /// Measures the images that have a matching snapshot.
   private List<SnapshotSpace> spaces(Listing listing, Predicate<Item> wanted, Progress progress)
       throws StorageFailure {
     var images =
@@ -340,7 +339,7 @@ final class CephSystem implements StorageSystem {
         this::newPlanId);
   }
 
-  // --- changing
+  // --- changes
 
   private PlanId newPlanId() {
     return PlanId.at(clock.instant(), new SecureRandom());
@@ -360,7 +359,7 @@ final class CephSystem implements StorageSystem {
     try {
       return new Drafted(listings, draft(change, id, map, listings, witness));
     } catch (AlreadyExists _) {
-      // Whatever had the name at the last listing may have lost it.
+      // The name may have been freed since the last listing.
       listings = directory.list(map, subjects);
       return new Drafted(listings, draft(change, id, map, listings, witness));
     }
@@ -393,14 +392,14 @@ final class CephSystem implements StorageSystem {
     return drafting.finish(name, change, map.epoch());
   }
 
-  /// Drafts the plan again, and does it only if it is still the same. It survives changes to other
-  /// images, of which a cluster has many at any time.
+  /// Replans, and applies the plan only if it is unchanged. Changes to other images, which are
+  /// frequent in a cluster, do not invalidate it.
   @Override
   public Outcome apply(Plan plan, Progress progress) throws StorageFailure {
     if (!plan.system().equals(name)
         || !PlanId.isOne(plan.id())
         || !plan.pool().matches("[0-9a-f-]+")) {
-      throw new NotFound("the plan %s is none of %s's".formatted(Words.printable(plan.id()), name));
+      throw new NotFound("plan %s does not belong to %s".formatted(Words.printable(plan.id()), name));
     }
     if (plan.isEmpty()) {
       return new Outcome(plan.id(), Outcome.Result.UNCHANGED, List.of(), List.of(), List.of());
@@ -416,7 +415,7 @@ final class CephSystem implements StorageSystem {
     var again = draftAnew(plan.change(), new PlanId(plan.id()), map);
     var draft = again.draft();
     plan.checkSameAs(draft.plan());
-    // The next copy must not count on the room that this one has taken.
+    // The next copy must not count on the space that this one used.
     if (plan.change() instanceof Change.ExtendPoolData
         || plan.change() instanceof Change.CompleteCopy) {
       lastPoll = null;
@@ -434,7 +433,7 @@ final class CephSystem implements StorageSystem {
     return unfinished(outline());
   }
 
-  /// Those of the journal that nobody is running, and the clones of inspections that were killed.
+  /// Returns journaled plans that no process is running, and the clones of killed inspections.
   @Override
   public List<UnfinishedPlan> unfinished(Inventory seen) throws StorageFailure {
     var all = new ArrayList<UnfinishedPlan>();

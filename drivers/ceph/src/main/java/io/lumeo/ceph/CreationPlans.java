@@ -15,7 +15,7 @@ import java.util.Objects;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 
-/// Plans that make something: images, snapshots, clones, and copies from other systems.
+/// Plans the creation of images, snapshots, clones and replicated snapshots.
 record CreationPlans(CephPlanBuilder draft, Witness witness) {
   void volume(Change.CreateVolume change) throws StorageFailure {
     if (change.keyFile() != null || change.externalOrigin() != null || change.setsQuota()) {
@@ -32,21 +32,21 @@ record CreationPlans(CephPlanBuilder draft, Witness witness) {
     var pool = draft.listing().namespace().pool();
     if (!draft.client().settings().looksAfter(pool)) {
       throw new Refused(
-          "%s is shown only for the data of images; make the volume in the pool that has their names"
+          "%s is only a data pool; create the volume in an RBD pool that uses it"
               .formatted(pool.name()));
     }
     PlanBuilder.checkSize(sizeBytes);
     var size = Words.bytes(sizeBytes);
     draft.make(
-        "make volume '%s' of %s".formatted(name, size),
+        "create volume '%s' of %s".formatted(name, size),
         path,
         draft.client().rbd("create", "--size", sizeBytes + "B", draft.spec(path)));
     draft.expect("an empty volume '%s' of %s", name, size);
   }
 
-  /// A snapshot that a plan is to take.
+  /// A snapshot that a plan will take.
   ///
-  /// @param there the plan from the namespace of the image
+  /// @param there the builder for the image's namespace
   private record Wanted(CephPlanBuilder there, Item image, String path, String name, Label label) {
     Step.Target target() {
       return there.target(path);
@@ -58,7 +58,7 @@ record CreationPlans(CephPlanBuilder draft, Witness witness) {
     for (var change : changes) {
       if (change.store() != null) {
         throw new Unsupported(
-            "the snapshots of Ceph are thin and need no store; leave the store's size out");
+            "Ceph snapshots are thin and need no store; omit the store size");
       }
 
       var there = draft.at(change.volume());
@@ -73,7 +73,7 @@ record CreationPlans(CephPlanBuilder draft, Witness witness) {
       draft.expect("a snapshot '%s' of '%s'", change.name(), image.name());
     }
     if (changes.stream().anyMatch(change -> !change.readOnly())) {
-      draft.note("nobody can write to a snapshot of Ceph; make a clone of it for that");
+      draft.note("Ceph snapshots are read-only; create a clone to write to one");
     }
     if (all.size() == 1) {
       take(all.getFirst().image(), all.getFirst().path(), all.getFirst().name());
@@ -95,10 +95,9 @@ record CreationPlans(CephPlanBuilder draft, Witness witness) {
         draft.client().rbd("snap", "create", "--no-progress", draft.spec(path)));
   }
 
-  /// Ceph's group snapshots cannot be cloned before release 19, so these are ordinary ones, taken
-  /// one after another. They are of one instant if no image but the last is written meanwhile.
-  /// Those that are mounted here are frozen; the others are compared afterwards, and one that is in
-  /// use comes last.
+  /// Ceph's group snapshots cannot be cloned before release 19, so this takes ordinary snapshots in
+  /// sequence. They are consistent if no image but the last is written meanwhile. Locally mounted
+  /// images are frozen; the others are compared afterwards, and one that is in use comes last.
   private void takeAtOnce(List<Wanted> all) throws StorageFailure {
     var frozen = new ArrayList<Step.Target>();
     var others = new ArrayDeque<Step.Target>();
@@ -108,21 +107,20 @@ record CreationPlans(CephPlanBuilder draft, Witness witness) {
       if (mountPoint.isPresent()) {
         frozen.add(one.target());
         line.addAll(Scripts.frozen(mountPoint.get()));
-        draft.note("the file system at %s is frozen meanwhile", mountPoint.get());
+        draft.note("the file system at %s is frozen during the snapshots", mountPoint.get());
       } else if (witness.user(one.image()).isPresent()) {
         others.addLast(one.target());
       } else {
         others.addFirst(one.target());
       }
     }
-    // The host's own limit, so that nothing stays frozen for a Ceph that waits, whatever becomes of
-    // Lumeo.
+    // A timeout on the host thaws the file systems if Ceph blocks, even if Lumeo dies.
     line.addAll(
         List.of("timeout", "--kill-after=5", "45", "xargs", "--delimiter=\\n", "--max-args=2"));
     line.addAll(draft.client().rbd("snap", "create"));
     var targets = Stream.concat(frozen.stream(), others.stream()).toList();
     draft.step(
-        "take %d snapshots at one instant".formatted(all.size()),
+        "take %d snapshots at one point in time".formatted(all.size()),
         new Step(
             Step.Action.SNAPSHOT_AT_ONCE,
             targets,
@@ -154,7 +152,7 @@ record CreationPlans(CephPlanBuilder draft, Witness witness) {
       share(source, from, path, change.name());
       draft.publish(path, change.name(), label);
       draft.step(
-          "remove '%s' for good".formatted(bridge),
+          "permanently remove '%s'".formatted(bridge),
           new Step(
               Step.Action.REMOVE,
               List.of(draft.target(bridge)),
@@ -166,8 +164,8 @@ record CreationPlans(CephPlanBuilder draft, Witness witness) {
     draft.expect("a writable clone '%s' of '%s'", change.name(), source.name());
   }
 
-  /// Clones of format 2 need no protected parent. By itself Ceph would give one the default data
-  /// pool.
+  /// Format 2 clones need no protected parent. Without `--data-pool`, Ceph would use the default
+  /// data pool.
   private void share(Item source, String from, String path, String name) {
     var dataPool = Objects.requireNonNullElse(source.image().dataPool(), source.namespace().pool());
     var line =
@@ -182,8 +180,8 @@ record CreationPlans(CephPlanBuilder draft, Witness witness) {
     draft.make("clone '%s' as '%s'".formatted(source.name(), name), path, line);
   }
 
-  /// The copies of one volume are the snapshots of one hidden image, which receives the next. Only
-  /// if that no longer is what the base is does a clone of the base take its place.
+  /// The replicated snapshots of a volume belong to one hidden image, which also receives the next.
+  /// If that image no longer matches the base, a clone of the base is used instead.
   void beginCopy(Change.BeginCopy change) throws StorageFailure {
 
     var made = draft.newLabel(draft.newCopy(change));
@@ -208,7 +206,7 @@ record CreationPlans(CephPlanBuilder draft, Witness witness) {
       draft.labelNew(path, change.name(), label);
     }
     draft.expect(
-        "a volume '%s' that begins as '%s', which a copy is written to",
+        "a volume '%s', based on '%s', to receive the copy",
         change.name(), base.name());
   }
 
@@ -217,7 +215,7 @@ record CreationPlans(CephPlanBuilder draft, Witness witness) {
     var image = draft.usable(uuid);
     var tags = new TreeSet<>(image.label().tags());
     if (!OwnTags.isArriving(tags)) {
-      draft.note("'%s' is not about to become a copy", image.name());
+      draft.note("'%s' is not an incoming replicated snapshot", image.name());
       return;
     }
     if (complete) {
@@ -233,11 +231,12 @@ record CreationPlans(CephPlanBuilder draft, Witness witness) {
     draft.publish(
         path, image.name(), new Label(tags, image.uuid(), null, draft.id().moment(), false));
     draft.label(image, Label.hiding(null));
-    draft.expect("'%s' is a snapshot, and nobody writes to it", image.name());
+    draft.expect("'%s' is a read-only snapshot", image.name());
   }
 
   private static Unsupported unsupportedAttribute() {
     return new Unsupported(
-        "Lumeo gives the images of Ceph no encryption, quota or external origin; leave that out");
+        "encryption, quotas and external origins are not supported for Ceph images; omit"
+            + " the option");
   }
 }

@@ -19,18 +19,18 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/// What would bite in a cluster: Ceph's health checks in its own words, and what Ceph does not
-/// mind. For one thread.
+/// Reports a cluster's problems: Ceph's own health checks, and risks that Ceph does not report. Not
+/// thread-safe.
 record Diagnosis(CephClient client, Look look, Advisor advisor, ProblemCollector problems) {
-  /// Of a check's details; `ceph health detail` has the rest.
+  /// The detail lines shown per check; `ceph health detail` has the rest.
   private static final int DETAILS_SHOWN = 3;
 
-  /// From this share of a pool on, the snapshots of one image are worth a note.
+  /// The fraction of a pool at which one image's snapshots are reported.
   private static final double HELD_SHARE = 0.1;
 
   private static final int SAFE_REPLICAS = 3;
 
-  /// Those that people set for a repair, and forget.
+  /// Flags that operators set for maintenance and may forget to clear.
   private static final Set<String> PASSING_FLAGS =
       Set.of(
           "noout",
@@ -46,12 +46,12 @@ record Diagnosis(CephClient client, Look look, Advisor advisor, ProblemCollector
           "pauserd",
           "pausewr");
 
-  /// What the findings of flags, versions and nearly full OSDs say already.
+  /// Checks already covered by the problems for flags, versions and nearly full OSDs.
   private static final Set<String> SAID_ELSEWHERE =
       Set.of("POOL_NEARFULL", "POOL_BACKFILLFULL", "OSDMAP_FLAGS", "DAEMON_OLD_VERSION");
 
-  /// @param versions `ceph versions`
-  /// @param unused when the images that nobody uses were last read or written, by their uuids
+  /// @param versions the output of `ceph versions`
+  /// @param unused the last access time of each unused image, by uuid
   CheckResult of(Answer versions, Map<String, Instant> unused) throws StorageFailure {
     look.figures().checks().stream()
         .filter(check -> !SAID_ELSEWHERE.contains(check.code()) && !isOfShownPools(check))
@@ -65,7 +65,7 @@ record Diagnosis(CephClient client, Look look, Advisor advisor, ProblemCollector
     for (var namespace : look.pools()) {
       var pool = advisor.inventory().pool(namespace.uuid()).orElseThrow();
       if (!namespace.name().isEmpty()) {
-        // It has the figures of its pool, which would alert once for every tenant.
+        // A namespace shares its pool's statistics, which would raise one alert per tenant.
         problems.ruleOut(ProblemCode.POOL_DATA_FULL, pool.uuid());
         problems.ruleOut(ProblemCode.POOL_OUT_OF_SPACE, pool.uuid());
       } else if (namespace.pool().isReplicated()) {
@@ -77,7 +77,7 @@ record Diagnosis(CephClient client, Look look, Advisor advisor, ProblemCollector
     return problems.result();
   }
 
-  /// Those say themselves that they are full.
+  /// Listed pools already report being full.
   private boolean isOfShownPools(Figures.Check check) {
     var shown = advisor.inventory().pools().stream().map(pool -> "'" + pool.name() + "'").toList();
     return check.code().equals("POOL_FULL")
@@ -101,7 +101,8 @@ record Diagnosis(CephClient client, Look look, Advisor advisor, ProblemCollector
               check,
               look("osd", "tree", "down"),
               run(
-                  "Start it again; if it is gone for good, have its data made again: {command}",
+                  "Restart the OSD. If it is permanently lost, rebuild its data elsewhere:"
+                      + " {command}",
                   "osd",
                   "out",
                   "ID"));
@@ -110,7 +111,7 @@ record Diagnosis(CephClient client, Look look, Advisor advisor, ProblemCollector
               ProblemCode.NODE_DOWN,
               check,
               look("status"),
-              Remedy.manual("Start it again on its host."));
+              Remedy.manual("Restart the daemon on its host."));
       case "PG_AVAILABILITY", "OBJECT_UNFOUND" ->
           add(
               ProblemCode.DATA_UNAVAILABLE,
@@ -123,7 +124,7 @@ record Diagnosis(CephClient client, Look look, Advisor advisor, ProblemCollector
               ProblemCode.TOOL_WARNING,
               check,
               look("pg", "dump_stuck", "degraded"),
-              Remedy.manual("Ceph makes the replicas again once every OSD is up or out."));
+              Remedy.manual("Ceph rebuilds the replicas once every OSD is up or out."));
       case "PG_BACKFILL_FULL", "PG_RECOVERY_FULL" ->
           add(
               ProblemCode.REPLICAS_MISSING,
@@ -135,26 +136,26 @@ record Diagnosis(CephClient client, Look look, Advisor advisor, ProblemCollector
               ProblemCode.REPLICA_DAMAGED,
               check,
               look("health", "detail"),
-              run("Have each damaged placement group mended: {command}", "pg", "repair", "ID"));
+              run("Repair each damaged placement group: {command}", "pg", "repair", "ID"));
       case "SLOW_OPS" ->
           add(
               ProblemCode.CLUSTER_SLOW,
               check,
               look("osd", "perf"),
-              Remedy.manual("Look at the disk and the network of the slowest OSD."));
+              Remedy.manual("Check the disk and network of the slowest OSD."));
       case "MON_CLOCK_SKEW" ->
           add(
               ProblemCode.CLOCKS_DIFFER,
               check,
               look("time-sync-status"),
               Remedy.manual(
-                  "Have the hosts of all monitors take their time from the same servers."));
+                  "Synchronize all monitor hosts with the same time servers."));
       case "OSD_FLAGS" ->
           add(
               ProblemCode.FLAG_LEFT_SET,
               check,
               look("health", "detail"),
-              run("When the work is over: {command}", "osd", "unset-group", "FLAG", "NAME"));
+              run("When maintenance is finished, run: {command}", "osd", "unset-group", "FLAG", "NAME"));
       default ->
           problems.add(
               ProblemCode.TOOL_WARNING,
@@ -193,7 +194,7 @@ record Diagnosis(CephClient client, Look look, Advisor advisor, ProblemCollector
                 ProblemCode.FLAG_LEFT_SET,
                 flag,
                 "the flag %s is set".formatted(flag),
-                List.of(run("When the work is over: {command}", "osd", "unset", flag))));
+                List.of(run("When maintenance is finished, run: {command}", "osd", "unset", flag))));
   }
 
   private void versions(Answer daemons) throws StorageFailure {
@@ -209,11 +210,11 @@ record Diagnosis(CephClient client, Look look, Advisor advisor, ProblemCollector
       problems.add(
           ProblemCode.VERSIONS_MIXED,
           "ceph",
-          "its daemons are of several versions: %s".formatted(String.join(", ", counts)),
+          "Ceph daemons are running different versions: %s".formatted(String.join(", ", counts)),
           List.of(
               look("versions"),
               Remedy.manual(
-                  "Finish the upgrade, and restart the daemons that still run the older one.")));
+                  "Finish the upgrade and restart the daemons that still run the older version.")));
     }
   }
 
@@ -222,7 +223,7 @@ record Diagnosis(CephClient client, Look look, Advisor advisor, ProblemCollector
     if (own.replicas() < SAFE_REPLICAS) {
       advice.add(
           run(
-              "If the OSDs have the room: {command}",
+              "If the OSDs have enough free space, run: {command}",
               "osd",
               "pool",
               "set",
@@ -233,7 +234,7 @@ record Diagnosis(CephClient client, Look look, Advisor advisor, ProblemCollector
     if (own.fewestReplicas() < 2) {
       advice.add(
           run(
-              "Have it wait for a second replica: {command}",
+              "Require two replicas for writes: {command}",
               "osd",
               "pool",
               "set",
@@ -245,13 +246,14 @@ record Diagnosis(CephClient client, Look look, Advisor advisor, ProblemCollector
       problems.add(
           ProblemCode.TOO_FEW_REPLICAS,
           pool,
-          "%s keeps %d replicas, and takes writes with %d"
+          "%s keeps %d replicas and accepts writes with %d"
               .formatted(own.name(), own.replicas(), own.fewestReplicas()),
           advice);
     }
   }
 
-  /// A snapshot holds no more than it had, and than was written after it before the next.
+  /// A snapshot holds at most the smaller of its own data and the data written before the next
+  /// snapshot.
   private void heldSpace(Listing listing) {
     for (var image : listing.volumes()) {
       if (image.isSnapshot()) {
@@ -276,7 +278,7 @@ record Diagnosis(CephClient client, Look look, Advisor advisor, ProblemCollector
                     Stream.of(
                         Remedy.look(
                             client.typed("rbd", "du", listing.namespace().spec(image.path()))),
-                        Remedy.manual("Delete the oldest, or let a policy keep fewer.")))
+                        Remedy.manual("Delete the oldest snapshots, or reduce the policy's retention.")))
                 .toList());
       }
     }
@@ -290,12 +292,13 @@ record Diagnosis(CephClient client, Look look, Advisor advisor, ProblemCollector
         problems.add(
             ProblemCode.VOLUME_UNUSED,
             volume,
-            "nobody has %s open, and it was last read or written %d days ago"
+            "%s has no clients and was last read or written %d days ago"
                 .formatted(name, Duration.between(since, look.takenAt()).toDays()),
             List.of(
                 Remedy.look(client.typed("rbd", "info", name)),
                 Remedy.manual(
-                    "Ask its owner; the kernel's client leaves no times, so it may have been used since.")));
+                    "Check with its owner. The kernel client does not update timestamps,"
+                        + " so it may have been used since.")));
       }
     }
   }

@@ -18,8 +18,8 @@ import java.util.Arrays;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 
-/// Reads an image forwards, from the output of `rbd export-diff`: no program of Ceph's reads a
-/// range of a snapshot. What the stream leaves out reads as zeroes. For one thread at a time.
+/// Reads an image sequentially from the output of `rbd export-diff`, since no Ceph tool reads a
+/// range of a snapshot. Omitted ranges read as zeroes. Not thread-safe.
 ///
 /// @see <a href="https://docs.ceph.com/en/latest/dev/rbd-diff/">The format</a>
 final class DiffStream implements AutoCloseable {
@@ -28,7 +28,7 @@ final class DiffStream implements AutoCloseable {
   static final byte ZEROES = 'z';
   static final byte END = 'e';
 
-  /// An OSD that never answers must not hold a copy for a day.
+  /// An unresponsive OSD must not block a copy for a day.
   private static final String PATIENCE = "--rados-osd-op-timeout=300";
 
   private final Diffs.Range range;
@@ -36,10 +36,10 @@ final class DiffStream implements AutoCloseable {
   private final InputStream in;
   private final FutureTask<String> export;
 
-  /// Nothing before it can be read any more.
+  /// The lowest offset that can still be read.
   private long position;
 
-  /// What is left of the record of data that the stream is in, as offsets of the image.
+  /// The unread part of the current data record, as image offsets.
   private long dataFrom;
 
   private long dataEnd;
@@ -64,19 +64,19 @@ final class DiffStream implements AutoCloseable {
     Thread.ofPlatform().daemon().name("export-diff").start(export);
     try {
       if (!Arrays.equals(in.readNBytes(BANNER.length), BANNER)) {
-        throw new EOFException("it is no diff");
+        throw new EOFException("invalid diff header");
       }
     } catch (IOException e) {
       throw failure(e);
     }
   }
 
-  /// Whether it is of that range and has not passed that offset.
+  /// Whether the stream covers that range and has not passed that offset.
   boolean reaches(Diffs.Range wanted, long offset) {
     return range.equals(wanted) && position <= offset;
   }
 
-  /// Reads into an array that holds zeroes.
+  /// Reads into a zero-filled array.
   void read(long offset, byte[] target, int targetOffset, int lengthBytes) throws StorageFailure {
     position = offset + lengthBytes;
     try {
@@ -90,7 +90,7 @@ final class DiffStream implements AutoCloseable {
         } else {
           int length = (int) (Math.min(position, dataEnd) - dataFrom);
           if (in.readNBytes(target, targetOffset + (int) (dataFrom - offset), length) < length) {
-            throw new EOFException("it ends too soon");
+            throw new EOFException("unexpected end of stream");
           }
           dataFrom += length;
         }
@@ -119,19 +119,19 @@ final class DiffStream implements AutoCloseable {
         dataFrom = Long.MAX_VALUE;
         dataEnd = Long.MAX_VALUE;
       }
-      default -> throw new IOException("it has a record of the kind " + tag);
+      default -> throw new IOException("unknown record type " + tag);
     }
   }
 
   private ByteBuffer next(int lengthBytes) throws IOException {
     var bytes = in.readNBytes(lengthBytes);
     if (bytes.length < lengthBytes) {
-      throw new EOFException("it ends too soon");
+      throw new EOFException("unexpected end of stream");
     }
     return ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN);
   }
 
-  /// Why the program stopped, if it did; else what is wrong with its output.
+  /// Returns the command's error if it failed, otherwise the parse error.
   private StorageFailure failure(IOException seen) {
     try {
       if (seen instanceof EOFException && in.read() < 0) {
@@ -150,10 +150,10 @@ final class DiffStream implements AutoCloseable {
 
   private StorageFailure broken(IOException cause) {
     return new CommandFailed(
-        "the export of %s cannot be read: %s".formatted(range.spec(), cause.getMessage()), cause);
+        "cannot read the export of %s: %s".formatted(range.spec(), cause.getMessage()), cause);
   }
 
-  /// Ends the program.
+  /// Terminates the export.
   @Override
   public void close() {
     position = Long.MAX_VALUE;

@@ -13,12 +13,12 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// Compares snapshots by `rbd diff`. No data travels.
+/// Compares snapshots with `rbd diff`, without transferring data.
 record Diffs(CephClient client) {
-  /// What `rbd export-diff` is to send.
+  /// The snapshot range of an `rbd export-diff`.
   ///
-  /// @param since the name of an older snapshot of the same image; empty for all that it holds
-  /// @param sinceId its id, as its name may become another's
+  /// @param since the name of an older snapshot of the same image; empty for a full export
+  /// @param sinceId that snapshot's id, since names can be reused
   record Range(String spec, String since, long sinceId) {
     List<String> line(CephClient client, String verb, String... more) {
       var line = new ArrayList<>(client.rbd(verb));
@@ -31,7 +31,7 @@ record Diffs(CephClient client) {
     }
   }
 
-  /// The smallest range that has all in which a snapshot differs from a base.
+  /// Returns the smallest range that covers all differences between a snapshot and a base.
   static Range range(Item snapshot, @Nullable Item base) throws StorageFailure {
     var older = base != null && isOlder(base, snapshot) ? base.snapshot() : null;
     return older == null
@@ -52,7 +52,7 @@ record Diffs(CephClient client) {
     for (var item : base == null ? List.of(snapshot) : List.of(snapshot, base)) {
       if (!item.isSnapshot()) {
         throw new Unsupported(
-            "'%s' is no snapshot, and changes while it is compared; take one of it"
+            "'%s' is not a snapshot and may change during the comparison; create a snapshot first"
                 .formatted(item.name()));
       }
     }
@@ -89,12 +89,13 @@ record Diffs(CephClient client) {
 
   static Unsupported outOfOrder(Range range) {
     return new Unsupported(
-        "rbd lists the parts of %s out of order, as it may for striped images; copy it with rbd"
+        ("rbd lists the extents of %s out of order, which can happen with striped images;"
+            + " copy it with rbd")
             .formatted(range.spec()));
   }
 
-  /// What removing each snapshot of an image frees, in whole objects and so at most: what was
-  /// written before it and again after it.
+  /// Returns an upper bound, in full objects, of the space that removing each snapshot frees: the
+  /// data written both before and after it.
   List<SnapshotSpace> spaces(Listing listing, Item image, Progress progress) throws StorageFailure {
     var line =
         new ArrayList<>(

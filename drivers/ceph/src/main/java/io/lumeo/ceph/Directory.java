@@ -13,17 +13,17 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/// Remembers where each volume was last seen, so that a change reads only its own images: listing a
-/// namespace opens all of them. A place is only a hint. What is read there must have the uuid, or
-/// the namespace is listed after all. Safe for use by several threads.
+/// Caches the location of each volume, so that a change reads only its own images; listing a
+/// namespace opens all of them. A location is only a hint: if the uuid is not found there, the
+/// namespace is listed. Thread-safe.
 final class Directory {
   private final String system;
   private final CephReader reader;
 
-  /// By the uuids of the namespaces.
+  /// Keyed by namespace uuid.
   private final Map<String, Entries> namespaces = new HashMap<>();
 
-  /// @param places by the uuids of the volumes
+  /// @param places the location of each volume
   private record Entries(Namespace namespace, Map<String, Place> places) {}
 
   /// @param path as [Item#path]; empty if `rbd` does not find it by that
@@ -44,8 +44,8 @@ final class Directory {
     this.reader = reader;
   }
 
-  /// The namespaces that have, or are, what has these uuids, in their order; each with just the
-  /// images of those.
+  /// Reads the namespaces that are or contain these uuids, in order, each with only the requested
+  /// images.
   List<Listing> read(OsdMap map, List<String> uuids) throws StorageFailure {
     var wanted = new LinkedHashMap<Namespace, List<String>>();
     for (var uuid : uuids) {
@@ -68,7 +68,7 @@ final class Directory {
     return listings;
   }
 
-  /// The same with all their images. Only for what has no place are other namespaces listed.
+  /// Like [#read], but with all images. Other namespaces are searched only for uncached uuids.
   List<Listing> list(OsdMap map, List<String> uuids) throws StorageFailure {
     var listings = new LinkedHashMap<Namespace, Listing>();
     for (var uuid : uuids) {
@@ -81,7 +81,7 @@ final class Directory {
     return List.copyOf(listings.values());
   }
 
-  /// Just those namespaces.
+  /// Returns the namespaces that are or contain these uuids.
   List<Namespace> namespaces(OsdMap map, List<String> uuids) throws StorageFailure {
     var found = new LinkedHashSet<Namespace>();
     for (var uuid : uuids) {
@@ -101,7 +101,7 @@ final class Directory {
     throw Listing.gone(uuid, system);
   }
 
-  /// All of one namespace.
+  /// Lists one namespace and updates the cache.
   Listing list(OsdMap map, Namespace namespace) throws StorageFailure {
     var listing = reader.list(map, namespace);
     var places = new HashMap<String, Place>();
@@ -112,7 +112,7 @@ final class Directory {
     return listing;
   }
 
-  /// Notes what the steps of a plan have done.
+  /// Updates the cache with the effects of a plan.
   synchronized void follow(List<Step> steps) {
     for (var step : steps) {
       var places = placesOf(step.namespace());
@@ -133,7 +133,7 @@ final class Directory {
     }
   }
 
-  /// Where it was last seen.
+  /// Returns the namespace in which the uuid was last seen.
   synchronized Optional<Namespace> namespaceOf(OsdMap map, String uuid) {
     return namespaces.entrySet().stream()
         .filter(it -> it.getKey().equals(uuid) || it.getValue().places().containsKey(uuid))
@@ -151,7 +151,7 @@ final class Directory {
         .toList();
   }
 
-  /// @param read the images of which more is known now
+  /// @param read the images that were just read, whose cached names are ignored
   private synchronized boolean hasName(Namespace namespace, String name, Set<String> read) {
     return placesOf(namespace.uuid()).values().stream()
         .anyMatch(it -> it.path().equals(name) && !read.contains(name));

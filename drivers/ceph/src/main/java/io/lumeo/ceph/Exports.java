@@ -12,27 +12,26 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
-/// Chooses and keeps the streams that snapshots are read from. A copy asks for a delta and then
-/// opens it batch by batch: all batches are read from one export of just that delta. Safe for use
-/// by several threads.
+/// Caches open `rbd export-diff` streams. A copy requests a delta and then opens it batch by batch;
+/// all batches are read from one export of that delta. Thread-safe.
 final class Exports {
   /// How long a stream waits for the next batch.
   private static final Duration BETWEEN_BATCHES = Duration.ofMinutes(10);
 
-  /// Beyond so many deltas, the one that was used longest ago and has no stream waiting is
-  /// forgotten.
+  /// Above this count, the least recently used delta without an idle stream is evicted.
   static final int REMEMBERED = 64;
 
   private final CephClient client;
 
-  /// By the uuids of snapshots, in the order of their use.
+  /// Keyed by snapshot uuid, in access order.
   private final Map<String, Asked> deltas = new LinkedHashMap<>(16, 0.75f, true);
 
   private final Map<String, Waiting> waiting = new ConcurrentHashMap<>();
 
   private record Asked(Diffs.Range range, List<Extent> written) {}
 
-  /// Each wait is an object of its own, so that the end of one does not close a stream in its next.
+  /// One idle period of a stream. Its identity keeps an old timer from closing the stream in a
+  /// later period.
   private static final class Waiting {
     final DiffStream stream;
 
@@ -69,7 +68,7 @@ final class Exports {
     return fits ? Objects.requireNonNull(asked).range() : Diffs.range(item, null);
   }
 
-  /// A stream from which that offset can be read. The caller closes it or gives it back.
+  /// Returns a stream that can read that offset. The caller closes or releases it.
   DiffStream take(Item item, Diffs.Range range, long offset) throws StorageFailure {
     var left = waiting.remove(item.uuid());
     if (left != null) {
@@ -81,7 +80,7 @@ final class Exports {
     return new DiffStream(client, range);
   }
 
-  /// Keeps it for a while if the snapshot's delta goes on behind `end`.
+  /// Keeps the stream open for a while if the snapshot's delta continues after `end`.
   synchronized void giveBack(Item item, DiffStream stream, long end) {
     var asked = deltas.get(item.uuid());
     var wait = new Waiting(stream);

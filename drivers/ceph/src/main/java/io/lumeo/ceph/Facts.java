@@ -16,24 +16,24 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/// Numbers of one kind that Ceph tells only of one image at a time, and that never change. Each is
-/// asked once and kept in a file, or every command would start a process for every image. Safe for
-/// use by several threads.
+/// A persistent cache of one immutable numeric attribute that Ceph reports only per image. Without
+/// it, every command would start a process per image. Thread-safe.
 final class Facts {
-  /// Questions in one look at a namespace; the next look goes on.
+  /// The query limit per namespace scan; the next scan continues.
   static final int MOST_ASKED = 200;
 
-  /// Its last sign tells a whole line from one that was cut, or is being written.
+  /// The trailing semicolon distinguishes a complete line from a partial one.
   private static final Pattern LINE = Pattern.compile("([^=]+)=(-?\\d{1,18});");
 
   private final Path directory;
 
-  /// By the uuids of the namespaces, then by keys.
+  /// Keyed by namespace uuid, then by key.
   private final Map<String, Map<String, Long>> known = new ConcurrentHashMap<>();
 
-  /// Asks Ceph.
+  /// Queries Ceph on a cache miss.
   interface Question {
-    /// The answer for that key, and for others that come with it; none if it is gone.
+    /// Returns the value for the key and any others from the same query; empty if the image no
+    /// longer exists.
     Map<String, Long> ask(String key) throws StorageFailure;
   }
 
@@ -42,7 +42,7 @@ final class Facts {
     this.directory = directory;
   }
 
-  /// Those of these keys, as far as they are known by now. All others are forgotten.
+  /// Returns the values available so far for these keys, and evicts all other keys.
   Map<String, Long> of(
       Namespace namespace, Collection<String> keys, int mostAsked, Question question)
       throws StorageFailure {
@@ -73,7 +73,7 @@ final class Facts {
           .filter(Matcher::matches)
           .collect(toMap(it -> it.group(1), it -> Long.valueOf(it.group(2)), (_, last) -> last));
     } catch (IOException | UncheckedIOException _) {
-      return Map.of(); // Ceph is asked again
+      return Map.of(); // Ceph is queried again
     }
   }
 
@@ -85,7 +85,7 @@ final class Facts {
               .map(it -> it.getKey() + "=" + it.getValue() + ";\n")
               .collect(joining()));
     } catch (IOException _) {
-      // Who may only read the state directory can still look; the next process asks Ceph again.
+      // A read-only state directory must not prevent a scan; the next process queries Ceph again.
     }
   }
 }

@@ -10,12 +10,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/// How full and how well a cluster is: `ceph df`, `ceph pg dump pools` and `ceph health detail`.
+/// A cluster's usage and health, from `ceph df`, `ceph pg dump pools` and `ceph health detail`.
 ///
-/// @param spaces by the ids of the pools
-/// @param checks those that nobody has muted
+/// @param spaces keyed by pool id
+/// @param checks the unmuted health checks
 record Figures(Map<Long, Space> spaces, List<Check> checks) {
-  /// The checks that say that data has fewer replicas than it should, or none: the worst first.
+  /// The checks that indicate missing replicas, most severe first.
   private static final List<String> DEGRADING =
       List.of("PG_AVAILABILITY", "OBJECT_UNFOUND", "PG_DAMAGED", "OSD_DOWN", "PG_DEGRADED");
 
@@ -29,18 +29,18 @@ record Figures(Map<Long, Space> spaces, List<Check> checks) {
           "OSD_BACKFILLFULL",
           "OSD_SCRUB_ERRORS");
 
-  /// Of an image, unless it was made otherwise.
+  /// The default object size of an image.
   private static final long OBJECT_BYTES = 4 << 20;
 
-  /// Of one of Ceph's sentences, which may name many daemons.
+  /// Limits a health message, which may name many daemons.
   private static final int LONGEST_WORDS = 300;
 
-  /// @param storedBytes what clients have written, without replicas
-  /// @param countedBytes the sizes of its objects with their holes, as a quota counts them
-  /// @param availableBytes what they can write before the first OSD is full
+  /// @param storedBytes client data, excluding replicas
+  /// @param countedBytes object sizes including holes, as a quota counts them
+  /// @param availableBytes the space left until the first OSD is full
   record Space(long storedBytes, long countedBytes, long availableBytes, long objects) {}
 
-  /// One of Ceph's health checks, in its own words.
+  /// A health check as Ceph reports it.
   record Check(String code, String summary, List<String> details) {}
 
   static Figures of(Answer df, Answer health) throws StorageFailure {
@@ -74,8 +74,8 @@ record Figures(Map<Long, Space> spaces, List<Check> checks) {
     return text.length() <= LONGEST_WORDS ? text : text.substring(0, LONGEST_WORDS) + "…";
   }
 
-  /// The same with the sums of `ceph pg dump pools`. `ceph df` divides by the replicas that are up,
-  /// so by its figures a pool grows whenever an OSD is down.
+  /// Returns a copy corrected by the totals of `ceph pg dump pools`. `ceph df` divides by the
+  /// replicas that are up, so a pool would appear to grow whenever an OSD is down.
   Figures with(Answer sums) throws StorageFailure {
     var steady = new HashMap<>(spaces);
     for (var pool : sums.at("pool_stats").each()) {
@@ -98,8 +98,8 @@ record Figures(Map<Long, Space> spaces, List<Check> checks) {
     return new Figures(steady, checks);
   }
 
-  /// A pool is as large as its quota, or as what it holds and can still take if that ends first. A
-  /// quota of objects limits what it can still take.
+  /// A pool's size is its quota, or its used plus available space if that runs out first. An object
+  /// quota also limits the available space.
   Usage usage(OsdMap.RadosPool pool) {
     var space = spaces.getOrDefault(pool.id(), new Space(0, 0, 0, 0));
     long freeBytes = space.availableBytes();
@@ -118,15 +118,15 @@ record Figures(Map<Long, Space> spaces, List<Check> checks) {
       return new Health(
           Health.State.OUT_OF_SPACE,
           pool.flags().contains("full_quota")
-              ? "the pool has reached its quota, and writes wait"
-              : "an OSD of the pool is full, and writes wait",
+              ? "the pool has reached its quota, and writes are blocked"
+              : "an OSD of the pool is full, and writes are blocked",
           Remedy.manual(
               pool.flags().contains("full_quota")
-                  ? "raise it, or delete something"
-                  : "add an OSD, or delete something"));
+                  ? "raise the quota or delete data"
+                  : "add an OSD or delete data"));
     }
     if (!spaces.containsKey(pool.id())) {
-      return new Health(Health.State.UNKNOWN, "no manager says how full the pool is");
+      return new Health(Health.State.UNKNOWN, "no Ceph manager is reporting the pool's usage");
     }
     return DEGRADING.stream()
         .flatMap(code -> checks.stream().filter(check -> check.code().equals(code)))

@@ -9,11 +9,11 @@ import org.jspecify.annotations.Nullable;
 
 /// An RBD image with its snapshots, oldest first.
 ///
-/// @param id Ceph's, which a rename keeps
-/// @param parent the spec of the snapshot that it is a clone of; empty if it is none
-/// @param locked whether a client holds a lock of it, as one that writes does
-/// @param inCephsTrash whether somebody has run `rbd trash mv`
-/// @param dataPool null if its data are in its own pool, or that is not known
+/// @param id Ceph's id, which survives a rename
+/// @param parent the spec of the parent snapshot; empty unless it is a clone
+/// @param locked whether a client, such as a writer, holds a lock on it
+/// @param inCephsTrash whether it was moved by `rbd trash mv`
+/// @param dataPool null if unknown, or if the data is in the image's own pool
 record Image(
     String id,
     String name,
@@ -23,11 +23,11 @@ record Image(
     boolean inCephsTrash,
     List<Snapshot> snapshots,
     OsdMap.@Nullable RadosPool dataPool) {
-  /// @param id grows with time
+  /// @param id increases with creation time
   record Snapshot(long id, String name, long sizeBytes, boolean isProtected) {}
 
-  /// The images of `rbd ls --long`, which has a row for each image and each snapshot. Those of
-  /// format 1, which have no id and which Ceph no longer makes, are left out.
+  /// Parses `rbd ls --long`, which has a row per image and snapshot. Obsolete format 1 images have
+  /// no id and are skipped.
   static List<Image> of(Answer rows) throws StorageFailure {
     var snapshots = new HashMap<String, List<Snapshot>>();
     var heads = new ArrayList<Answer>();
@@ -66,7 +66,7 @@ record Image(
     return images;
   }
 
-  /// The image of `rbd info` and `rbd snap ls`, which do not say whether it is locked.
+  /// Parses `rbd info` and `rbd snap ls`, which do not report locks.
   static Image of(String name, Answer info, List<Answer> rows, OsdMap map) throws StorageFailure {
     var snapshots = new ArrayList<Snapshot>();
     for (var row : rows) {

@@ -18,10 +18,10 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/// Parts of an image or snapshot as one run: read from `rbd export-diff`, written by `rbd
-/// import-diff`. For one thread at a time.
+/// Presents extents of an image or snapshot as one byte sequence, read with `rbd export-diff` and
+/// written with `rbd import-diff`. Not thread-safe.
 final class ImageParts implements VolumeParts {
-  /// So much is gathered for one import.
+  /// The amount buffered per import.
   private static final int IMPORT_BYTES = 32 << 20;
 
   private final CephClient client;
@@ -31,7 +31,7 @@ final class ImageParts implements VolumeParts {
   private final boolean writable;
   private final Diffs.Range range;
 
-  /// Where in the run each part begins, and where the last ends.
+  /// The start position of each extent, followed by the total size.
   private final long[] starts;
 
   private final ByteArrayOutputStream records = new ByteArrayOutputStream();
@@ -46,7 +46,7 @@ final class ImageParts implements VolumeParts {
     this.writable = writable;
     if (!parts.isEmpty() && parts.getLast().end() > item.sizeBytes()) {
       throw new InvalidArgument(
-          "'%s' ends at byte %d, before the parts that are asked for"
+          "'%s' ends at byte %d, before the end of the requested range"
               .formatted(item.name(), item.sizeBytes()));
     }
     range = exports.rangeFor(item, parts);
@@ -77,7 +77,7 @@ final class ImageParts implements VolumeParts {
     return ByteBuffer.wrap(bytes);
   }
 
-  /// Where in the image so much of the run lies.
+  /// Maps a range of the sequence to image extents.
   private List<Extent> pieces(long position, int lengthBytes) {
     Objects.checkFromIndexSize(position, lengthBytes, sizeBytes());
     int found = Arrays.binarySearch(starts, position);
@@ -144,9 +144,9 @@ final class ImageParts implements VolumeParts {
     }
   }
 
-  /// A copy that is arriving is summed from its objects, where Ceph's programs run: an export would
-  /// begin at its first byte for every batch. Parts that were never written have no right sum, and
-  /// so are carried.
+  /// Hashes an incoming copy from its objects on the client host, since an export would restart at
+  /// the first byte for every batch. Extents that were never written fail verification and are
+  /// transferred.
   @Override
   public byte[] digest() throws StorageFailure {
     flush();

@@ -36,7 +36,7 @@ record Item(Namespace namespace, Image image, Image.@Nullable Snapshot snapshot,
     return label.name() == null ? image.name() : label.name();
   }
 
-  /// Its name in its namespace, for Ceph: `db` or `db@monday`.
+  /// The name within the namespace: `db` or `db@monday`.
   String path() {
     return snapshot == null ? image.name() : image.name() + "@" + snapshot.name();
   }
@@ -46,7 +46,7 @@ record Item(Namespace namespace, Image image, Image.@Nullable Snapshot snapshot,
     return path.split("@", 2)[0];
   }
 
-  /// What QEMU calls it, if it is addressable.
+  /// Returns the QEMU address of an addressable volume.
   ///
   /// @param identity the options by which QEMU finds the cluster and its key
   String address(SortedMap<String, String> identity) {
@@ -54,13 +54,13 @@ record Item(Namespace namespace, Image image, Image.@Nullable Snapshot snapshot,
     return new RbdAddress(namespace.spec(image.name()), name, identity).toString();
   }
 
-  /// Its whole name, for Ceph's programs.
+  /// Returns the full spec for Ceph's tools.
   ///
-  /// @throws Refused if they would take it for another image
+  /// @throws Refused if they would misparse it
   String spec() throws Refused {
     if (!isAddressable()) {
       throw new Refused(
-          "rbd cannot name '%s'; give it a name without '/' and '@'"
+          "rbd cannot address '%s'; rename it without '/' and '@'"
               .formatted(Words.printable(path())));
     }
     return namespace.spec(path());
@@ -82,7 +82,7 @@ record Item(Namespace namespace, Image image, Image.@Nullable Snapshot snapshot,
     return snapshot == null ? image.sizeBytes() : snapshot.sizeBytes();
   }
 
-  /// Those of its label, and those that stand for what Ceph knows.
+  /// Returns the label's tags, plus tags derived from Ceph's state.
   SortedSet<String> tags() {
     var tags = new TreeSet<>(label.tags());
     if (snapshot != null && snapshot.isProtected()) {
@@ -94,7 +94,7 @@ record Item(Namespace namespace, Image image, Image.@Nullable Snapshot snapshot,
     return tags;
   }
 
-  /// What others made may belong to a hypervisor or an orchestrator that counts on it.
+  /// An unmanaged image may belong to a hypervisor or orchestrator that depends on it.
   boolean isRemovable() {
     return label.tags().contains(OwnTags.MANAGED) || image.inCephsTrash();
   }

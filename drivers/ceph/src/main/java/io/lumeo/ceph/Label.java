@@ -20,14 +20,14 @@ import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/// What Lumeo keeps about one image or snapshot. Ceph's snapshots have no metadata, and that of
-/// images costs a process each and passes to clones. So all labels of a namespace are in the omap
-/// of one object there, by Ceph's ids.
+/// Lumeo's metadata for one image or snapshot. Ceph's snapshots have no metadata, and image
+/// metadata costs a process per image and is inherited by clones. All labels of a namespace are
+/// therefore stored in the omap of one object, keyed by Ceph's ids.
 ///
-/// @param uuid null for the one that follows from the ids. A copy keeps its uuid when the image
-///   that received it hands it to a snapshot
-/// @param name of a copy that is arriving, whose image has another; else null
-/// @param hidden whether the image is there only because its snapshots cannot be without it
+/// @param uuid null to derive it from the ids. A copy keeps its uuid when it moves from the
+///     receiving image to a snapshot
+/// @param name the name of an incoming copy, which differs from its image's; otherwise null
+/// @param hidden whether the image exists only to hold its snapshots
 record Label(
     SortedSet<String> tags,
     @Nullable String uuid,
@@ -36,7 +36,7 @@ record Label(
     boolean hidden) {
   static final String OBJECT = "lumeo_labels";
 
-  /// Of what Lumeo has never touched.
+  /// The label of a volume that Lumeo has never changed.
   static final Label NONE = new Label(Collections.emptySortedSet(), null, null, null, false);
 
   private static final Pattern LENGTH = Pattern.compile("value \\((\\d{1,6}) bytes\\) :");
@@ -48,18 +48,18 @@ record Label(
     return new Label(newTags, uuid, name, createdAt, hidden);
   }
 
-  /// Of an image that stays for its snapshots.
+  /// Returns the label of an image that is kept only for its snapshots.
   ///
-  /// @param uuid what they know it by; null if they are copies
+  /// @param uuid their origin uuid; null if they are replicated snapshots
   static Label hiding(@Nullable String uuid) {
     return new Label(new TreeSet<>(Set.of(OwnTags.MANAGED)), uuid, null, null, true);
   }
 
-  /// The labels by their keys, from `rados listomapvals`, which has no JSON: a key, a length and a
-  /// hex dump in which `*` repeats a row.
+  /// Parses labels by key from `rados listomapvals`, which has no JSON output: a key, a length and
+  /// a hex dump in which `*` repeats a row.
   ///
-  /// @param damaged hears the keys of those that cannot be read. Their volumes count as made by
-  ///   others, so nothing removes them
+  /// @param damaged receives the keys of unreadable labels. Their volumes count as unmanaged and
+  ///     are never removed
   static Map<String, Label> parse(String dump, Consumer<String> damaged) {
     var labels = new HashMap<String, Label>();
     for (var entry : dump.split("\n\n", -1)) {
@@ -73,7 +73,7 @@ record Label(
     return labels;
   }
 
-  /// The same of one value, as `rados getomapval` prints it; empty if it cannot be read.
+  /// Parses one value from `rados getomapval`; empty if it is unreadable.
   static Optional<Label> inDump(List<String> lines) {
     try {
       return of(new String(bytes(lines), UTF_8));
@@ -82,7 +82,7 @@ record Label(
     }
   }
 
-  /// Empty if that is none.
+  /// Returns empty if the JSON is not a label.
   static Optional<Label> of(String json) {
     try {
       return Optional.of(

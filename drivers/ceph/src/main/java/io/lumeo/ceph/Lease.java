@@ -12,8 +12,8 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Keeps the Lumeos of other hosts from changing a namespace: an advisory lock of RADOS that ends
-/// by itself. Its holder must also have the lock of its own state directory. For one thread.
+/// An expiring advisory RADOS lock that keeps Lumeo on other hosts from changing a namespace. The
+/// holder must also hold the lock in its own state directory. Not thread-safe.
 final class Lease implements AutoCloseable {
   /// A step begins within this time, and a label is written in no more than
   /// [Command#DEFAULT_DEADLINE]: both well before the lock ends.
@@ -29,9 +29,8 @@ final class Lease implements AutoCloseable {
   private final InstantSource clock;
   private Instant takenAt = Instant.MIN;
 
-  /// @param cookie the same for all processes of one state directory on one machine, and for no
-  ///   other
-  /// @param patience how long another is waited for
+  /// @param cookie unique to one state directory on one machine, and shared by its processes
+  /// @param patience how long to wait for another holder
   record Holder(String cookie, Duration patience) {}
 
   private Lease(CephClient client, Namespace namespace, Holder holder, InstantSource clock) {
@@ -41,7 +40,7 @@ final class Lease implements AutoCloseable {
     this.clock = clock;
   }
 
-  /// @throws Busy if another Lumeo goes on having it
+  /// @throws Busy if another host still holds the lease after the timeout
   static Lease take(CephClient client, Namespace namespace, Holder holder, InstantSource clock)
       throws StorageFailure {
     var lease = new Lease(client, namespace, holder, clock);
@@ -49,7 +48,7 @@ final class Lease implements AutoCloseable {
     return lease;
   }
 
-  /// Takes it anew unless it is [#FRESH]: `rados` cannot prolong a lock.
+  /// Reacquires the lease if it is older than [#FRESH], since `rados` cannot extend a lock.
   ///
   /// @return whether others may have changed the namespace meanwhile
   boolean renew() throws StorageFailure {
@@ -65,7 +64,8 @@ final class Lease implements AutoCloseable {
     while (!tryToTake()) {
       if (!release() && !waiting.goesOn()) {
         throw new Busy(
-            "%s is being changed by the Lumeo of another host; try again; if that one was killed, in %d minutes"
+            ("%s is being changed by Lumeo on another host; try again, or wait %d minutes"
+                + " if that process was killed")
                 .formatted(Words.printable(namespace.spec()), LASTS.toMinutes()));
       }
     }
@@ -81,17 +81,17 @@ final class Lease implements AutoCloseable {
     }
   }
 
-  /// Each run of `rados` is another client to Ceph, so a lock is given up by breaking it: also one
-  /// that a killed process of this state directory has left.
+  /// Releases the lock by breaking it, since each `rados` run is a new Ceph client. This also
+  /// clears a lock left by a killed process of this state directory.
   ///
-  /// @return whether it was ours
+  /// @return whether the lock had this holder's cookie
   private boolean release() throws StorageFailure {
     for (var locker : client.ask(line("info")).at("lockers").each()) {
       if (locker.at("cookie").text().equals(holder.cookie())) {
         try {
           run("break", locker.at("name").text(), "--lock-cookie", holder.cookie());
         } catch (NotFound _) {
-          // It has just ended by itself.
+          // The lock has just expired.
         }
         return true;
       }
@@ -114,7 +114,7 @@ final class Lease implements AutoCloseable {
     try {
       release();
     } catch (StorageFailure _) {
-      // It ends by itself, and what the change came to is not to be hidden by this.
+      // The lock expires anyway, and this error must not hide the change's result.
     }
   }
 }

@@ -40,7 +40,8 @@ record Listing(
                   new Item(
                       namespace, image, it, labels.getOrDefault(Item.key(image, it), Label.NONE)))
               .toList();
-      // A plan that was cut may have handed a copy to its snapshot and not said so here yet.
+      // An interrupted plan may have moved a copy's uuid to its snapshot without updating this
+      // label.
       boolean isHandedOver =
           own.uuid() != null
               && snapshots.stream().anyMatch(it -> Objects.equals(it.label().uuid(), own.uuid()));
@@ -58,7 +59,7 @@ record Listing(
     return new Listing(namespace, all, warnings, unreadable, isName);
   }
 
-  /// Whether it has, or is, what has this uuid.
+  /// Whether the uuid identifies this namespace or one of its volumes.
   boolean has(String uuid) {
     return namespace.uuid().equals(uuid) || find(uuid).isPresent();
   }
@@ -90,7 +91,7 @@ record Listing(
     return unreadable.contains(Item.imageIn(path));
   }
 
-  /// Those that the model shows.
+  /// Returns the items that are not hidden.
   List<Item> volumes() {
     return all.stream().filter(item -> !isHidden(item)).toList();
   }
@@ -109,7 +110,7 @@ record Listing(
 
   static NotFound gone(String uuid, String where) {
     return new NotFound(
-        "there is no %s on %s any more; look again".formatted(Words.printable(uuid), where));
+        "%s no longer exists on %s".formatted(Words.printable(uuid), where));
   }
 
   Optional<Item> byKey(String key) {

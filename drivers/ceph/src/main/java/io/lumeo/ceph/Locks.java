@@ -19,10 +19,10 @@ import java.util.List;
 import java.util.UUID;
 import java.util.stream.Stream;
 
-/// One change at a time in a namespace: by files among the processes of one state directory, and by
-/// a [Lease] among hosts. Safe for use by several threads.
+/// Serializes changes to a namespace: with lock files between the processes of one state directory,
+/// and with a [Lease] between hosts. Thread-safe.
 ///
-/// @param directory that of `local`
+/// @param directory the directory of the lock files
 record Locks(
     String system,
     CephClient client,
@@ -36,7 +36,7 @@ record Locks(
     T run(List<Lease> leases) throws StorageFailure;
   }
 
-  /// In a full pool nobody writes labels, and taking a lease would wait.
+  /// Takes no lease in a full pool, where it would block and no labels can be written.
   ///
   /// @param amongHosts whether to take leases
   <T> T holding(List<Namespace> namespaces, boolean amongHosts, Work<T> work)
@@ -54,13 +54,14 @@ record Locks(
     }
   }
 
-  /// The tag of the clones that this Lumeo looks into. Only it knows whether it still does.
+  /// The tag of this installation's inspection clones. Only this installation knows whether they
+  /// are still in use.
   String inspectorTag() {
     return "lumeo.inspector="
         + Sha256.hex(machine.identity() + directory.toAbsolutePath().normalize()).substring(0, 16);
   }
 
-  /// Whether a new plan needs them: what only adds writes labels that nobody else has.
+  /// Whether a new plan needs leases. Additive changes write only new labels and need none.
   static boolean needsLease(Change change) {
     return switch (change) {
       case Change.CreateVolume _,
@@ -88,7 +89,7 @@ record Locks(
       return Sha256.hex(cookie + machine.identity() + machine.boot());
     } catch (IOException e) {
       throw new CommandFailed(
-          "cannot lock %s by %s: %s; check that the state directory is there and writable"
+          "cannot lock %s using %s: %s; check that the state directory exists and is writable"
               .formatted(system, file, e.getMessage()),
           e);
     }

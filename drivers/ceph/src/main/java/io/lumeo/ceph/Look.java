@@ -31,14 +31,13 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// All that one look at a cluster has found, and the same in the storage model.
+/// The result of one cluster scan, and its mapping to the storage model.
 ///
-/// @param defaultDataPools by the ids of the pools that have one
-/// @param warnings those of no single namespace
-/// @param mappings by specs
-/// @param written by the uuids of the namespaces, what [CephReader#written] says; empty in an
-///   outline
-/// @param times the same of [CephReader#snapshotTimes]
+/// @param defaultDataPools keyed by pool id
+/// @param warnings warnings not specific to a namespace
+/// @param mappings keyed by spec
+/// @param written the results of [CephReader#written] by namespace uuid; empty in an outline
+/// @param times the results of [CephReader#snapshotTimes] by namespace uuid
 record Look(
     Instant takenAt,
     OsdMap map,
@@ -49,10 +48,10 @@ record Look(
     Map<String, Mapping> mappings,
     Map<String, Map<String, Long>> written,
     Map<String, Map<String, Instant>> times) {
-  /// Space is given out in units of BlueStore's, not in whole objects.
+  /// BlueStore's allocation unit; space is not allocated in full objects.
   private static final long UNIT_BYTES = 4096;
 
-  /// @param withSizes whether to ask what each image holds
+  /// @param withSizes whether to query each image's usage
   static Look take(
       CephClient client,
       CephReader reader,
@@ -89,7 +88,8 @@ record Look(
           listing
               .warnings()
               .add(
-                  "what the images of %s hold is not known: %s; 'rbd object-map rebuild' mends an image that is slow to count"
+                  ("cannot measure the images of %s: %s; if an image is slow to measure,"
+                      + " run 'rbd object-map rebuild'")
                       .formatted(namespace.spec(), e.getMessage()));
         }
       }
@@ -97,7 +97,7 @@ record Look(
     return look;
   }
 
-  /// The listing of the namespace that has, or is, what has this uuid.
+  /// Returns the listing of the namespace that is or contains this uuid.
   Optional<Listing> listingOf(String uuid) {
     return listings.stream()
         .filter(it -> it.has(uuid))
@@ -123,7 +123,7 @@ record Look(
     return pools().stream().filter(it -> it.uuid().equals(uuid)).findFirst();
   }
 
-  /// The pool of the model whose space it takes. A namespace has none of its own.
+  /// Returns the pool that stores a volume's data. A namespace has no space of its own.
   Namespace dataPool(Item item) {
     return map.whole(Objects.requireNonNullElse(item.image().dataPool(), item.namespace().pool()));
   }
@@ -155,7 +155,7 @@ record Look(
             .toList());
   }
 
-  /// Pools draw on the same OSDs. What is free in them adds up only if quotas bound them all.
+  /// Pools share OSDs, so their free space adds up only if all are limited by quotas.
   private PoolTraits.Sharing sharing(List<Namespace> pools) {
     return pools.stream()
             .map(Namespace::pool)
@@ -169,7 +169,8 @@ record Look(
     var remedies =
         new PoolRemedies(
             Map.of(),
-            "Ceph checks and mends itself; its health says what it waits for.",
+            "Ceph repairs itself automatically; its health status shows what is blocking"
+                + " recovery.",
             Remedy.look(client.typed("ceph", "health", "detail")),
             pool.quotaBytes() == 0
                 ? Remedy.manual("Add an OSD to the cluster.")
@@ -250,13 +251,13 @@ record Look(
             item.snapshot() == null ? null : item.snapshot().id()));
   }
 
-  /// What was written since the snapshot before it.
+  /// Returns the bytes written since the previous snapshot.
   Optional<Long> written(Item item) {
     return Optional.ofNullable(
         written.getOrDefault(item.namespace().uuid(), Map.of()).get(item.key()));
   }
 
-  /// The same of each snapshot before it, oldest first, and of itself.
+  /// Returns the bytes written for each older snapshot, oldest first, and for the item itself.
   List<Long> writtenUpTo(Item item) {
     var sizes = written.getOrDefault(item.namespace().uuid(), Map.of());
     long last = item.snapshot() == null ? Long.MAX_VALUE : item.snapshot().id();
@@ -269,7 +270,7 @@ record Look(
         .toList();
   }
 
-  /// What it and the snapshots before it hold. An object that was written again counts again.
+  /// Returns the usage of a volume and its older snapshots. Rewritten objects count each time.
   private Usage usage(Item item) {
     long all = writtenUpTo(item).stream().mapToLong(Long::longValue).sum();
     return new Usage(item.sizeBytes(), Math.min(item.sizeBytes(), all));

@@ -6,10 +6,10 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/// What tells the machine that Lumeo runs on from another with a copy of its state directory.
+/// Distinguishes this machine from another with a copy of its state directory.
 ///
-/// @param identity the same after a restart
-/// @param boot another after each, and in each clone of a virtual machine that has started
+/// @param identity stable across reboots
+/// @param boot changes with each boot, including that of a cloned virtual machine
 record Machine(String identity, String boot) {
   static Machine here() {
     return new Machine(
@@ -21,7 +21,7 @@ record Machine(String identity, String boot) {
     try {
       return Files.readString(Path.of(file), ISO_8859_1);
     } catch (IOException _) {
-      return ""; // containers have no machine id; the rest must do
+      return ""; // containers have no machine id; the other values suffice
     }
   }
 }

@@ -11,10 +11,10 @@ import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/// An image that is a block device of the host that runs Ceph's programs.
+/// An image mapped as a block device on the client host.
 ///
-/// @param fileSystem what is mounted of the whole device; null if nothing is
-/// @param imageId empty if the host does not say
+/// @param fileSystem the file system mounted directly from the device, or null
+/// @param imageId empty if unknown
 record Mapping(String device, @Nullable FileSystem fileSystem, String imageId) {
   private static final Command MOUNTS =
       Command.of(
@@ -28,8 +28,8 @@ record Mapping(String device, @Nullable FileSystem fileSystem, String imageId) {
           "--types",
           "ext2,ext3,ext4,xfs,btrfs");
 
-  /// The one of an item. A device keeps the name that it was mapped by, which may be another
-  /// image's by now.
+  /// Returns the mapping of a volume. A device keeps the name that it was mapped by, which may now
+  /// belong to another image.
   static Optional<Mapping> of(Item item, Map<String, Mapping> mappings) {
     return Optional.ofNullable(mappings.get(item.namespace().spec(item.path())))
         .filter(it ->
@@ -37,7 +37,7 @@ record Mapping(String device, @Nullable FileSystem fileSystem, String imageId) {
                 && (it.imageId.isEmpty() || it.imageId.equals(item.image().id())));
   }
 
-  /// Those of one cluster, by their specs.
+  /// Reads the mappings of one cluster, keyed by spec.
   static Map<String, Mapping> read(CephClient client, String fsid) throws StorageFailure {
     var kernel = CephClient.query(client.rbd("device", "list"));
     var nbd = CephClient.query(client.rbd("device", "list", "--device-type", "nbd"));
@@ -63,7 +63,7 @@ record Mapping(String device, @Nullable FileSystem fileSystem, String imageId) {
     return mappings;
   }
 
-  /// Those of the cluster and the image; none of a device that is not the kernel's RBD client's.
+  /// Returns the cluster id and image id; empty unless it is a kernel RBD device.
   private static List<String> idsOf(CephClient client, String device) throws StorageFailure {
     if (!device.matches("/dev/rbd\\d+")) {
       return List.of();

@@ -5,12 +5,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import java.util.Optional;
 import java.util.UUID;
 
-/// Where images have their names: a pool's default namespace, or a named one. Each is a pool of the
-/// model.
+/// An RBD namespace, default or named. Each is a pool in the storage model.
 ///
-/// @param name empty for the default one
+/// @param name empty for the default namespace
 record Namespace(String fsid, OsdMap.RadosPool pool, String name) {
-  /// `rbd` would take any other name of a pool or namespace for an option, or for another spec.
+  /// `rbd` would parse any other pool or namespace name as an option or a different spec.
   static boolean isAddressable(String name) {
     return name.matches("[^-/@][^/@]*");
   }
@@ -19,14 +18,14 @@ record Namespace(String fsid, OsdMap.RadosPool pool, String name) {
     return uuidOf("");
   }
 
-  /// The same for as long as the cluster lives, whatever is renamed.
+  /// Derives a uuid that is stable for the cluster's lifetime, across renames.
   String uuidOf(String key) {
     return UUID.nameUUIDFromBytes(
             String.join("/", fsid, Long.toString(pool.id()), name, key).getBytes(UTF_8))
         .toString();
   }
 
-  /// The same as another map has its pool.
+  /// Returns this namespace with its pool's state from another map.
   Optional<Namespace> in(OsdMap map) {
     return map.pool(pool.id())
         .filter(_ -> map.fsid().equals(fsid))
@@ -38,7 +37,7 @@ record Namespace(String fsid, OsdMap.RadosPool pool, String name) {
     return name.isEmpty() ? pool.name() : pool.name() + "/" + name;
   }
 
-  /// The same of an image or of `image@snapshot`.
+  /// Returns the spec of an image or `image@snapshot` in this namespace.
   String spec(String path) {
     return spec() + "/" + path;
   }

@@ -7,12 +7,12 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 
-/// What the monitors say of a cluster's pools and flags: `ceph osd dump`.
+/// A cluster's pools and flags, from `ceph osd dump`.
 ///
-/// @param epoch grows with every change of it
-/// @param flags those of the whole cluster, such as `noout`
-/// @param nearFullRatio the fill of an OSD from which Ceph warns
-/// @param fullRatio the fill of an OSD from which its pools take no writes
+/// @param epoch increases with every change of the map
+/// @param flags cluster-wide flags, such as `noout`
+/// @param nearFullRatio the OSD usage at which Ceph warns
+/// @param fullRatio the OSD usage at which its pools stop accepting writes
 record OsdMap(
     String fsid,
     long epoch,
@@ -22,11 +22,11 @@ record OsdMap(
     List<RadosPool> pools) {
   private static final int REPLICATED = 1;
 
-  /// One of Ceph's pools.
+  /// A RADOS pool.
   ///
-  /// @param isForRbd whether it is marked so
-  /// @param replicas of an erasure-coded pool, its fragments
-  /// @param fewestReplicas with fewer it serves nothing
+  /// @param isForRbd whether the `rbd` application is enabled
+  /// @param replicas the number of replicas or erasure-coded fragments
+  /// @param fewestReplicas the minimum for serving I/O
   /// @param quotaBytes 0 for none
   record RadosPool(
       long id,
@@ -38,7 +38,7 @@ record OsdMap(
       long quotaBytes,
       long quotaObjects,
       Set<String> flags) {
-    /// A write then waits for as long as that lasts.
+    /// Writes block while the pool is full.
     boolean isFull() {
       return flags.contains("full") || flags.contains("full_quota");
     }

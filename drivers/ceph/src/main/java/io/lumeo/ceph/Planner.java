@@ -10,10 +10,10 @@ import java.util.List;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 
-/// Plans one change. The same listing, change and plan id give the same steps, so a plan is checked
-/// before it is applied by making it again.
+/// Plans one Ceph change. The same listing, change and plan id give the same steps, so a plan is
+/// validated by replanning before it is applied.
 record Planner(CephPlanBuilder draft, Witness witness) {
-  /// The uuids of all that a change is about. The first says in which namespace it is made.
+  /// Returns the uuids that a change affects. The first determines its namespace.
   static List<String> subjects(Change change) {
     return switch (change) {
       case Change.CreateSnapshots c ->
@@ -27,7 +27,7 @@ record Planner(CephPlanBuilder draft, Witness witness) {
 
   private static Unsupported unsupported(Change change) {
     return new Unsupported(
-        "Lumeo makes no change of the kind '%s' on Ceph".formatted(change.kind()));
+        "change '%s' is not supported on Ceph".formatted(change.kind()));
   }
 
   void plan(Change change) throws StorageFailure {
@@ -57,7 +57,7 @@ record Planner(CephPlanBuilder draft, Witness witness) {
       case Change.Purge c -> trash.purge(c);
       case Change.Delete c -> trash.delete(c);
       case Change.Activate c when c.active() ->
-          draft.note("'%s' can be used already", draft.usable(c.volume()).name());
+          draft.note("'%s' is already active", draft.usable(c.volume()).name());
       default -> throw unsupported(change);
     }
   }
@@ -68,7 +68,7 @@ record Planner(CephPlanBuilder draft, Witness witness) {
     var snapshot = draft.usable(change.snapshot());
     if (!snapshot.isSnapshot() || !snapshot.image().equals(volume.image())) {
       throw new Refused(
-          "'%s' is no snapshot of '%s'; make a clone of it"
+          "'%s' is not a snapshot of '%s'; clone it instead"
               .formatted(snapshot.name(), volume.name()));
     }
     witness.checkIdle(volume);
@@ -86,7 +86,7 @@ record Planner(CephPlanBuilder draft, Witness witness) {
         draft.client().rbd("snap", "rollback", "--no-progress", snapshot.spec()));
 
     draft.note(
-        "Ceph rewrites the whole image, which takes long for a large one; a clone is there at once");
+        "Ceph rewrites the entire image, which is slow for large images; cloning is immediate");
 
     if (!change.keepSnapshot()) {
       trash.delete(new Change.Delete(snapshot.uuid()));

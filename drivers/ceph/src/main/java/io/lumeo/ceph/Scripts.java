@@ -3,13 +3,13 @@ package io.lumeo.ceph;
 import io.lumeo.storage.content.RunDigest;
 import java.util.List;
 
-/// What no program does by itself, as the words that go before a command. The scripts are fixed:
-/// what varies comes in as arguments.
+/// Shell scripts that wrap a command, as argument prefixes. The scripts are constant; all variable
+/// input is passed as arguments.
 final class Scripts {
   private Scripts() {}
 
-  /// Runs a command while a file system is frozen. It thaws that however the command ends, and also
-  /// if Lumeo is killed or the connection is lost; but not if somebody else froze it.
+  /// Runs a command while a file system is frozen. Always thaws it, even if Lumeo is killed or
+  /// disconnected, unless another process froze it.
   static List<String> frozen(String mountPoint) {
     var script =
         """
@@ -20,8 +20,8 @@ final class Scripts {
     return List.of("sh", "-c", script, "frozen", mountPoint);
   }
 
-  /// Runs a command once a device has grown: the kernel hears of a new size a moment after `rbd`
-  /// has set it.
+  /// Runs a command once a device has grown. The kernel sees a new size shortly after `rbd` sets
+  /// it.
   static List<String> grown(String device, long sizeBytes) {
     var script =
         """
@@ -31,8 +31,8 @@ final class Scripts {
     return List.of("sh", "-c", script, "grown", device, Long.toString(sizeBytes));
   }
 
-  /// Prints the [RunDigest] of the pieces of objects that its input names, fetched by the `rados`
-  /// that follows. An object that cannot be fetched spoils the sum.
+  /// Prints the [RunDigest] of the object ranges on standard input, fetched with the wrapped
+  /// `rados` command. A failed fetch causes a checksum mismatch.
   static List<String> sum() {
     var script =
         """
@@ -44,6 +44,6 @@ final class Scripts {
         done; head -c "$behind" /dev/zero; } | sha256sum\
         """;
     return List.of(
-        "sh", "-c", script, "sum", "" + RunDigest.BEFORE_BYTES, "" + RunDigest.BEHIND_BYTES);
+        "sh", "-c", script, "checksum", "" + RunDigest.BEFORE_BYTES, "" + RunDigest.BEHIND_BYTES);
   }
 }

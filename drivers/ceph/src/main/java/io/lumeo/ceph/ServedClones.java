@@ -11,10 +11,10 @@ import io.lumeo.storage.content.InspectionRequest;
 import io.lumeo.storage.content.VolumeInspector;
 import java.time.Duration;
 
-/// Serves the clone of an inspection by `qemu-nbd`, where Ceph's programs run, while the host looks
-/// into it. That needs neither the kernel's RBD client nor a feature that it lacks.
+/// Inspects a clone by exporting it with `qemu-nbd` on the client host. This does not depend on the
+/// kernel's RBD client or its feature support.
 ///
-/// @param host looks into what is served there
+/// @param host inspects the export on that host
 record ServedClones(CephClient client, CephReader reader, VolumeInspector host)
     implements VolumeInspector {
   /// Ceph forgets a client that was killed after 30 seconds.
@@ -37,7 +37,8 @@ record ServedClones(CephClient client, CephReader reader, VolumeInspector host)
       var result = client.run(serve);
       if (!result.succeeded()) {
         throw new CommandFailed(
-            "%s; a snapshot is looked into through QEMU's driver for RBD, in Debian qemu-block-extra"
+            ("%s; inspecting a snapshot requires QEMU's RBD driver (Debian package"
+                + " qemu-block-extra)")
                 .formatted(client.failed(serve, result).getMessage()));
       }
       return inspect(inspection, "nbd+unix:///?socket=" + socket, request, progress);
@@ -79,7 +80,7 @@ record ServedClones(CephClient client, CephReader reader, VolumeInspector host)
     client.expectSuccess(Command.of("rm", "--recursive", "--force", directory(inspection)));
   }
 
-  /// Nobody can guess the name before it is made, and making it fails if it is there.
+  /// The name is unpredictable, and creating the directory fails if it exists.
   private static String directory(String inspection) {
     return "/tmp/lumeo-" + Sha256.hex(inspection).substring(0, 32);
   }

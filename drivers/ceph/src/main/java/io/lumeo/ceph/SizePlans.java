@@ -8,7 +8,7 @@ import io.lumeo.storage.plan.PlanBuilder;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Plans that change how large an image, its file system or its pool is, or what it takes.
+/// Plans resizing and trimming of images, file system growth and pool quota increases.
 record SizePlans(CephPlanBuilder draft, Witness witness) {
   void extend(Change.ExtendVolume change) throws StorageFailure {
     var volume = draft.writable(change.volume());
@@ -34,7 +34,7 @@ record SizePlans(CephPlanBuilder draft, Witness witness) {
     if (grows) {
       grow(volume, change.sizeBytes());
     } else {
-      draft.note("the file system of '%s' stays as it is", volume.name());
+      draft.note("the file system of '%s' is not resized", volume.name());
     }
   }
 
@@ -47,7 +47,8 @@ record SizePlans(CephPlanBuilder draft, Witness witness) {
     var growth = growth(volume);
     if (growth.isEmpty()) {
       throw new Unsupported(
-          "no ext4, XFS or Btrfs of '%s' is mounted on %s; extend the volume alone, then let the file system grow where it is mounted"
+          ("no ext4, XFS or Btrfs of '%s' is mounted on %s; extend only the volume, then"
+              + " grow the file system where it is mounted")
               .formatted(volume.name(), draft.client().commands().host()));
     }
     var line =
@@ -82,7 +83,7 @@ record SizePlans(CephPlanBuilder draft, Witness witness) {
     var volume = draft.writable(change.volume());
     PlanBuilder.checkSize(change.sizeBytes());
     if (change.sizeBytes() >= volume.sizeBytes()) {
-      draft.note("'%s' is no larger than that already", volume.name());
+      draft.note("'%s' is already at or below this size", volume.name());
       return;
     }
     witness.checkIdle(volume);
@@ -114,12 +115,12 @@ record SizePlans(CephPlanBuilder draft, Witness witness) {
     var pool = namespace.pool();
     if (pool.quotaBytes() == 0 || !namespace.name().isEmpty()) {
       throw new Unsupported(
-          "%s has no quota of its own to raise; it grows with its pool and the OSDs"
+          "%s has no quota to raise; its capacity depends on its pool and the OSDs"
               .formatted(namespace.spec()));
     }
     var to = Words.bytes(change.sizeBytes());
     if (change.sizeBytes() <= pool.quotaBytes()) {
-      draft.note("the quota of %s is %s already", pool.name(), Words.bytes(pool.quotaBytes()));
+      draft.note("the quota of %s is already %s", pool.name(), Words.bytes(pool.quotaBytes()));
       return;
     }
     draft.step(
@@ -140,7 +141,7 @@ record SizePlans(CephPlanBuilder draft, Witness witness) {
                     "max_bytes",
                     Long.toString(change.sizeBytes())),
             List.of()));
-    draft.expect("%s may hold %s, if the OSDs have the room", pool.name(), to);
+    draft.expect("%s can store %s, if the OSDs have enough free space", pool.name(), to);
   }
 
   void trim(Change.Trim change) throws StorageFailure {
@@ -148,7 +149,7 @@ record SizePlans(CephPlanBuilder draft, Witness witness) {
     var mountPoint = witness.mountPoint(volume);
     if (mountPoint.isPresent()) {
       draft.step(
-          "give back what the file system at %s has freed".formatted(mountPoint.get()),
+          "trim the file system at %s".formatted(mountPoint.get()),
           Step.Action.REPEATABLE,
           volume,
           "",
@@ -156,14 +157,15 @@ record SizePlans(CephPlanBuilder draft, Witness witness) {
     } else {
       witness.checkIdle(volume);
       draft.step(
-          "give the blocks of zeroes of '%s' back to the pool".formatted(volume.name()),
+          "deallocate the zeroed blocks of '%s'".formatted(volume.name()),
           Step.Action.REPEATABLE,
           volume,
           "",
           draft.client().rbd("sparsify", "--no-progress", volume.spec()));
       draft.note(
-          "what a file system has freed and not zeroed it gives back itself: fstrim where it is mounted");
+          "to reclaim free blocks that are not zeroed, run fstrim where the file system is"
+              + " mounted");
     }
-    draft.expect("'%s' takes less, as far as no snapshot holds the rest", volume.name());
+    draft.expect("'%s' releases the unused space that no snapshot references", volume.name());
   }
 }

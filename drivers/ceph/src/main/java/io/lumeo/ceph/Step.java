@@ -2,12 +2,13 @@ package io.lumeo.ceph;
 
 import java.util.List;
 
-/// One step of a plan, as the journal keeps it.
+/// One step of a Ceph plan, as stored in the journal.
 ///
-/// @param targets what it makes or changes; several only of [Action#SNAPSHOT_AT_ONCE]
-/// @param key the ids of what it changes; empty for what this plan makes, which goes by its path
-/// @param value what is to be afterwards, as its action says
-/// @param undo empty if nothing takes it back
+/// @param targets the volumes that it creates or changes; several only for a group snapshot
+/// @param key Ceph's ids of the target; empty for a volume that this plan creates, which is found
+///     by path
+/// @param value the desired state, as defined by the action
+/// @param undo empty if the step is irreversible
 record Step(
     Action action,
     List<Target> targets,
@@ -15,7 +16,7 @@ record Step(
     String value,
     List<String> arguments,
     List<String> undo) {
-  /// In arguments, the key of what has no ids before an earlier step has made it.
+  /// An argument placeholder for the key of a volume that an earlier step creates.
   static final String NEW_KEY = "{id}";
 
   /// @param namespace its uuid
@@ -23,9 +24,9 @@ record Step(
   record Target(String namespace, String path) {}
 
   enum Action {
-    /// Of an image, a clone or a snapshot, under a name that only this plan has.
+    /// Creates an image, clone or snapshot under a name unique to this plan.
     MAKE,
-    /// The value is how many of the targets, from the first, are frozen meanwhile.
+    /// The value is the number of leading targets that are frozen.
     SNAPSHOT_AT_ONCE,
     /// The value is the label as JSON.
     LABEL,
@@ -33,18 +34,18 @@ record Step(
     RENAME,
     /// The value is the size in bytes.
     EXTEND,
-    /// The same. Ceph drops the data first and writes the size last, so it must be ended once
-    /// begun.
+    /// The value is the size in bytes. Ceph drops the data before it writes the size, so a started
+    /// shrink must be finished.
     SHRINK,
     /// The value is `true` or `false`.
     PROTECT,
-    /// Out of Ceph's trash.
+    /// Restores an image from Ceph's trash.
     RESTORE,
     REMOVE,
-    /// The path is the image's, the value the snapshot's key. It rewrites object after object, so
-    /// half of it is no state to keep.
+    /// The path is the image's and the value is the snapshot's key. Ceph rewrites one object at a
+    /// time, so a started rollback must be finished.
     ROLL_BACK,
-    /// What may be done twice: a trim, a quota, the growth of a file system.
+    /// An idempotent command: a trim, a quota change or file system growth.
     REPEATABLE
   }
 

@@ -12,9 +12,9 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/// Finds the images that nobody has read or written for months. Ceph says that of one image at a
-/// time, so only those without a lock and without clones are asked about, a few hundred a look, and
-/// each once a day. Safe for use by several threads.
+/// Finds images that have not been read or written for months. Ceph reports this per image, so only
+/// unlocked images without clones are queried, at most a few hundred per scan and each once a day.
+/// Thread-safe.
 final class UnusedImages {
   static final Duration UNUSED_AFTER = Duration.ofDays(90);
 
@@ -30,7 +30,7 @@ final class UnusedImages {
     this.reader = reader;
   }
 
-  /// When each was last used, by their uuids.
+  /// Returns the last access time of each unused image, by uuid.
   synchronized Map<String, Instant> in(Look look) throws StorageFailure {
     var now = look.takenAt();
     var uses = new HashMap<String, Use>();
@@ -51,7 +51,7 @@ final class UnusedImages {
     return unused;
   }
 
-  /// Those that were never asked about or longest ago first, so that each has its turn.
+  /// Returns the images to query, least recently queried first.
   private List<Item> candidates(Look look) {
     var all = look.listings().stream().flatMap(listing -> listing.volumes().stream()).toList();
     var parents =

@@ -7,10 +7,10 @@ import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/// What a plan must know of one image and a listing does not say. Without a reader, as for advice,
-/// it answers by the listing alone.
+/// Queries image state that planning needs and a listing lacks, such as active clients. Without a
+/// reader, as in previews, it uses only the listing.
 ///
-/// @param mappings by specs
+/// @param mappings keyed by spec
 record Witness(@Nullable CephReader reader, Map<String, Mapping> mappings) {
   Optional<Mapping> mapping(Item item) {
     return Mapping.of(item, mappings);
@@ -20,7 +20,7 @@ record Witness(@Nullable CephReader reader, Map<String, Mapping> mappings) {
     return mapping(item).flatMap(Mapping::mountPoint);
   }
 
-  /// Who has it open, if anybody is known to. Ceph does not say who reads a snapshot elsewhere.
+  /// Returns a known client of the volume. Ceph does not report remote readers of a snapshot.
   Optional<String> user(Item item) throws StorageFailure {
     var device = mapping(item).map(Mapping::device);
     if (device.isPresent() || item.isSnapshot() || item.image().inCephsTrash()) {
@@ -41,7 +41,7 @@ record Witness(@Nullable CephReader reader, Map<String, Mapping> mappings) {
     }
   }
 
-  /// Whether the image of a snapshot still is what that is.
+  /// Whether a snapshot's image is unchanged since the snapshot.
   boolean isImageStill(Item snapshot) throws StorageFailure {
     return snapshot.sizeBytes() == snapshot.image().sizeBytes()
         && (reader == null

@@ -50,7 +50,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// What the driver refuses, what it does with what is mounted, and how it recovers.
+/// Tests the Ceph driver's validation, handling of mounted images, and recovery.
 class CephPlansTest {
   private static final Duration DAY = Duration.ofDays(1);
 
@@ -93,7 +93,7 @@ class CephPlansTest {
     expectRefused(
         new Change.CreateVolume(pool, "a/b", SIZE, tags()),
         InvalidArgument.class,
-        "not a volume name");
+        "invalid volume name");
     expectRefused(
         new Change.CreateVolume(pool, "odd", 513, tags()),
         InvalidArgument.class,
@@ -101,12 +101,12 @@ class CephPlansTest {
     expectRefused(
         new Change.CreateVolume(pool, "x", SIZE, tags("a b")),
         InvalidArgument.class,
-        "cannot be a tag");
+        "invalid tag");
     expectRefused(
         new Change.CreateVolume(pool, "x", SIZE, tags(), "/key"), Unsupported.class, "encryption");
     expectRefused(snapshotOf(monday, "again"), Refused.class, "is a snapshot");
-    expectRefused(snapshotOf("nothing", "x"), NotFound.class, "look again");
-    expectRefused(new Change.RollBack(other, monday, true, null), Refused.class, "no snapshot of");
+    expectRefused(snapshotOf("nothing", "x"), NotFound.class, "no longer exists");
+    expectRefused(new Change.RollBack(other, monday, true, null), Refused.class, "not a snapshot of");
     expectRefused(
         new Change.ExtendVolume(db, MIB, WithFileSystem.LEAVE),
         InvalidArgument.class,
@@ -118,7 +118,7 @@ class CephPlansTest {
     expectRefused(new Change.ExtendPoolData(pool, 1L << 40), Unsupported.class, "no quota");
     expectRefused(new Change.Purge(db), Refused.class, "not in the trash");
     expectRefused(new Change.Lock(db), Unsupported.class, "'lock'");
-    expectRefused(copyInto(pool, "copy", db), Refused.class, "no whole copy");
+    expectRefused(copyInto(pool, "copy", db), Refused.class, "not a complete copy");
     assertThatThrownBy(() -> ceph.system().open(db, List.of(), true)).isInstanceOf(Refused.class);
     assertThatThrownBy(() -> ceph.system().delta(db, null)).isInstanceOf(Unsupported.class);
   }
@@ -159,7 +159,7 @@ class CephPlansTest {
   void aNameThatRbdWouldMisreadIsNeverPassedToIt() throws StorageFailure {
     host.image("rbd/db").name = "other@db";
 
-    expectRefused(new Change.Delete(monday), Refused.class, "cannot name");
+    expectRefused(new Change.Delete(monday), Refused.class, "cannot address");
     assertThat(ceph.volume(db).name()).isEqualTo("other@db");
   }
 
@@ -195,7 +195,7 @@ class CephPlansTest {
     ceph.rbd("snap", "rename", "rbd/db@" + ceph.volume(monday).name(), "rbd/db@wanted");
     now = now.plus(DAY);
 
-    expectRefused(new Change.Purge(monday), Refused.class, "somebody wants it");
+    expectRefused(new Change.Purge(monday), Refused.class, "may still be needed");
   }
 
   @Test
@@ -257,7 +257,7 @@ class CephPlansTest {
     expectRefused(new Change.Rename(db, "other"), Busy.class, "/dev/rbd0");
   }
 
-  // --- one instant
+  // --- group snapshots
 
   private Change snapshotsOf(String... images) {
     return new Change.CreateSnapshots(
@@ -322,7 +322,7 @@ class CephPlansTest {
 
     assertThatThrownBy(() -> ceph.apply(change))
         .isInstanceOf(Busy.class)
-        .hasMessageContaining("not of one instant");
+        .hasMessageContaining("they are inconsistent");
 
     assertThat(ceph.paths("rbd")).containsExactly("db", "db@monday");
     assertThat(ceph.paths("ssd")).containsExactly("log");
@@ -333,7 +333,7 @@ class CephPlansTest {
     return ceph.create(ceph.pool("ssd"), "log");
   }
 
-  // --- cut plans
+  // --- interrupted plans
 
   /// As if the process had been killed.
   private static final class Died extends Error {
@@ -353,7 +353,7 @@ class CephPlansTest {
     };
   }
 
-  /// All that a user sees, but for what differs between two plans.
+  /// Returns the user-visible state, without plan-specific values.
   private List<String> seen() throws StorageFailure {
     return ceph.system().outline().volumes().stream()
         .filter(volume -> !volume.name().startsWith("lumeo-before-finish"))
@@ -363,7 +363,7 @@ class CephPlansTest {
         .toList();
   }
 
-  /// Cuts it before its `command`th command since its journal began.
+  /// Interrupts the plan before the `command`th command after its journal entry.
   private boolean isCut(Change change, int command) throws StorageFailure {
     var plan = ceph.system().plan(change);
     var left = new AtomicInteger(command);
@@ -470,7 +470,7 @@ class CephPlansTest {
 
     assertThatThrownBy(
             () -> ceph.system().finish(ceph.system().unfinished().getFirst(), Progress.none()))
-        .hasMessageContaining("was changed since");
+        .hasMessageContaining("has changed since");
   }
 
   @ParameterizedTest

@@ -29,8 +29,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 
-/// What the driver does, the same on a Ceph in memory and on real ones. The tests share one
-/// cluster.
+/// Driver tests that run against both in-memory and real Ceph. The tests share one cluster.
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 abstract class ChangesSuite {
   private static final String TENANT = "rbd/tenant";
@@ -41,7 +40,7 @@ abstract class ChangesSuite {
 
   abstract Client open(Path directory) throws Exception;
 
-  /// Makes the namespace `rbd/tenant`, which takes an administrator.
+  /// Creates the namespace `rbd/tenant`, which requires an administrator.
   abstract void createTenant() throws Exception;
 
   final Client ceph() {

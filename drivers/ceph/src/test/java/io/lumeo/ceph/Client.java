@@ -25,9 +25,9 @@ import java.util.Map;
 import java.util.SortedSet;
 import java.util.TreeSet;
 
-/// What tests do to a cluster: through the driver, and past it as other users of Ceph would.
+/// Operates on a test cluster, both through the driver and directly as another Ceph user.
 ///
-/// @param other runs Ceph's programs as those do
+/// @param other runs the Ceph tools directly
 record Client(StorageSystem system, CephClient other) {
   static final long MIB = 1 << 20;
   static final long SIZE = 12 * MIB;
@@ -52,7 +52,7 @@ record Client(StorageSystem system, CephClient other) {
     return system.apply(system.plan(change), Progress.none());
   }
 
-  /// The uuid of what a change makes from `source`.
+  /// Applies a change and returns the uuid of the volume created from `source`.
   String make(Change change, String source) throws StorageFailure {
     return apply(change).volumes().stream()
         .filter(uuid -> !uuid.equals(source))
@@ -111,7 +111,7 @@ record Client(StorageSystem system, CephClient other) {
         Command.of(other.rbd("import-diff", "--no-progress", "-", spec)).reading(diff.flip()));
   }
 
-  /// All of it, by another program than the driver uses.
+  /// Reads the full content with a different tool than the driver uses.
   ByteBuffer content(String spec) throws StorageFailure {
     return ByteBuffer.wrap(
         rbd("export", "--no-progress", spec, "-").getBytes(StandardCharsets.ISO_8859_1));

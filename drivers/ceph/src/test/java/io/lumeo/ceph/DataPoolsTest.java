@@ -52,7 +52,7 @@ class DataPoolsTest {
         .containsExactly(tuple(ceph.volume(db).pool(), "RBD pool"), tuple(data, "RBD data pool"));
     assertThat(ceph.system().details(db)).containsEntry("dataPool", "ec");
     assertThat(ceph.system().snapshotSpace(data)).isEmpty();
-    assertThatThrownBy(() -> ceph.create(data, "x")).hasMessageContaining("only for the data");
+    assertThatThrownBy(() -> ceph.create(data, "x")).hasMessageContaining("only a data pool");
 
     var raise = new Change.ExtendPoolData(data, 128 * MIB);
     assertThat(ceph.system().preview(raise).steps()).hasSize(1);
@@ -115,7 +115,7 @@ class DataPoolsTest {
         .containsExactly(Health.State.OK, Health.State.OUT_OF_SPACE);
     assertThatThrownBy(() -> ceph.system().plan(snapshotOf(db, "tuesday")))
         .isInstanceOf(OutOfSpace.class)
-        .hasMessageContaining("the pool ec is full");
+        .hasMessageContaining("pool ec is full");
     ceph.apply(new Change.Trash(monday, Duration.ZERO));
     ceph.apply(new Change.Purge(monday));
     ceph.create(ceph.pool("rbd"), "plain");

@@ -35,7 +35,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// What a look costs, what the doctor finds, and what no message may say.
+/// Tests the cost of scans, health checks, and redaction of messages.
 class LookingTest {
   private static final String KEY = "AQBvaBFZAAAAABAA9VHgwCg3rWn8fMaX8KL01A==";
 
@@ -132,7 +132,7 @@ class LookingTest {
         "PG_DEGRADED TOOL_WARNING",
         "PG_DAMAGED REPLICA_DAMAGED",
         "SLOW_OPS CLUSTER_SLOW",
-        "MON_CLOCK_SKEW CLOCKS_DIFFER",
+        "MON_CLOCK_SKEW CLOCK_SKEW",
         "OSD_FLAGS FLAG_LEFT_SET",
         "OF_A_LATER_RELEASE TOOL_WARNING"
       })
@@ -282,13 +282,13 @@ class LookingTest {
 
     assertThat(seen.pools()).extracting(Pool::name).containsExactly("rbd");
     assertThat(seen.warnings())
-        .map(it -> it.replaceFirst("the images of '(.*)' are left out.*", "$1"))
+        .map(it -> it.replaceFirst("skipping the images of '(.*)': rbd cannot.*", "$1"))
         .containsExactly("rbd/c@d", "--conf=x", "a@b");
     assertThat(ceph.problems()).extracting(Problem::detail).isEqualTo(seen.warnings());
     assertThat(host.ran).noneMatch(it -> it.toString().matches(".*(=x|@).*"));
   }
 
-  /// The same cluster, of which the first run of one command answers otherwise.
+  /// Scans the cluster with the first result of one command replaced.
   private Inventory inventoryWhere(String word, CommandResult first) throws StorageFailure {
     var isFirst = new AtomicBoolean(true);
     var changed =
@@ -318,7 +318,7 @@ class LookingTest {
     var seen = inventoryWhere("du", ScriptedCommands.failure(5, "rbd: du failed: (5) I/O error"));
 
     assertThat(seen.volumes()).hasSize(2).allMatch(volume -> volume.data() == null);
-    assertThat(seen.warnings()).singleElement().asString().contains("is not known");
+    assertThat(seen.warnings()).singleElement().asString().contains("cannot measure");
   }
 
   @Test
@@ -345,7 +345,7 @@ class LookingTest {
     assertThat(ceph.system().inventory().warnings())
         .singleElement()
         .asString()
-        .contains("cannot be read");
+        .contains("cannot read label");
     assertThat(ceph.volume("rbd/hit").can(Capability.TRASH)).isFalse();
     assertThat(ceph.volume(spared).can(Capability.TRASH)).isTrue();
   }
@@ -385,7 +385,7 @@ class LookingTest {
   @Test
   void aSignalIsNotCephsFailure() {
     assertThatThrownBy(() -> inventoryWhere("dump", ScriptedCommands.failure(143, "")))
-        .hasMessageContaining("was interrupted; a signal ended it");
+        .hasMessageContaining("was interrupted by a signal");
   }
 
   @Test
@@ -406,9 +406,9 @@ class LookingTest {
             Map.of(),
             state,
             InstantSource.system());
-    assertThatThrownBy(odd.system()::inventory).hasMessageContaining("not understood at '.fsid'");
+    assertThatThrownBy(odd.system()::inventory).hasMessageContaining("cannot parse the output of ceph at '.fsid'");
 
     var mistyped = Client.of(host, Map.of("pools", "rbd, vsm"), state, InstantSource.system());
-    assertThatThrownBy(mistyped.system()::inventory).hasMessageContaining("no pool 'vsm'");
+    assertThatThrownBy(mistyped.system()::inventory).hasMessageContaining("pool 'vsm' does not exist");
   }
 }

@@ -39,7 +39,7 @@ class ManyImagesTest {
 
   private record Cost(int processes, long printedBytes) {}
 
-  /// Of every kind of change, and of reading a delta, after one look.
+  /// Measures every kind of change, and reading a delta, after one scan.
   private Cost costAmong(int images) throws StorageFailure {
     var cluster = new MemoryCeph();
     cluster.populate("rbd", images);
@@ -127,7 +127,7 @@ class ManyImagesTest {
     assertThat(ceph.system().outline().warnings())
         .singleElement()
         .asString()
-        .startsWith("1 images of rbd count as having no data pool");
+        .startsWith("1 images of rbd are assumed to have no data pool");
     assertThat(open(host, state).system().outline().warnings()).isEmpty();
     host.ran.clear();
 

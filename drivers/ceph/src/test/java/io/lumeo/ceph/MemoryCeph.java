@@ -32,8 +32,8 @@ import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
-/// A host with Ceph's programs and a cluster, at first of the one pool `rbd`, all in memory.
-/// [ChangesSuite] holds it to what the real one does.
+/// An in-memory Ceph cluster and its tools, initially with the single pool `rbd`. [ChangesSuite]
+/// verifies it against real Ceph.
 final class MemoryCeph implements Commands {
   static final int BLOCK = 4096;
   static final long OBJECT = 4 << 20;
@@ -108,8 +108,7 @@ final class MemoryCeph implements Commands {
   /// `/mnt/NAME`.
   final Map<String, String> mounted = new TreeMap<>();
 
-  /// What the kernel says of the images that its RBD client has mapped: the ids of the cluster and
-  /// of the image, by their names. Each is `/dev/rbd0`.
+  /// The cluster and image ids of kernel-mapped images, by name. Each is `/dev/rbd0`.
   final Map<String, List<String>> mapped = new TreeMap<>();
 
   /// By the specs of the namespaces.
@@ -621,7 +620,7 @@ final class MemoryCeph implements Commands {
     return image;
   }
 
-  // --- answers
+  // --- responses
 
   private static Stream<Map<String, Object>> rows(Content image) {
     var head =

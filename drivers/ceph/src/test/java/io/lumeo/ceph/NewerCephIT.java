@@ -3,7 +3,7 @@ package io.lumeo.ceph;
 import io.lumeo.testing.Nightly;
 import io.lumeo.testing.rig.CephRig;
 
-/// The same on Debian 13's Ceph 18: its daemons and its programs.
+/// Runs the suite against Debian 13's Ceph 18 daemons and tools.
 @Nightly
 class NewerCephIT extends RealCephIT {
   @Override

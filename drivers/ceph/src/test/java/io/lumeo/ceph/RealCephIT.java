@@ -42,7 +42,7 @@ import org.junit.jupiter.api.Test;
 /// records the answers for [RecordedCephTest].
 @Nightly
 class RealCephIT extends ChangesSuite {
-  /// Each look costs a second of a processor.
+  /// Each scan costs a second of CPU time.
   private static final Duration BETWEEN_LOOKS = Duration.ofSeconds(3);
 
   private CephRig rig;

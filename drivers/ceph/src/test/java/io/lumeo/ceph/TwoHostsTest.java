@@ -21,7 +21,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// The Lumeos of two hosts lose nothing of each other's.
+/// Tests that Lumeo instances on two hosts do not lose each other's updates.
 class TwoHostsTest {
   private static final String HOLD = OwnTags.hold("audit");
 
@@ -96,7 +96,7 @@ class TwoHostsTest {
         };
 
     assertThatThrownBy(() -> here.apply(new Change.RollBack(db, monday, false, null)))
-        .hasMessageContaining("is held now");
+        .hasMessageContaining("now has a hold");
 
     assertThat(here.paths("rbd")).contains("db@monday");
   }
@@ -116,7 +116,7 @@ class TwoHostsTest {
         };
 
     assertThatThrownBy(() -> here.apply(new Change.RollBack(db, monday, false, null)))
-        .hasMessageContaining("is held now");
+        .hasMessageContaining("now has a hold");
 
     assertThat(here.paths("rbd")).contains("db@monday");
   }

@@ -22,19 +22,19 @@ import java.util.List;
 /// @param directory the private mount point; created for the inspection and removed after it
 public record DeviceInspection(HostCommands host, Path directory) {
 
-  /// Knows where the key of an encrypted device is.
+  /// Locates the key file of an encrypted device.
   @FunctionalInterface
   interface KeyFile {
-    /// Its path on the host.
+    /// Returns the key file's path on the host.
     ///
-    /// @throws StorageFailure if it is not known
+    /// @throws StorageFailure if the path is unknown
     String path() throws StorageFailure;
   }
 
-  /// Inspects it.
+  /// Inspects an unencrypted device.
   ///
-  /// @param writeable whether the device may be written to, as a throw-away clone may
-  /// @throws StorageFailure.Unsupported if it is encrypted
+  /// @param writeable whether the device may be modified, as a temporary clone may
+  /// @throws StorageFailure.Unsupported if the device is encrypted
   public Inspection inspect(
       String device, boolean writeable, InspectionRequest request, Progress progress)
       throws StorageFailure {
@@ -42,17 +42,18 @@ public record DeviceInspection(HostCommands host, Path directory) {
         device,
         () -> {
           throw new StorageFailure.Unsupported(
-              "it is encrypted, so Lumeo cannot look into it; unlock it where it is attached and look yourself");
+              "cannot inspect an encrypted device; unlock it where it is attached and"
+                  + " inspect it manually");
         },
         writeable,
         request,
         progress);
   }
 
-  /// Inspects it; if encrypted, through a private temporary dm-crypt mapping. That has its own
-  /// name, since the origin with the same uuid is unlocked too.
+  /// Inspects a device, through a temporary dm-crypt mapping if it is encrypted. The mapping has
+  /// its own name, since the origin with the same uuid is unlocked too.
   ///
-  /// @param keyFile asked when it is encrypted
+  /// @param keyFile called only if the device is encrypted
   Inspection inspect(
       String device,
       KeyFile keyFile,
@@ -96,6 +97,8 @@ public record DeviceInspection(HostCommands host, Path directory) {
   }
 
   /// Cleans up after an interrupted inspection.
+  ///
+  /// @throws StorageFailure if a command cannot run or the dm-crypt mapping cannot be closed
   public void removeLeftover() throws StorageFailure {
     new PrivateMount(host, directory).close();
     if (host.run(Command.of("test", "-b", CryptMapping.path(unlockedName()))).succeeded()) {

@@ -5,12 +5,11 @@ import java.nio.file.Path;
 
 /// Per-host settings of the LVM driver.
 ///
-/// @param reservePercent the share of a group that is kept free for the growth of pools' metadata;
-///   0 to 50. Nothing but a pool's metadata is extended into it
-/// @param backupDirectory where backups of the groups' metadata are kept, on the host itself
-/// @param backupsKept how many backups of each group are kept at least
-/// @param backupDays for how many days every backup is kept
-/// @param runtimeDirectory where an inspection mounts, on the host itself; gone after a restart
+/// @param reservePercent the share of a volume group that only pool metadata may grow into; 0 to 50
+/// @param backupDirectory the host directory for volume group metadata backups
+/// @param backupsKept the minimum number of backups kept per volume group
+/// @param backupDays the minimum retention of every backup, in days
+/// @param runtimeDirectory the host directory for inspection mounts; cleared on reboot
 public record DriverRules(
     int reservePercent,
     Path backupDirectory,
@@ -18,11 +17,13 @@ public record DriverRules(
     int backupDays,
     Path runtimeDirectory) {
 
-  /// Checks what it is given.
+  /// Validates the settings.
+  ///
+  /// @throws IllegalArgumentException if a number is out of range or a path is relative
   public DriverRules {
     if (reservePercent < 0 || reservePercent > 50 || backupsKept < 1 || backupDays < 0) {
       throw new IllegalArgumentException(
-          "reserve %d %%, %d backups, %d days".formatted(reservePercent, backupsKept, backupDays));
+          "invalid settings: reserve %d %%, %d backups, %d days".formatted(reservePercent, backupsKept, backupDays));
     }
     if (!backupDirectory.isAbsolute() || !runtimeDirectory.isAbsolute()) {
       throw new IllegalArgumentException(
@@ -42,7 +43,7 @@ public record DriverRules(
     return new DriverRules(5, Path.of(Allowlist.BACKUPS), 50, 30, Path.of(Allowlist.INSPECTIONS));
   }
 
-  /// The same, with the backups in a host's state directory.
+  /// The defaults, with backups stored in the given state directory.
   public static DriverRules keepingStateIn(Path state) {
     return new DriverRules(5, state.resolve("vgcfg"), 50, 30, Path.of("/run/lumeo/inspect"));
   }

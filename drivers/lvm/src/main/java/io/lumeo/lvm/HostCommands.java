@@ -13,14 +13,19 @@ public record HostCommands(Commands commands) {
   private static final Pattern SUDO_REFUSES =
       Pattern.compile("sudo: .*password|not in the sudoers file|is not allowed to ");
 
-  /// Runs it, whatever its exit status.
+  /// Runs a command and returns its result regardless of the exit status.
+  ///
+  /// @throws StorageFailure if the command cannot start, times out or is interrupted, or the host
+  ///     is unreachable
   public CommandResult run(Command command) throws StorageFailure {
     return call(command.toString(), () -> commands.run(command));
   }
 
-  /// The same host with these commands prefetched; see [Commands#ahead].
+  /// Returns a runner with these commands prefetched; see [Commands#ahead].
+  ///
+  /// @throws StorageFailure if the batch cannot be run
   public HostCommands ahead(List<Command> batch) throws StorageFailure {
-    return call("a look", () -> new HostCommands(commands.ahead(batch)));
+    return call("inventory scan", () -> new HostCommands(commands.ahead(batch)));
   }
 
   private interface Call<T> {
@@ -34,7 +39,7 @@ public record HostCommands(Commands commands) {
       throw switch (e) {
         case CommandFailure.NotStarted _ when SUDO_REFUSES.matcher(message(e)).find() ->
             new StorageFailure.Denied(
-                message(e) + "; let sudo run env there without a password, or be root");
+                message(e) + "; allow sudo to run env on that host without a password, or run as root");
         case CommandFailure.NotStarted notStarted ->
             new StorageFailure.CommandFailed(message(e), notStarted);
         case CommandFailure.TimedOut _, CommandFailure.Stuck _ ->
@@ -49,8 +54,10 @@ public record HostCommands(Commands commands) {
     }
   }
 
-  /// Runs it and gives its output; another status than 0, or more output than allowed, is a
-  /// failure.
+  /// Runs a command and returns its standard output.
+  ///
+  /// @throws StorageFailure if the command cannot run, exits with a non-zero status or exceeds its
+  ///     output limit
   public String expectSuccess(Command command) throws StorageFailure {
     var result = run(command);
     if (!result.succeeded()) {
@@ -67,7 +74,7 @@ public record HostCommands(Commands commands) {
   /// The failure for a command that exited with an error status.
   public StorageFailure failed(Command command, CommandResult result) {
     return new StorageFailure.CommandFailed(
-        "%s on %s ended with status %d: %s"
+        "%s on %s exited with status %d: %s"
             .formatted(command.inShort(), commands.host(), result.exit(), result.complaint()));
   }
 

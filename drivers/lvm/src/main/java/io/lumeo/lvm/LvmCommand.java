@@ -14,12 +14,12 @@ public final class LvmCommand {
 
   private LvmCommand() {}
 
-  /// The argument vector of an LVM command: `lvcreate` and what follows.
+  /// Builds the argument vector of an LVM command such as `lvcreate`.
   public static List<String> of(String command, String... arguments) {
     return of(command, List.of(arguments));
   }
 
-  /// The argument vector of an LVM command: `lvcreate` and what follows.
+  /// Builds the argument vector of an LVM command such as `lvcreate`.
   public static List<String> of(String command, List<String> arguments) {
     var all = new ArrayList<>(List.of("lvm", command, "--config", CONFIG));
     all.addAll(arguments);

@@ -100,19 +100,20 @@ public final class LvmSystem implements StorageSystem {
   private final BackupPruner backupPruner;
   private final HostStateCache stateCache;
 
-  /// Some earlier state, used only for volume names.
+  /// The most recently read state, used only for volume names.
   private volatile @Nullable HostState known;
 
-  /// The state behind the last inventory or checkup, with volume contents.
+  /// The state of the last inventory or health check, with volume contents.
   private volatile @Nullable HostState inventoried;
 
-  /// A host's LVM.
+  /// Creates the driver for one host.
   ///
   /// @param name unique among the systems of one state directory: letters, digits and `._-`
-  /// @param commands how its commands are run, with root's rights
-  /// @param stateDirectory where journals and locks are kept; they survive a crash of the machine
-  /// @param rules what its owner has set
-  /// @param random for the names of plans
+  /// @param commands runs commands on the host as root
+  /// @param stateDirectory durable storage for journals and locks
+  /// @param rules the host's settings
+  /// @param random generates plan ids
+  /// @throws IllegalArgumentException if the name is invalid
   public LvmSystem(
       String name,
       Commands commands,
@@ -121,7 +122,7 @@ public final class LvmSystem implements StorageSystem {
       InstantSource clock,
       RandomGenerator random) {
     if (!name.matches("[A-Za-z0-9][A-Za-z0-9._-]*")) {
-      throw new IllegalArgumentException("'%s' is not the name of a system".formatted(name));
+      throw new IllegalArgumentException("invalid system name '%s'".formatted(name));
     }
     this.name = name;
     this.commands = new HangDetector(commands);
@@ -182,7 +183,7 @@ public final class LvmSystem implements StorageSystem {
     return checkup.diagnose(advisors.apply(InventoryMapping.of(name, checkup.state())));
   }
 
-  /// Reads what the checks need. Changes nothing and keeps nothing on disk.
+  /// Reads the input of the health checks, without side effects on the host or on disk.
   Checkup checkup() throws StorageFailure {
     var state = look(reader::readInDetail);
     inventoried = state;
@@ -204,6 +205,8 @@ public final class LvmSystem implements StorageSystem {
   }
 
   /// [VolumeDevices#read], with the uuids that the last inventory gave to rolled-back volumes.
+  ///
+  /// @throws StorageFailure if the device mapper cannot be queried
   public Map<String, String> volumeDevices(Commands through) throws StorageFailure {
     var state = known;
     var reassigned = state == null ? Map.<String, String>of() : state.report().reassignedUuids();
@@ -228,7 +231,7 @@ public final class LvmSystem implements StorageSystem {
     return PlanId.at(clock.instant(), random);
   }
 
-  // --- copies
+  // --- replication
 
   @Override
   public Delta delta(String snapshot, @Nullable String base) throws StorageFailure {
@@ -269,7 +272,7 @@ public final class LvmSystem implements StorageSystem {
     }
   }
 
-  /// LVM requires the devices of a group to have one sector size, unless it is told otherwise.
+  /// By default, LVM requires all devices of a volume group to have the same sector size.
   @Override
   public int sectorBytes(String pool) throws StorageFailure {
     var state = stateCache.recent().orElse(null);
@@ -302,7 +305,7 @@ public final class LvmSystem implements StorageSystem {
     Guards.canBeCopied(context, volume);
     if (writable && !OwnTags.isArriving(volume.tags())) {
       throw new Refused(
-          "%s is no copy that is about to arrive, and is not written to from here"
+          "cannot write to %s: it is not an incoming replicated snapshot"
               .formatted(volume.fullName()));
     }
     var inactive =
@@ -312,9 +315,9 @@ public final class LvmSystem implements StorageSystem {
     return openParts.open(id, context.device(volume.name()), inactive, parts, writable);
   }
 
-  /// Leaves it active if it is now in use.
+  /// Activates or deactivates a volume. A volume that is in use stays active.
   private void activate(OpenParts.Inactive volume, boolean active) throws StorageFailure {
-    try (var _ = locks.take(volume.group(), "group " + volume.group())) {
+    try (var _ = locks.take(volume.group(), "volume group " + volume.group())) {
       execute(new Change.Activate(volume.uuid(), active), Progress.none());
     } catch (StorageFailure.Busy | NotFound inUseOrGone) {
       if (active) {
@@ -352,7 +355,7 @@ public final class LvmSystem implements StorageSystem {
     }
   }
 
-  /// That the host lacks a program is seen only when the change is planned in earnest.
+  /// Does not detect missing programs; only real planning does.
   @Override
   public Plan preview(Change change) throws StorageFailure {
     var state = inventoried;
@@ -381,7 +384,7 @@ public final class LvmSystem implements StorageSystem {
     return planner.plan(state, planInputs(change, state), change, id);
   }
 
-  /// Looks up what the change needs to know besides the host's LVM.
+  /// Gathers the planning inputs that are not part of the host's LVM state.
   private PlanInputs planInputs(Change change, HostState state) throws StorageFailure {
     return switch (change) {
       case Change.AddDevices c -> new PlanInputs(probe(c.devices()), Set.of(), Map.of());
@@ -418,7 +421,7 @@ public final class LvmSystem implements StorageSystem {
         .orElse(false);
   }
 
-  /// @param keyFile which must be there; null for one that was there before
+  /// @param keyFile a key file that must exist; null to use the recorded one
   private PlanInputs toEncrypt(@Nullable String keyFile) throws StorageFailure {
     if (!reader.has(EncryptionPlans.TOOL)) {
       return new PlanInputs(Map.of(), Set.of(EncryptionPlans.TOOL), Map.of());
@@ -427,7 +430,8 @@ public final class LvmSystem implements StorageSystem {
       Names.checkKeyFile(keyFile);
       if (!host.run(Command.of("test", "-s", keyFile)).succeeded()) {
         throw new NotFound(
-            "there is no key in %s on %s; make one there that only root can read: (umask 077; head -c 64 /dev/urandom >%s)"
+            ("key file %s on %s is missing or empty; create one that only root can read:"
+                + " (umask 077; head -c 64 /dev/urandom >%s)")
                 .formatted(keyFile, host.host(), keyFile));
       }
     }
@@ -441,7 +445,7 @@ public final class LvmSystem implements StorageSystem {
       try {
         contents.put(device, reader.probe(device));
       } catch (StorageFailure.CommandFailed notThere) {
-        throw new NotFound("%s cannot be looked at: %s".formatted(device, notThere.getMessage()));
+        throw new NotFound("cannot poll %s: %s".formatted(device, notThere.getMessage()));
       }
     }
     return contents;
@@ -453,7 +457,7 @@ public final class LvmSystem implements StorageSystem {
     return result.succeeded() ? Map.of(backup, result.stdout()) : Map.of();
   }
 
-  /// Which of the programs that grow this file system the host lacks.
+  /// Returns the programs that are needed to grow this file system but are not installed.
   private Set<String> missing(String volume, HostState state) throws StorageFailure {
     var missing = new HashSet<String>();
     for (var tool : state.content(volume).map(LvmSystem::toolsToGrow).orElse(List.of())) {
@@ -498,7 +502,7 @@ public final class LvmSystem implements StorageSystem {
   private ChangeLocks.Held lock(Plan plan) throws StorageFailure {
     return plan.change() instanceof Change.Trim(var volume)
         ? locks.take(volume, "volume " + volume)
-        : locks.take(plan.pool(), "group " + plan.pool());
+        : locks.take(plan.pool(), "volume group " + plan.pool());
   }
 
   @FunctionalInterface
@@ -524,12 +528,12 @@ public final class LvmSystem implements StorageSystem {
     var group = group(plan, state);
     if (group.sequence() != plan.sequence()) {
       throw new Moved(
-          "group %s is at sequence %d and the plan was made at %d; plan again"
+          "volume group %s is at sequence %d, but the plan was created at %d; plan again"
               .formatted(group.name(), group.sequence(), plan.sequence()));
     }
     var draft = draft(plan.change(), new PlanId(plan.id()), state);
     if (!draft.doesTheSameAs(plan)) {
-      throw new Moved("the host has changed, and the plan would be another now; plan again");
+      throw new Moved("the host has changed and the plan is out of date; plan again");
     }
     return draft;
   }
@@ -538,7 +542,7 @@ public final class LvmSystem implements StorageSystem {
     return state
         .report()
         .group(plan.pool())
-        .orElseThrow(() -> new NotFound("the group of the plan is no longer there"))
+        .orElseThrow(() -> new NotFound("the plan's volume group no longer exists"))
         .group();
   }
 
@@ -568,12 +572,13 @@ public final class LvmSystem implements StorageSystem {
     return mayHaveLeftSomething || !journal.unfinished().isEmpty() ? unfinished() : List.of();
   }
 
-  /// The inspections that go on, or were left by a process that was killed.
+  /// Returns the ids of inspections that are running or were left by a killed process.
   private List<String> inspections() throws StorageFailure {
     return locks.known().stream().filter(PlanId::isOne).toList();
   }
 
-  /// What an inspection has mounted and unlocked, nobody else on the host sees.
+  /// Removes the mounts and dm-crypt mappings of abandoned inspections, which no other process
+  /// would notice.
   private void cleanUpInspections() throws StorageFailure {
     for (var id : inspections()) {
       try (var held = locks.takeIfFree(id, INSPECTION).orElse(null)) {
@@ -647,7 +652,7 @@ public final class LvmSystem implements StorageSystem {
       var entry = journal.toResume(plan.id());
       if (entry.isEmpty()) {
         throw new Refused(
-            "of plan %s there is nothing to be taken back; finish it".formatted(plan.id()));
+            "plan %s has nothing to roll back; finish it instead".formatted(plan.id()));
       }
       return runJournaled(entry.get(), reader.readOutline(), progress, PlanExecution::undo);
     }
@@ -714,7 +719,7 @@ public final class LvmSystem implements StorageSystem {
     }
     if (!snapshot.isClassicSnapshot()) {
       throw new StorageFailure.Unsupported(
-          "%s is not a snapshot; take one of it and inspect that".formatted(snapshot.fullName()));
+          "%s is not a snapshot; create a snapshot and inspect that".formatted(snapshot.fullName()));
     }
     return inspectDevice(context, snapshot, request, progress);
   }

@@ -8,7 +8,7 @@ import java.util.Map;
 
 /// The traits of LVM's volume groups and thin pools.
 public final class LvmTraits {
-  /// The most that LVM gives a thin pool's metadata.
+  /// LVM's maximum size of thin pool metadata.
   private static final long METADATA_LIMIT_BYTES = (long) (15.81 * (1L << 30));
 
   /// From `pool_metadata_min_threshold` in lvm2.
@@ -23,16 +23,17 @@ public final class LvmTraits {
               "repair-pool-metadata", RemedyAction.REPAIR_LVM_POOL,
               "activate", RemedyAction.ACTIVATE_VOLUME,
               "maintain", RemedyAction.MAINTAIN_LVM),
-          "Stop all that uses {name}, and start it with a check (\"A pool needs a check\" in the handbook).",
+          "Stop all users of {name}, then activate it with a metadata check (see \"A pool"
+              + " needs a check\" in the handbook).",
           null,
           RemedyAction.EXPLAIN_ADD_DEVICE
               .of()
-              .withInstruction("Attach a blank disk and add it to group {name} (see '{command}')."),
+              .withInstruction("Attach a blank disk and add it to volume group {name} (see '{command}')."),
           "dmesg | grep -i -e device-mapper -e error");
 
   private LvmTraits() {}
 
-  /// Of the volume group of that name.
+  /// Returns the traits of the named volume group.
   public static PoolTraits volumeGroup(String group) {
     return new PoolTraits(
         "volume group",
@@ -45,8 +46,8 @@ public final class LvmTraits {
         REMEDIES);
   }
 
-  /// Of a thin pool in the volume group of that name. The kernel keeps some metadata blocks back,
-  /// so they never show as wholly used.
+  /// Returns the traits of a thin pool in the named volume group. The kernel reserves some metadata
+  /// blocks, so metadata usage never reaches 100 %.
   public static PoolTraits thinPool(String group) {
     return new PoolTraits(
         "thin pool",

@@ -16,10 +16,10 @@ public final class VolumeDevices {
 
   private VolumeDevices() {}
 
-  /// The volumes and thin pools that are active.
+  /// Lists the active volumes and thin pools.
   ///
-  /// @return number of the device, as `253:7` → uuid
-  /// @throws StorageFailure if the host does not answer, or its device mapper does not
+  /// @return uuids by device number, such as `253:7`
+  /// @throws StorageFailure if the host or its device mapper does not respond
   public static Map<String, String> read(Commands commands) throws StorageFailure {
     var devices = new HashMap<String, String>();
     DeviceMapperUuid.list(new HostCommands(commands), COMMAND)

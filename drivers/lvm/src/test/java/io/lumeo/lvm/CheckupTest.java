@@ -32,7 +32,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// What a close look at the example host finds that the model has no word for.
+/// Tests the LVM-specific health check input of the example host.
 class CheckupTest {
   private static final long MIB = 1 << 20;
 
@@ -93,7 +93,7 @@ class CheckupTest {
     assertThat(backups.archivedFiles()).isEqualTo(2);
   }
 
-  /// What each check says is in the doctor's tests.
+  /// The doctor's tests cover the message of each check.
   @Test
   void everyWarningAndFaultIsASymptom() throws StorageFailure {
     var recorded = Transcript.ofLvmHost("debian12.transcript");

@@ -22,7 +22,7 @@ import java.util.Map;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
-/// The recorded host with something wrong with its devices, and the maintenance that mends it.
+/// Tests device faults on the recorded host, and the maintenance that fixes them.
 class DeviceTroublesTest {
   private static final String MAIN_DEVICE_BYTES = "943718400";
 
@@ -90,7 +90,7 @@ class DeviceTroublesTest {
   void aStackThatCannotBeReadIsSaidToBeUnknown() throws StorageFailure {
     answers.put("lsblk", "no JSON");
     assertThat(system.checkup().warnings())
-        .anyMatch(warning -> warning.subject().startsWith("what lies below"));
+        .anyMatch(warning -> warning.subject().startsWith("cannot inspect the devices below"));
   }
 
   @Test
@@ -130,7 +130,7 @@ class DeviceTroublesTest {
         .isEqualTo("lvchange -kn main/files-night");
     assertThat(plan("main/files", Maintenance.AUTOACTIVATE)).isEmpty();
     assertThatThrownBy(() -> plan("main/files", Maintenance.MONITOR))
-        .hasMessageContaining("nothing to watch");
+        .hasMessageContaining("cannot monitor");
     assertThatThrownBy(() -> plan("main/over-snap", Maintenance.MONITOR))
         .hasMessageContaining("overflowed");
   }

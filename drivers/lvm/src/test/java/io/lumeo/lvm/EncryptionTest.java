@@ -24,8 +24,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Encrypted volumes are made, unlocked, grown, looked into and locked like any others, and nothing
-/// but the path of a key is ever known of it.
+/// Tests creating, unlocking, growing, inspecting and locking encrypted volumes. Lumeo sees only
+/// the path of a key.
 class EncryptionTest {
   private static final long MIB = 1 << 20;
   private static final String KEY = "/etc/cryptsetup-keys.d/secret.key";
@@ -51,7 +51,7 @@ class EncryptionTest {
     return system.apply(system.plan(change), Progress.none()).result();
   }
 
-  /// What was run on the host but for LVM's own commands.
+  /// Returns the non-LVM commands that ran on the host.
   private List<String> ran() {
     return host.changes.stream()
         .map(arguments -> String.join(" ", arguments))
@@ -82,14 +82,14 @@ class EncryptionTest {
     assertThat(ran().getLast()).startsWith("cryptsetup open --type luks --key-file");
   }
 
-  /// LVM did not wipe what the space held before, or somebody was faster.
+  /// LVM did not wipe the old content, or another process wrote first.
   @Test
   void nothingIsEncryptedOverWhatIsThere() {
     var change = new Change.CreateVolume(SimulatedHost.GROUP_UUID, "a", 100 * MIB, none(), KEY);
     host.newVolumesHold = "ext4";
     assertThatThrownBy(() -> apply(change))
         .isInstanceOf(StorageFailure.Refused.class)
-        .hasMessageContaining("it is no longer so that nothing is on a");
+        .hasMessageContaining("precondition no longer holds: a is blank");
     assertThat(ran()).isEmpty();
     assertThat(host.volumes).isEmpty();
   }
@@ -185,12 +185,12 @@ class EncryptionTest {
     var snapshot = snapshot();
     assertThatThrownBy(() -> system.inspect(request(snapshot), Progress.none()))
         .isInstanceOf(StorageFailure.Unsupported.class)
-        .hasMessageContaining("vg/night is encrypted, and nothing can be said")
+        .hasMessageContaining("cannot inspect vg/night: it is encrypted")
         .hasMessageContaining("unlock-volume vg/home FILE");
     assertThat(host.volumes).as("the clone is gone").hasSize(3);
   }
 
-  /// Its origin, which would know, is on another host.
+  /// The origin, which has the key tag, is on another host.
   @Test
   void whereTheKeyOfACopyIsWasSaidOfAnother() throws StorageFailure {
     var night = snapshot().tagged(OwnTags.copy("n"), OwnTags.origin("far"));

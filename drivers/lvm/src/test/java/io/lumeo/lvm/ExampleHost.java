@@ -18,8 +18,8 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/// A host with one of each: what is made on it, and what an inventory must say of it. The same is
-/// asked of the living host in the rig and of what was recorded there.
+/// A host with one volume of each kind, and its expected inventory. Used for both the live test
+/// host and its recording.
 public final class ExampleHost {
   private static final long MIB = 1 << 20;
   private static final long[] DISK_BYTES = {

@@ -26,7 +26,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// What other programs make of LVM: disks from templates, pools of container runtimes, caches.
+/// Tests LVM layouts created by other programs: disks from templates, container runtime pools and
+/// caches.
 class HostsInTheFieldTest {
   private static final TreeSet<String> NONE = new TreeSet<>();
   private static final Change.StoreSize STORE = new Change.StoreSize.OfOrigin(20);

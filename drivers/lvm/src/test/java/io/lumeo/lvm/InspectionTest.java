@@ -41,7 +41,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/// What an inspection runs, what it makes of the answers, and that it leaves nothing behind.
+/// Tests the commands, results and cleanup of inspections.
 class InspectionTest {
   private static final Instant NOW = Instant.parse("2026-03-01T12:00:00Z");
 
@@ -102,23 +102,23 @@ class InspectionTest {
         .extracting(Finding::detail)
         .containsExactly(
             "ab12",
-            "it is not a regular file",
-            "it is not there",
-            "it is not there",
-            "it cannot be read",
+            "not a regular file",
+            "file not found",
+            "file not found",
+            "cannot read the file",
             "ab12",
-            "it is neither a regular file nor a directory");
+            "not a regular file or directory");
     assertThat(inside.lines("sha256sum").getFirst())
         .endsWith("-- ./etc/there ./leads/rotten ./etc/other");
   }
 
   @ParameterizedTest
   @CsvSource({
-    "etc, 0, it is not a regular file",
-    "leads/device, 0, it is not a regular file",
-    "leads/out, 0, it is not there",
-    "etc/../etc/there, 0, a path inside has no .. in it",
-    "etc/there, 268435457, it is larger than 256 MiB",
+    "etc, 0, not a regular file",
+    "leads/device, 0, not a regular file",
+    "leads/out, 0, file not found",
+    "etc/../etc/there, 0, the path must not contain '..'",
+    "etc/there, 268435457, the file is larger than 256 MiB",
     "etc/there, 5, only 0 of its 5 bytes could be copied"
   })
   void onlyAWholeRegularFileOfBoundedSizeIsDownloaded(String path, String size, String problem)
@@ -161,10 +161,10 @@ class InspectionTest {
             new Finding(
                 "find /missing",
                 NOT_VERIFIABLE,
-                "partition 3: it holds LVM2_member, which Lumeo cannot look into"));
+                "partition 3: it contains LVM2_member, which Lumeo cannot inspect"));
   }
 
-  /// Of a disk with partitions of these types, the first one for EFI.
+  /// Inspects a disk with partitions of these types; the first is the EFI partition.
   private Inspection inspectDisk(String... types) throws StorageFailure {
     var snapshot = thinSnapshot("ext4");
     inside.partitions = List.of(types);
@@ -261,7 +261,7 @@ class InspectionTest {
                     snapshot.uuid, true, List.of("etc/there"), Map.of(), List.of(), null),
                 Progress.none());
     assertThat(found.passed()).isTrue();
-    assertThat(found.findings().getFirst().detail()).contains("its log was not replayed");
+    assertThat(found.findings().getFirst().detail()).contains("the log was not replayed");
     assertThat(inside.lines("sh xfs"))
         .isNotEmpty()
         .allMatch(line -> line.contains("nouuid,norecovery,ro /dev/vg/snap"));
@@ -275,7 +275,7 @@ class InspectionTest {
     var found = system().inspect(request(snapshot.uuid, null), Progress.none());
     assertThat(found.findings().getFirst())
         .isEqualTo(
-            new Finding("check the file system", false, "e2fsck ended with status 4: bad block"));
+            new Finding("check the file system", false, "e2fsck exited with status 4: bad block"));
   }
 
   @Test
@@ -299,14 +299,14 @@ class InspectionTest {
     var first = system();
     assertThatThrownBy(() -> first.inspect(request(snapshot.uuid, null), Progress.none()))
         .isInstanceOf(SimulatedHost.Killed.class);
-    // The killed process could not clean up: put back what its last act took away.
+    // Recreate the clone, as if the process had been killed before cleanup.
     var clone =
         host.thin("lumeo-verify-left", "pool", 10)
             .tagged(
                 OwnTags.MANAGED,
                 OwnTags.VERIFY,
                 OwnTags.run(PlanId.at(NOW.minusSeconds(60), new Random(9))));
-    // It is open until what the inspection has left is taken down.
+    // The clone stays open until the inspection's leftovers are removed.
     clone.open = true;
     inside.whenItRuns("rmdir", () -> clone.open = false);
     var second = system();
@@ -318,7 +318,7 @@ class InspectionTest {
     nothingIsLeft();
   }
 
-  /// An agent looks at what lies on all of a host's volumes, this one among them.
+  /// An agent probes all volumes of a host, including this one.
   @Test
   void aCloneThatSomebodyHasOpenForAMomentGoesAllTheSame() throws StorageFailure {
     var snapshot = thinSnapshot("ext4");
@@ -391,7 +391,7 @@ class InspectionTest {
     private String deadly = "never";
     private List<String> partitions = List.of();
 
-    /// What somebody does while a program runs.
+    /// An action that runs concurrently with a program.
     private interface Meanwhile {
       void happens() throws StorageFailure;
     }

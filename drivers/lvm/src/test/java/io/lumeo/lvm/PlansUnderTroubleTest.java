@@ -35,12 +35,9 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.junit.jupiter.api.io.TempDir;
 
-/// A plan is run on a host whose commands fail, hang, are killed or answer garbage, or our own
-/// process dies; then a new process takes over. Whatever befell it:
-///
-/// - nothing was done to the host that the journal did not say was about to be done,
-/// - no lock is left,
-/// - what was begun is reported until it is finished or taken back, and then it is whole.
+/// Runs plans while commands fail, hang, are killed or print garbage, or Lumeo itself dies; a new
+/// process then takes over. After any fault, every change to the host was journaled first, no lock
+/// is left, and the plan is reported until it is completely finished or rolled back.
 class PlansUnderTroubleTest {
   private static final Instant NOW = Instant.parse("2026-03-01T12:00:00Z");
   private static final String KEY = "/etc/cryptsetup-keys.d/one.key";
@@ -186,8 +183,7 @@ class PlansUnderTroubleTest {
     return host.named(name).uuid;
   }
 
-  /// Notes each change of the host for which no step in the journal has begun, or is being taken
-  /// back.
+  /// Records each host change that has no started step or rollback in the journal.
   private List<List<String>> watch(SimulatedHost host) {
     var unjournaled = new ArrayList<List<String>>();
     host.beforeEachChange(arguments -> {
@@ -222,13 +218,13 @@ class PlansUnderTroubleTest {
     return false;
   }
 
-  /// The host sees an LVM command without its first words.
+  /// The host sees an LVM command without its leading arguments.
   private static boolean ends(List<String> whole, List<String> seen) {
     return whole.size() >= seen.size()
         && whole.subList(whole.size() - seen.size(), whole.size()).equals(seen);
   }
 
-  /// Whether the plan had come to its good end, and something befell what comes after it.
+  /// Whether the plan succeeded before the fault occurred.
   private boolean isDone(Plan plan) throws IOException {
     var entry = directory.resolve("plans/host/ended").resolve(plan.id() + ".json");
     return Files.exists(entry)
@@ -251,11 +247,11 @@ class PlansUnderTroubleTest {
         end(system, unfinished, random.nextBoolean());
       }
     } catch (StorageFailure | Killed e) {
-      assertThat(e).isNotNull(); // it is tried again when the host is well
+      assertThat(e).isNotNull(); // retried when the host has recovered
     }
   }
 
-  /// Takes the plan back if that is wanted and possible, else finishes it.
+  /// Rolls the plan back if requested and possible; otherwise finishes it.
   private static void end(LvmSystem system, UnfinishedPlan unfinished, boolean back)
       throws StorageFailure {
     if (back) {
@@ -263,7 +259,7 @@ class PlansUnderTroubleTest {
         assertThat(system.undo(unfinished, Progress.none()).result()).isEqualTo(Result.UNDONE);
         return;
       } catch (StorageFailure.Refused cannotBeTakenBack) {
-        assertThat(cannotBeTakenBack).hasMessageContaining("finish it");
+        assertThat(cannotBeTakenBack).hasMessageContaining("finish the plan");
       }
     }
     system.finish(unfinished, Progress.none());

@@ -5,7 +5,7 @@ import io.lumeo.commands.CommandFailure;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.Commands;
 
-/// A host on which something happens right before a command that holds that word is run.
+/// Runs an action just before any command that contains a given argument.
 public record RunsBefore(Commands commands, String word, Runnable event) implements Commands {
 
   @Override

@@ -24,11 +24,10 @@ import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.JsonNodeFactory;
 
-/// A host with one volume group, in memory: as much of LVM and of the file-system tools as plans
-/// use, in the way that they were seen to behave. It knows nothing of plans.
+/// An in-memory host with one volume group. It simulates the observed behavior of LVM and the file
+/// system tools, and knows nothing of plans.
 ///
-/// Its commands can be made to fail, hang, be killed or answer garbage, one [Trouble] at the n-th
-/// command.
+/// A [Trouble] makes the n-th command fail, hang, be killed or print garbage.
 public final class SimulatedHost implements Commands {
   private static final JsonNodeFactory JSON = JsonNodeFactory.instance;
 
@@ -36,7 +35,7 @@ public final class SimulatedHost implements Commands {
   public static final String GROUP = "vg";
   public static final String GROUP_UUID = "GroupU-0000-0000-0000-0000-0000-000001";
 
-  /// What can befall a command.
+  /// A failure mode of a command.
   public enum Trouble {
     FAILS,
     FAILS_HAVING_DONE_IT,
@@ -51,7 +50,7 @@ public final class SimulatedHost implements Commands {
     KILLS_US_HAVING_DONE_IT
   }
 
-  /// The process that runs the plan is no more.
+  /// Simulates the death of the process that runs the plan.
   public static final class Killed extends Error {
     private static final long serialVersionUID = 1;
   }
@@ -97,14 +96,13 @@ public final class SimulatedHost implements Commands {
     public boolean mountedReadOnly;
     boolean damaged;
 
-    /// Of an encrypted volume: what is behind that, as what it is seen while unlocked, and how much
-    /// of it.
+    /// For an encrypted volume: its inner content, mapping name and mapped size.
     String inside = "";
 
     String unlockedAs = "";
     long shownBytes;
 
-    /// Whether it is to lie in one piece.
+    /// Whether the allocation policy is contiguous.
     public boolean contiguous;
 
     public final TreeSet<String> tags = new TreeSet<>();
@@ -114,13 +112,13 @@ public final class SimulatedHost implements Commands {
       return name;
     }
 
-    /// Another name, put there by somebody else.
+    /// Renames the volume externally.
     public Lv called(String other) {
       name = other;
       return this;
     }
 
-    /// Nobody uses it any more.
+    /// Unmounts the volume.
     public Lv unmounted() {
       mount = "";
       open = false;
@@ -171,12 +169,12 @@ public final class SimulatedHost implements Commands {
       return this;
     }
 
-    /// What there is for a file system: LUKS keeps 16 MiB in front.
+    /// The space available to a file system, after any 16 MiB LUKS header.
     long room() {
       return extents * EXTENT - (content.equals("crypto_LUKS") ? 16 << 20 : 0);
     }
 
-    /// What is mounted of it, and the like.
+    /// The device that is mounted.
     String shown() {
       return unlockedAs.isEmpty() ? "/dev/" + GROUP + "/" + name : "/dev/mapper/" + unlockedAs;
     }
@@ -201,15 +199,15 @@ public final class SimulatedHost implements Commands {
   private final Set<String> directories = new TreeSet<>();
   final TreeSet<String> blankDevices = new TreeSet<>();
 
-  /// What LVM calls a device that has another name as well.
+  /// LVM's names for device aliases.
   public final Map<String, String> links = new TreeMap<>();
 
   public final TreeSet<String> missingTools = new TreeSet<>();
 
-  /// What LVM leaves on a new volume of what was there before.
+  /// Stale content that LVM leaves on new volumes.
   String newVolumesHold = "";
 
-  /// Files that are no keys, as nothing is in them.
+  /// Empty key files.
   public final TreeSet<String> missingKeys = new TreeSet<>();
 
   public final List<List<String>> changes = new ArrayList<>();
@@ -220,7 +218,7 @@ public final class SimulatedHost implements Commands {
   String version = "2.03.16";
   public boolean monitoring = true;
 
-  /// What the kernel says of its devices.
+  /// The output of `dmsetup status`.
   public String statuses = "";
 
   private Consumer<List<String>> beforeChange = arguments -> {};
@@ -237,7 +235,7 @@ public final class SimulatedHost implements Commands {
     beforeChange = hook;
   }
 
-  /// Lets that befall the n-th command from now.
+  /// Injects a fault into the n-th command from now.
   public void inject(Trouble what, int commandsFromNow) {
     trouble = what;
     countdown = commandsFromNow;
@@ -311,12 +309,12 @@ public final class SimulatedHost implements Commands {
         .anyMatch(lv -> lv.hasFileSystem() && lv.contentBytes < lv.room());
   }
 
-  /// Removes a volume behind everybody's back.
+  /// Removes a volume externally.
   public void lose(Lv lv) {
     volumes.remove(lv.uuid);
   }
 
-  /// All that can be told apart of the volumes.
+  /// Describes the observable state of all volumes.
   public String shape() {
     var text = new StringBuilder(devices.keySet() + "\n");
     for (var lv : volumes.values()) {
@@ -383,9 +381,8 @@ public final class SimulatedHost implements Commands {
     };
   }
 
-  /// Whatever the driver asks for, the helper does too, with its own directories in place of a
-  /// test's; but for people's own programs, and files that are copied out of a snapshot to
-  /// anywhere.
+  /// Checks that the helper's allowlist accepts a driver command, with the helper's directories in
+  /// place of the test's. User programs and copies out of a snapshot are exempt.
   private static void requireHelped(Command command) {
     var words =
         command.arguments().stream()

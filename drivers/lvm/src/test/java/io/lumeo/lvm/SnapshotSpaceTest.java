@@ -23,7 +23,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// What snapshots hold is read from frozen metadata, which are let go of whatever happens.
+/// Tests that snapshot space is read from a metadata snapshot that is always released.
 class SnapshotSpaceTest {
   private static final String DELTA =
       """
@@ -178,7 +178,7 @@ class SnapshotSpaceTest {
     held = true;
     host.named("pool").metadata = "90.00";
     assertThatThrownBy(() -> lvm.snapshotSpace(pool))
-        .hasMessageContaining("would fill while they are read");
+        .hasMessageContaining("could fill up while it is read");
     assertThat(held).isFalse();
     assertThat(mark).doesNotExist();
   }
@@ -188,7 +188,7 @@ class SnapshotSpaceTest {
     host.named("pool").metadata = "75.01";
     var pool = uuid("pool");
     assertThatThrownBy(() -> lvm.snapshotSpace(pool))
-        .hasMessageContaining("would fill while they are read");
+        .hasMessageContaining("could fill up while it is read");
     assertThat(asked).isEmpty();
   }
 }

@@ -1,6 +1,6 @@
 package io.lumeo.pools;
 
-/// A part of the data device.
+/// One region in the allocation map of the data device.
 ///
-/// @param usedBytes what volumes and snapshots hold of it; the rest is free
+/// @param usedBytes the allocated bytes; the rest is free
 public record AllocationPart(long usedBytes) {}

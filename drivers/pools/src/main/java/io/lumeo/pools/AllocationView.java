@@ -2,7 +2,7 @@ package io.lumeo.pools;
 
 import java.util.List;
 
-/// The map of a pool's data device, from its beginning to its end.
+/// The allocation map of a pool's data device.
 ///
-/// @param partSizeBytes how much each part stands for; the last may be shorter
+/// @param partSizeBytes the size of each region; the last may be shorter
 public record AllocationView(long partSizeBytes, List<AllocationPart> parts) {}

@@ -19,9 +19,9 @@ final class Connections {
     this.access = access;
   }
 
-  /// Opens the pool, or joins those who have it open.
+  /// Opens the pool or shares the existing connection.
   ///
-  /// @throws io.lumeo.block.StorageException.Busy if somebody else has the pool open
+  /// @throws io.lumeo.block.StorageException.Busy if another process has the pool open
   Use open() throws IOException {
     lock.lock();
     try {
@@ -34,7 +34,7 @@ final class Connections {
     }
   }
 
-  /// One use of the pool.
+  /// A counted reference to the open pool.
   final class Use implements Closeable {
     private final OpenPool pool;
 

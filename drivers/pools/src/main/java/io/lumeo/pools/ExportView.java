@@ -3,13 +3,13 @@ package io.lumeo.pools;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// A volume as it is served over NBD.
+/// The status of an NBD export.
 ///
-/// @param uri where to connect over the Unix socket, or null when there is none
-/// @param tcpUri where to connect over TCP, or null when it is not served there
-/// @param connectionCount how many connections use it now
-/// @param clients where they come from, one entry each
-/// @param io what all clients have done so far
+/// @param uri the Unix socket URI, or null
+/// @param tcpUri the TCP URI, or null
+/// @param connectionCount the number of open connections
+/// @param clients the client addresses, one per connection
+/// @param io the cumulative I/O counters
 public record ExportView(
     String name,
     @Nullable String uri,

@@ -16,14 +16,18 @@ public interface FileSystemInspector {
       (inspection, _, request, progress) ->
           VolumeInspector.NONE.inspect(inspection, "", request, progress);
 
-  /// Looks into one volume.
+  /// Inspects one volume.
   ///
-  /// @param inspection its name: what one that was killed leaves on the host goes by it
-  /// @param device the volume, which the caller closes; it is only read
+  /// @param inspection the inspection name, which identifies leftovers if the process is killed
+  /// @param device the volume; only read, and closed by the caller
+  /// @throws StorageFailure if the inspection is unsupported or fails
+  /// @throws IOException if the device cannot be accessed
   Inspection inspect(
       String inspection, BlockDevice device, InspectionRequest request, Progress progress)
       throws StorageFailure, IOException;
 
   /// Removes what an interrupted inspection has left on the host.
+  ///
+  /// @throws StorageFailure if the cleanup fails
   default void removeLeftover(String inspection) throws StorageFailure {}
 }

@@ -2,6 +2,6 @@ package io.lumeo.pools;
 
 /// The read and write counters of an export since the server started. Two samples give a rate.
 public record IoView(long readBytes, long writtenBytes, long readCount, long writeCount) {
-  /// Of an export that nobody has used yet.
+  /// All counters zero.
   public static final IoView NONE = new IoView(0, 0, 0, 0);
 }

@@ -5,12 +5,12 @@ import java.util.Collections;
 import java.util.HashSet;
 import java.util.Set;
 
-/// A volume and its known ancestors, from the origins in the catalog.
+/// A volume and its known ancestors, derived from the origins in the catalog.
 ///
-/// The format keeps no origin for a device made outside Lumeo, by the kernel or LVM. It may come
-/// from anything, so it and its descendants count as related to everything: the user knows better.
+/// Devices created by the kernel or LVM have no recorded origin, so they and their descendants are
+/// treated as possibly related to any volume.
 ///
-/// @param endsOutside whether the oldest ancestor was made outside Lumeo
+/// @param endsOutside whether the oldest ancestor was created outside Lumeo
 record Lineage(Set<Ancestor> ancestors, boolean endsOutside) {
   /// @param gone whether it was deleted, and only its name is known
   record Ancestor(String name, boolean gone) {}

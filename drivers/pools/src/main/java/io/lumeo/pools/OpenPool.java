@@ -22,11 +22,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/// A pool that is open in this process: the engine's [Volumes] and the NBD server in front of them.
+/// A handle to a pool that is open in this process: the engine's [Volumes] and their NBD server.
 ///
-/// Its changes have no plan and no record, so only the steps of a plan make them. They act on a
-/// volume's thin id, since its name may go to another volume at any time. Not final, so that tests
-/// can make a change fail. Safe for use by several threads.
+/// Its mutators are neither planned nor audited, so only plan steps may call them. They identify
+/// volumes by thin ID, since names can be reused at any time. Not final, so that tests can inject
+/// failures. Thread-safe.
 public class OpenPool implements Closeable {
   /// Precedes the name of an incomplete copy in the NBD export name under which the copying process
   /// reaches it. The plain name is refused. No volume name contains a slash.
@@ -38,13 +38,15 @@ public class OpenPool implements Closeable {
   private final Volumes volumes;
   private final Serving serving;
 
-  /// Takes over the pool: closing this closes it.
+  /// Takes ownership of the pool and closes it with this handle.
   public OpenPool(Volumes volumes, Serving serving) {
     this.volumes = volumes;
     this.serving = serving;
   }
 
-  /// Opens an unserved pool. On a read-only file system, such as a backup, it can still be read.
+  /// Opens an unserved pool, read-only if its file system is read-only.
+  ///
+  /// @throws IOException if the pool is missing, in use or damaged
   public static OpenPool open(PoolFiles files) throws IOException {
     try {
       return new OpenPool(Volumes.open(files, null), Serving.NOBODY);
@@ -71,6 +73,8 @@ public class OpenPool implements Closeable {
   }
 
   /// The NBD export names of a pool. Takes time in proportion to the number of volumes.
+  ///
+  /// @throws IOException if the pool cannot be read
   public static ExportNames exportNames(Volumes volumes) throws IOException {
     var index = new PoolState.Index(volumes.list(), volumes::uuid, Map.of());
     return new PoolState(
@@ -78,12 +82,16 @@ public class OpenPool implements Closeable {
         .exportNames();
   }
 
-  /// What is served over NBD; nothing when no server runs.
+  /// Returns the NBD exports; empty if no server is running.
+  ///
+  /// @throws IOException if they cannot be listed
   public List<ExportView> exports() throws IOException {
     return serving.exports();
   }
 
   /// The pool's details. Unlike [#summary] this passes over all volumes.
+  ///
+  /// @throws IOException if the pool cannot be read
   public PoolView pool() throws IOException {
     var summary = summary();
     var capacity = volumes.capacity();
@@ -134,23 +142,28 @@ public class OpenPool implements Closeable {
         volumes.options());
   }
 
-  /// The reader is in another directory. A device keeps its name, which may be a link.
+  /// The caller may have another working directory. The last component is not resolved, so a device
+  /// link keeps its name.
   private static String absolute(Path file) throws IOException {
     var directory = requireNonNull(file.toAbsolutePath().getParent());
     return directory.toRealPath().resolve(file.getFileName()).toString();
   }
 
-  /// The kernel's status line, after a commit, as the kernel does it.
+  /// Commits and returns the dm-thin status line, as the kernel does.
+  ///
+  /// @throws IOException if the commit fails
   public StatusView status() throws IOException {
     long sectors = volumes.status().dataTotalBytes() / Units.SECTOR_BYTES;
     return new StatusView("0 %d thin-pool %s".formatted(sectors, volumes.statusLine()));
   }
 
-  /// How the data is spread over the data device, in at most so many parts: 1 to 4096.
+  /// Returns the allocation map of the data device in at most `parts` regions.
+  ///
+  /// @throws StorageException.InvalidArgument unless `parts` is 1 to 4096
   public AllocationView allocation(int parts) throws IOException {
     if (parts < 1 || parts > MOST_PARTS) {
       throw new StorageException.InvalidArgument(
-          "a map of %d parts is not possible; ask for 1 to %d".formatted(parts, MOST_PARTS));
+          "invalid number of parts %d: expected 1 to %d".formatted(parts, MOST_PARTS));
     }
     var status = volumes.status();
     return new AllocationView(
@@ -158,9 +171,9 @@ public class OpenPool implements Closeable {
         volumes.usedBytes(parts).stream().map(AllocationPart::new).toList());
   }
 
-  /// Runs one action on the volumes that have its uuids in `state`.
+  /// Runs one action, resolving its UUIDs in `state`.
   ///
-  /// @return the bytes that a trim gave back, else 0
+  /// @return the bytes reclaimed by a trim, otherwise 0
   long run(PoolAction action, PoolState state, Progress progress) throws IOException {
     switch (action) {
       case PoolAction.CreateVolume a ->
@@ -201,10 +214,10 @@ public class OpenPool implements Closeable {
     return 0;
   }
 
-  /// Resizes a volume; it shrinks only while it has no clients.
+  /// Resizes a volume.
   ///
-  /// @throws StorageException.Busy also if it no longer has the size of `volume`: what was meant to
-  ///   grow it must never shrink it
+  /// @throws StorageException.Busy if it would shrink while it has clients, or if its size has
+  ///     changed since `volume` was read, so that an extension never shrinks it
   public void resize(Volume volume, long sizeBytes) throws IOException {
     if (sizeBytes < volume.sizeBytes()) {
       serving.undisturbed(volume, () -> volumes.resize(volume.id(), volume.sizeBytes(), sizeBytes));
@@ -213,8 +226,9 @@ public class OpenPool implements Closeable {
     }
   }
 
-  /// Sets the name and all tags in one write. A volume goes to the trash only while it has no
-  /// clients.
+  /// Sets the name and all tags atomically.
+  ///
+  /// @throws StorageException.Busy if this moves a volume with clients to the trash
   public void relabel(Volume volume, String name, Set<String> tags) throws IOException {
     if (OwnTags.isInTrash(tags) && !OwnTags.isInTrash(volume.tags())) {
       serving.undisturbed(volume, () -> volumes.relabel(volume.id(), name, tags));
@@ -223,10 +237,13 @@ public class OpenPool implements Closeable {
     }
   }
 
-  /// Gives a volume without clients the snapshot's content. What it held is lost.
+  /// Replaces a volume's content with the snapshot's.
+  ///
+  /// @throws StorageException.Busy if the volume has clients
+  /// @throws InterruptedIOException if canceled before it starts
   public void rollBack(Volume volume, Volume snapshot, Progress progress) throws IOException {
     if (!progress.update(0, 1)) {
-      throw new InterruptedIOException("rolling back was stopped before anything had changed");
+      throw new InterruptedIOException("the rollback was stopped before any change was made");
     }
     serving.undisturbed(volume, () -> volumes.rollback(volume.id(), snapshot.id()));
     volumes.giveBack(progress);
@@ -234,11 +251,15 @@ public class OpenPool implements Closeable {
   }
 
   /// Unmaps whole blocks of zeroes. Returns the bytes unmapped.
+  ///
+  /// @throws IOException if the volume cannot be read or modified
   public long trim(Volume volume, Progress progress) throws IOException {
     return volumes.trimZeroes(volume.id(), progress);
   }
 
-  /// Deletes a volume that has no clients. Holds are checked here too, since an undo has no guards.
+  /// Deletes a volume. Holds are checked here too, because undo steps are not validated.
+  ///
+  /// @throws StorageException.Busy if it is held or has clients
   public void delete(Volume volume, Progress progress) throws IOException {
     try {
       OwnTags.checkNotHeld(volume.name(), volumes.get(volume.id()).tags());

@@ -4,19 +4,17 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 
-/// Opens a pool in this process each time it is wanted. Nothing is kept open in between, so that
-/// other processes get their turn.
+/// Opens a pool on demand. The pool is closed between uses, so that other processes can open it.
 public interface PoolAccess {
-  /// The pool, opened now or lent by the server in this process. The caller closes it.
+  /// Opens the pool, or borrows it from the server in this process. The caller closes it.
   ///
-  /// @throws io.lumeo.block.StorageException.Busy if another process has it open and does not serve
-  ///   it
+  /// @throws io.lumeo.block.StorageException.Busy if another process has it open without serving it
   OpenPool connect() throws IOException;
 
-  /// How the command line names the pool, as options of any of its commands: `--dir /srv/pool`.
+  /// Returns the command-line options that select the pool: `--dir /srv/pool`.
   List<String> options();
 
-  /// How long a plan waits for the clients of a volume to be gone.
+  /// How long planning waits for a volume's clients to disconnect.
   default Duration clientGrace() {
     return Duration.ZERO;
   }

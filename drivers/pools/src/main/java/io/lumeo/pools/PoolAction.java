@@ -5,9 +5,9 @@ import java.util.List;
 import java.util.SortedSet;
 import org.jspecify.annotations.Nullable;
 
-/// One commit of the engine, as a step of a plan; [OpenPool#run] executes it. Existing volumes are
-/// identified by uuid, and their names are those at planning time. `plan` is the id in the tags of
-/// a new volume, by which a plan recognizes what it made.
+/// A plan step that is one commit of the pool engine, executed by [OpenPool#run]. Existing volumes
+/// are identified by UUID; names are those at planning time. `plan` is the plan ID with which new
+/// volumes are tagged.
 ///
 /// Journals store these records, so their components are a file format.
 public sealed interface PoolAction {
@@ -20,7 +20,7 @@ public sealed interface PoolAction {
       String plan)
       implements PoolAction {}
 
-  /// Takes snapshots at one instant, all or none.
+  /// Takes several snapshots atomically.
   record Snapshots(List<Snapshot> snapshots, String plan) implements PoolAction {}
 
   /// One of [Snapshots].
@@ -35,10 +35,10 @@ public sealed interface PoolAction {
       String plan)
       implements PoolAction {}
 
-  /// Removes again what the plan made.
+  /// Removes a volume that the plan created.
   record RemoveMade(String name, boolean snapshot, String plan) implements PoolAction {}
 
-  /// Removes a volume for good, if it still has these tags.
+  /// Permanently removes a volume if its tags are unchanged.
   record Delete(String uuid, String name, boolean snapshot, SortedSet<String> tags)
       implements PoolAction {}
 
@@ -70,7 +70,7 @@ public sealed interface PoolAction {
 
   record Configure(Change.SetPoolOptions options) implements PoolAction {}
 
-  /// Sends the pool one of the kernel's messages.
+  /// Sends a dm-thin message to the pool.
   record Message(String text) implements PoolAction {}
 
   /// The names of the volumes that it creates.

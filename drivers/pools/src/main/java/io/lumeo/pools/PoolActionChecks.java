@@ -21,11 +21,11 @@ import java.util.Optional;
 import java.util.SortedSet;
 import java.util.stream.Stream;
 
-/// Compares a [PoolAction] with the state of its pool.
+/// Checks the preconditions and postconditions of a [PoolAction] against the pool state.
 final class PoolActionChecks {
   private PoolActionChecks() {}
 
-  /// Whether an action's effect is there. False for actions that leave no trace.
+  /// Whether the action has taken effect. False for actions with no observable effect.
   static boolean isDone(PoolAction action, PoolState now) {
     return switch (action) {
       case CreateVolume a -> now.made(a.name(), a.plan()).isPresent();
@@ -51,8 +51,8 @@ final class PoolActionChecks {
     };
   }
 
-  /// Why an action can no longer run as planned; empty if it can. Asked only in plans of several
-  /// steps: a single step is planned again right before it runs.
+  /// Returns the reason why an action can no longer run, if any. Used only in multi-step plans; a
+  /// single step is replanned right before it runs.
   static Optional<String> hindrance(PoolAction action, PoolState now) {
     return switch (action) {
       case Snapshots a ->
@@ -77,28 +77,28 @@ final class PoolActionChecks {
           ExtendMetadata _,
           Configure _,
           Message _ ->
-          throw new AssertionError(action + " is no step of a longer plan");
+          throw new AssertionError(action + " cannot be part of a multi-step plan");
     };
   }
 
   private static Optional<String> taken(PoolState now, String name) {
-    return now.named(name).map(_ -> "there is a volume '%s' already".formatted(name));
+    return now.named(name).map(_ -> "volume '%s' already exists".formatted(name));
   }
 
-  /// A volume that was renamed since is wanted by somebody.
+  /// A rename indicates that a user still needs the volume.
   private static Optional<String> moved(PoolState now, String uuid, String name) {
     var found = now.volume(uuid);
     if (found.isEmpty()) {
-      return Optional.of("'%s' is no longer there".formatted(name));
+      return Optional.of("'%s' no longer exists".formatted(name));
     }
     return found
         .filter(volume -> !volume.name().equals(name))
-        .map(volume -> "'%s' is called '%s' now".formatted(name, volume.name()));
+        .map(volume -> "'%s' was renamed to '%s'".formatted(name, volume.name()));
   }
 
   private static Optional<String> retagged(PoolState now, String uuid, SortedSet<String> tags) {
     return now.volume(uuid)
         .filter(volume -> !tags.equals(volume.tags()))
-        .map(volume -> "'%s' has other tags now".formatted(volume.name()));
+        .map(volume -> "the tags of '%s' have changed".formatted(volume.name()));
   }
 }

@@ -2,7 +2,7 @@ package io.lumeo.pools;
 
 import java.util.List;
 
-/// Spells a step of a pool's plan as a command. The CLI module provides this service.
+/// Formats a pool plan step as a command line. The CLI module provides this service.
 /// Implementations must be thread-safe.
 public interface PoolCommandFormatter {
   /// The argument vector of the equivalent command; empty if there is none.

@@ -9,8 +9,8 @@ import io.lumeo.storage.plan.Change.BeginCopy;
 import java.util.List;
 import java.util.TreeSet;
 
-/// Plans copies of snapshots from other systems. Each begins as a clone of the previous copy, is
-/// tagged as arriving, and becomes a snapshot when complete.
+/// Plans the receipt of replicated snapshots in a pool. Each starts as a clone of the previous one,
+/// is tagged as incomplete, and becomes a snapshot when the transfer ends.
 record PoolCopies(PoolState state, PoolPlanBuilder draft) {
 
   PoolPlanBuilder begin(BeginCopy change) throws StorageFailure {
@@ -18,12 +18,12 @@ record PoolCopies(PoolState state, PoolPlanBuilder draft) {
     PoolGuards.hasRoom(state.pool());
     zeroesNewBlocks(state.pool());
     var copy = draft.newCopy(change);
-    draft.require("no volume is called '%s'", copy.storedName());
+    draft.require("no volume is named '%s'", copy.storedName());
     if (change.base() == null) {
       return draft
           .create(copy.storedName(), change.sizeBytes(), copy.tags(), null, null)
           .expect(
-              "an empty volume '%s' of %s, which a copy is written to",
+              "an empty volume '%s' of %s to receive the copy",
               change.name(), Words.bytes(change.sizeBytes()));
     }
     PoolGuards.clockGoesOn(state.pool(), 1);
@@ -32,7 +32,7 @@ record PoolCopies(PoolState state, PoolPlanBuilder draft) {
         .touching(base)
         .cloneOf(base, copy.storedName(), copy.tags(), null)
         .expect(
-            "a volume '%s' that begins as '%s', which a copy is written to",
+            "a volume '%s', based on '%s', to receive the copy",
             change.name(), base.name());
   }
 
@@ -41,8 +41,8 @@ record PoolCopies(PoolState state, PoolPlanBuilder draft) {
   private static void zeroesNewBlocks(PoolSummary pool) throws Refused {
     if (!pool.options().zeroNewBlocks()) {
       throw new Refused(
-          "the pool does not zero new blocks, so a copy there would show what others have deleted",
-          RemedyAction.ENABLE_ZEROING.of().withInstruction("let it: {command}"));
+          "the pool does not zero new blocks, so a copy could expose deleted data",
+          RemedyAction.ENABLE_ZEROING.of().withInstruction("enable zeroing: {command}"));
     }
   }
 
@@ -52,11 +52,11 @@ record PoolCopies(PoolState state, PoolPlanBuilder draft) {
     var volume = PoolGuards.volume(state, uuid);
     draft.touching(volume);
     if (!OwnTags.isArriving(volume.tags())) {
-      return draft.note("'%s' is not about to become a copy", volume.name());
+      return draft.note("'%s' is not an incoming replicated snapshot", volume.name());
     }
     if (!volume.isSnapshot()) {
       draft.step(
-          "make a snapshot of '%s' itself".formatted(volume.name()),
+          "convert '%s' to a snapshot".formatted(volume.name()),
           new PoolAction.Freeze(state.uuid(volume), volume.name()));
     }
     if (complete) {
@@ -64,6 +64,6 @@ record PoolCopies(PoolState state, PoolPlanBuilder draft) {
       tags.removeIf(tag -> OwnTags.isArriving(List.of(tag)));
       draft.retag(volume, tags);
     }
-    return draft.expect("'%s' is a snapshot, and nobody writes to it", volume.name());
+    return draft.expect("'%s' is a read-only snapshot", volume.name());
   }
 }

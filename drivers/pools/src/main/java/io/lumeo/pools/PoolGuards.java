@@ -14,7 +14,7 @@ import io.lumeo.thin.PoolMode;
 import io.lumeo.thin.volume.Volume;
 import org.jspecify.annotations.Nullable;
 
-/// The guards of a pool: checks that refuse a change before it starts.
+/// Validates a pool change before it starts.
 final class PoolGuards {
 
   private PoolGuards() {}
@@ -22,7 +22,7 @@ final class PoolGuards {
   static void isThisPool(PoolState state, String uuid) throws NotFound {
     if (!state.pool().uuid().equals(uuid)) {
       throw new NotFound(
-          "there is no pool %s here; look at the inventory".formatted(Words.printable(uuid)));
+          "pool %s does not exist".formatted(Words.printable(uuid)));
     }
   }
 
@@ -31,7 +31,7 @@ final class PoolGuards {
         .volume(uuid)
         .orElseThrow(() ->
             new NotFound(
-                "there is no volume %s in the pool; look at the inventory"
+                "volume %s does not exist in the pool"
                     .formatted(Words.printable(uuid))));
   }
 
@@ -42,8 +42,8 @@ final class PoolGuards {
     }
   }
 
-  /// What is made in a full pool could never be written to; a snapshot would even stop its origin
-  /// from being written.
+  /// A volume created in a full pool could not be written, and a snapshot would block writes to its
+  /// origin.
   static void hasRoom(PoolSummary pool) throws OutOfSpace {
     var mode = pool.status().mode();
     if (mode == PoolMode.OUT_OF_DATA_SPACE || mode == PoolMode.OUT_OF_METADATA_SPACE) {
@@ -57,7 +57,8 @@ final class PoolGuards {
   static void clockGoesOn(PoolSummary pool, int ticks) throws Refused {
     if (pool.status().snapshotTicksLeft() < ticks) {
       throw new Refused(
-          "the pool's snapshot clock has come to its end, so there are no more snapshots; copy its volumes to a new pool");
+          "the pool's snapshot clock is exhausted; copy its volumes to a new pool to take"
+              + " more snapshots");
     }
   }
 
@@ -79,7 +80,7 @@ final class PoolGuards {
   static @Nullable Long quota(@Nullable Long bytes) throws InvalidArgument {
     if (bytes != null && bytes < 0) {
       throw new InvalidArgument(
-          "a quota of %d bytes is not possible; give zero or more".formatted(bytes));
+          "invalid quota of %d bytes: must not be negative".formatted(bytes));
     }
     return bytes == null || bytes == 0 ? null : bytes;
   }
@@ -97,7 +98,7 @@ final class PoolGuards {
   static void isSnapshotOf(PoolState state, Volume snapshot, Volume volume) throws Refused {
     if (!snapshot.isSnapshot() || !Lineage.of(state, volume).mayMeet(Lineage.of(state, snapshot))) {
       throw new Refused(
-          "'%s' is no snapshot of '%s', which would become another thing by it; clone it instead"
+          "'%s' is not a snapshot of '%s'; clone it instead"
               .formatted(FlatNamespace.nameOf(snapshot.name(), snapshot.tags()), volume.name()));
     }
   }
@@ -105,7 +106,7 @@ final class PoolGuards {
   static void isGrowth(String what, long nowBytes, long wantedBytes) throws Refused {
     if (wantedBytes < nowBytes) {
       throw new InvalidArgument(
-          "%s has %s and is not made smaller to %s: what lies beyond would be lost"
+          "cannot shrink %s from %s to %s: data beyond the new size would be lost"
               .formatted(what, Words.bytes(nowBytes), Words.bytes(wantedBytes)));
     }
   }

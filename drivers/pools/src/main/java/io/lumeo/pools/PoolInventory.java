@@ -39,9 +39,9 @@ final class PoolInventory {
           SnapshotNames.PLAIN,
           new PoolRemedies(
               Map.of("activate", RemedyAction.SERVE_POOL),
-              "Stop who has the pool open; its check says how to go on.",
+              "Stop the process that has the pool open, then check the pool.",
               RemedyAction.CHECK_POOL.of().readOnly(),
-              Remedy.manual("Make room on the file system that holds the files of {name}.")));
+              Remedy.manual("Free some space on the file system that holds the files of {name}.")));
 
   private static final int LEAST_THRESHOLD = 50;
   private static final int LARGEST_THRESHOLD = 99;
@@ -54,7 +54,7 @@ final class PoolInventory {
 
   private final PoolState state;
 
-  /// That of every volume.
+  /// The health shared by all volumes.
   private final Health health;
 
   /// Built for the first address.
@@ -77,7 +77,7 @@ final class PoolInventory {
         List.of());
   }
 
-  /// How full the pool is, then each of its volumes.
+  /// Returns the usage of the pool, followed by that of each volume.
   static List<UsageSample> usage(PoolState state) {
     var mapping = new PoolInventory(state);
     var pool = state.pool();
@@ -136,7 +136,7 @@ final class PoolInventory {
     return new Usage(sizeBytes, Math.clamp(usedBytes, 0, sizeBytes));
   }
 
-  /// The pool that grows is watched by the very process that fills it.
+  /// Always monitored: the process that writes to the pool also extends it.
   private static Pool.@Nullable SelfExtension selfExtension(PoolSummary pool) {
     var extension = pool.options().autoExtension();
     if (extension == null) {

@@ -17,10 +17,10 @@ import org.jspecify.annotations.Nullable;
 public final class PoolOptionChanges {
   private PoolOptionChanges() {}
 
-  /// The options as they are to be, starting from those that are.
+  /// Returns the current options with the change applied.
   ///
-  /// @param dataBlockBytes the pool's data block size, of which the low-water mark is a multiple
-  /// @throws StorageException.InvalidArgument if a value is not possible
+  /// @param dataBlockBytes the data block size, to which the low-water mark is rounded
+  /// @throws StorageException.InvalidArgument if a value is invalid
   public static PoolOptions apply(SetPoolOptions change, PoolOptions now, long dataBlockBytes)
       throws StorageException {
     var lowWater = change.lowWaterBytes();
@@ -49,11 +49,11 @@ public final class PoolOptionChanges {
       return change.readOnly() == null
           && apply(change, pool.options(), pool.status().dataBlockBytes()).equals(pool.options());
     } catch (StorageException _) {
-      return false; // no pool has options that are not possible
+      return false; // invalid options cannot be in effect
     }
   }
 
-  /// A discard mode in the words of the storage model, which are LVM's.
+  /// Formats a discard mode as the storage model and LVM do.
   static String word(DiscardMode mode) {
     return mode.name().toLowerCase(Locale.ROOT).replace("_", "");
   }
@@ -65,36 +65,37 @@ public final class PoolOptionChanges {
       }
     }
     throw new StorageException.InvalidArgument(
-        "'%s' says nothing of discards; say ignore, nopassdown or passdown"
+        "invalid discard mode '%s': expected ignore, nopassdown or passdown"
             .formatted(Words.printable(word)));
   }
 
-  /// Rounded up; what is less than nothing would be rounded to nothing.
+  /// Rounds up. Negative values are rejected first, since they could round to zero.
   private static long lowWaterBlocks(long bytes, long dataBlockBytes) {
     if (bytes < 0) {
       throw new IllegalArgumentException(
-          "a low-water mark of %d bytes is not possible; give 0 for none".formatted(bytes));
+          "invalid low-water mark of %d bytes; use 0 to disable it".formatted(bytes));
     }
     return Math.ceilDiv(bytes, dataBlockBytes);
   }
 
-  /// Refuses settings that conflict with the data size: a low-water mark above it would always
-  /// warn, and a growth maximum below it would never be used.
+  /// Rejects settings that conflict with the data size: a larger low-water mark would always warn,
+  /// and a smaller auto-extend maximum would have no effect.
   ///
-  /// @param dataBytes the size of the data now, or after what else is asked for
+  /// @param dataBytes the data size, including any requested extension
   /// @throws StorageException.InvalidArgument with the limit
   public static void requirePossible(SetPoolOptions change, long dataBytes)
       throws StorageException {
     if (change.lowWaterBytes() != null && change.lowWaterBytes() > dataBytes) {
       throw new StorageException.InvalidArgument(
-          "a low-water mark of %s is more than the %s the pool has; give less"
+          "a low-water mark of %s exceeds the pool size of %s"
               .formatted(Words.bytes(change.lowWaterBytes()), Words.bytes(dataBytes)));
     }
     if (change.autoExtendMaximumBytes() != null
         && change.autoExtendMaximumBytes() < dataBytes
         && !Objects.equals(change.autoExtendStepBytes(), 0L)) {
       throw new StorageException.InvalidArgument(
-          "the data has %s already and cannot grow by itself up to %s; give a larger maximum"
+          ("the data size of %s already exceeds the auto-extend maximum of %s; use a larger"
+              + " maximum")
               .formatted(Words.bytes(dataBytes), Words.bytes(change.autoExtendMaximumBytes())));
     }
   }
@@ -108,7 +109,7 @@ public final class PoolOptionChanges {
     if (step == null || step == 0) {
       if (change.autoExtendMaximumBytes() != null) {
         throw new StorageException.InvalidArgument(
-            "a maximum to grow to needs a step to grow by; give both");
+            "an auto-extend maximum requires an auto-extend step");
       }
       return null;
     }
@@ -118,7 +119,7 @@ public final class PoolOptionChanges {
     }
     if (maximum == null) {
       throw new StorageException.InvalidArgument(
-          "a step to grow by needs a maximum to grow to; give both");
+          "an auto-extend step requires an auto-extend maximum");
     }
     return new AutoExtension(step, maximum);
   }

@@ -14,12 +14,12 @@ import java.util.Optional;
 import java.util.SortedSet;
 import org.jspecify.annotations.Nullable;
 
-/// The planning primitives of a Lumeo pool.
+/// Builds plans for a Lumeo pool.
 final class PoolPlanBuilder extends PlanBuilder<PoolStep, PoolPlanBuilder> {
   private final PoolState state;
   private final List<String> options;
 
-  /// @param options by which the command line names the pool
+  /// @param options the command-line options that select the pool
   PoolPlanBuilder(PoolState state, PlanId id, List<String> options) {
     super(id);
     this.state = state;
@@ -65,20 +65,20 @@ final class PoolPlanBuilder extends PlanBuilder<PoolStep, PoolPlanBuilder> {
     return touching(volume)
         .require("'%s' has %s", name, OwnTags.inWords(volume.tags()))
         .step(
-            "remove '%s' for good".formatted(name),
+            "permanently remove '%s'".formatted(name),
             new PoolAction.Delete(uuid, volume.name(), volume.isSnapshot(), volume.tags()))
         .expect(
-            "'%s' is gone, and what only it holds of its %s",
+            "'%s' is removed, freeing the unshared part of its %s",
             name, Words.bytes(state.mappedBytes(volume)))
-        .note("nothing brings it back");
+        .note("this cannot be undone");
   }
 
   PoolPlanBuilder touching(Volume volume) {
     addVolume(state.uuid(volume));
-    return require("'%s' is %s", volume.name(), state.uuid(volume));
+    return require("'%s' has UUID %s", volume.name(), state.uuid(volume));
   }
 
-  /// Adds a step that nothing undoes.
+  /// Adds an irreversible step.
   PoolPlanBuilder step(String title, PoolAction action) {
     return step(title, action, null);
   }
@@ -96,7 +96,7 @@ final class PoolPlanBuilder extends PlanBuilder<PoolStep, PoolPlanBuilder> {
       @Nullable Long quotaBytes,
       @Nullable String externalOrigin) {
     return step(
-        "make volume '%s' of %s".formatted(name, Words.bytes(sizeBytes)),
+        "create volume '%s' of %s".formatted(name, Words.bytes(sizeBytes)),
         new PoolAction.CreateVolume(name, sizeBytes, tags, quotaBytes, externalOrigin, id().text()),
         new PoolAction.RemoveMade(name, false, id().text()));
   }

@@ -37,8 +37,8 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/// Plans one change of a Lumeo pool, as a pure function of its state. The same state, change and
-/// plan id give the same steps, so a plan is checked before its first step by making it again.
+/// Plans one change to a Lumeo pool. Planning is a pure function of the state, change and plan ID,
+/// so a plan is validated by rebuilding it before its first step.
 final class PoolPlanner {
   private static final int METADATA_BLOCK_BYTES = 4096;
 
@@ -92,31 +92,32 @@ final class PoolPlanner {
       case Change.CompleteCopy c -> new PoolCopies(state, draft).seal(c.volume(), true);
       case Change.CreateThinPool _ ->
           throw new Unsupported(
-              "a Lumeo pool holds volumes and no other pools",
+              "a Lumeo pool cannot contain other pools",
               RemedyAction.CREATE_POOL
                   .of()
-                  .withInstruction("make a pool of its own with '{command}'"));
+                  .withInstruction("create a separate pool with '{command}'"));
       case Change.GrowFileSystem _ -> throw seesNoFileSystems();
       case Change.ExtendSnapshotStore _ -> throw hasNoClassicSnapshots();
       case Change.Unlock _, Change.Lock _ -> throw encryptsNothing();
       case Change.RepairPoolMetadata _ ->
           throw new Unsupported(
-              "a Lumeo pool is not repaired while it is open",
+              "a Lumeo pool cannot be repaired while it is open",
               RemedyAction.CHECK_POOL
                   .of()
-                  .withInstruction("stop who has it open and look at it with '{command}'"));
+                  .withInstruction("stop the process that has it open and run '{command}'"));
       case Change.AddDevices _ ->
           throw new Unsupported(
-              "a Lumeo pool has one device for data and one for metadata and takes no more; extend those");
+              "a Lumeo pool has exactly one data device and one metadata device; extend"
+                  + " those instead");
       case Change.Maintain _ ->
-          throw new Unsupported("a Lumeo pool needs none of LVM's maintenance");
+          throw new Unsupported("a Lumeo pool does not need LVM maintenance");
       case Change.RestoreGroupMetadata _ ->
           throw new Unsupported(
-              "a Lumeo pool has no backups of its metadata that could be put back; roll volumes back to their snapshots");
+              "a Lumeo pool has no metadata backups; roll volumes back to their snapshots instead");
     };
   }
 
-  /// Whether the plan of a change depends on who is connected to the pool.
+  /// Whether the plan of a change depends on the connected clients.
   static boolean dependsOnClients(Change change) {
     return switch (change) {
       case RollBack _,
@@ -149,7 +150,7 @@ final class PoolPlanner {
 
   private static Unsupported hasNoClassicSnapshots() {
     return new Unsupported(
-        "a Lumeo pool has no classic snapshots: its snapshots are thin, need no store and cannot overflow; leave the store's size out");
+        "a Lumeo pool has only thin snapshots, which need no store; omit the store size");
   }
 
   private static Unsupported encryptsNothing() {
@@ -159,10 +160,11 @@ final class PoolPlanner {
 
   private static Unsupported seesNoFileSystems() {
     return new Unsupported(
-        "a Lumeo pool does not see the file system on a volume; extend the volume alone, then let the file system grow where it is mounted");
+        "a Lumeo pool cannot resize file systems; extend only the volume, then grow the"
+            + " file system where it is mounted");
   }
 
-  // --- what is made
+  // --- creation
 
   private PoolPlanBuilder createVolume(CreateVolume change) throws StorageFailure {
     if (change.keyFile() != null) {
@@ -175,10 +177,10 @@ final class PoolPlanner {
     long size = change.sizeBytes();
     var name = change.name();
     return draft
-        .require("no volume is called '%s'", name)
+        .require("no volume is named '%s'", name)
         .create(name, size, tags, PoolGuards.quota(change.quotaBytes()), change.externalOrigin())
         .expect("an empty volume '%s' of %s", name, Words.bytes(size))
-        .expect("no data space is taken until it is written");
+        .expect("no data space is used until it is written");
   }
 
   private PoolPlanBuilder createSnapshots(List<CreateSnapshot> changes) throws StorageFailure {
@@ -193,17 +195,17 @@ final class PoolPlanner {
       snapshots.add(snapshot(origin, change.name(), change.tags()));
       draft
           .touching(origin)
-          .require("no volume is called '%s'", snapshots.getLast().name())
+          .require("no volume is named '%s'", snapshots.getLast().name())
           .expect("a snapshot '%s' of '%s'", change.name(), origin.name())
-          .expect("no data space is taken until '%s' is written to", origin.name());
+          .expect("no data space is used until '%s' is written to", origin.name());
     }
     PoolGuards.hasRoom(pool);
     PoolGuards.clockGoesOn(pool, 1);
     if (!changes.stream().allMatch(CreateSnapshot::readOnly)) {
-      draft.note("a snapshot of a Lumeo pool is never written to; clone it for that");
+      draft.note("snapshots in a Lumeo pool are read-only; create a clone to write");
     }
     if (!changes.stream().allMatch(CreateSnapshot::active)) {
-      draft.note("a snapshot of a Lumeo pool can be read at once");
+      draft.note("snapshots in a Lumeo pool are always active");
     }
     return take(snapshots);
   }
@@ -218,7 +220,7 @@ final class PoolPlanner {
   private PoolPlanBuilder take(List<PoolAction.Snapshot> snapshots) {
     var action = new PoolAction.Snapshots(List.copyOf(snapshots), id.text());
     if (snapshots.size() > 1) {
-      return draft.step("take %d snapshots at one instant".formatted(snapshots.size()), action);
+      return draft.step("take %d snapshots at one point in time".formatted(snapshots.size()), action);
     }
     var only = snapshots.getFirst();
     return draft.step(
@@ -232,21 +234,21 @@ final class PoolPlanner {
     boolean isOfInspection = CloneInspector.isOfInspection(change);
 
     var source = PoolGuards.volume(state, change.source());
-    // That of an inspection is only read, so it needs no data block.
+    // An inspection clone is only read, so it needs no data blocks.
     if (!isOfInspection || pool.status().mode() != PoolMode.OUT_OF_DATA_SPACE) {
       PoolGuards.hasRoom(pool);
     }
     PoolGuards.clockGoesOn(pool, 1);
     var tags = draft.newClone(change).tags();
     if (!change.active()) {
-      draft.note("a clone of a Lumeo pool can be used at once");
+      draft.note("clones in a Lumeo pool are always active");
     }
     return draft
         .touching(source)
-        .require("no volume is called '%s'", change.name())
+        .require("no volume is named '%s'", change.name())
         .cloneOf(source, change.name(), tags, PoolGuards.quota(change.quotaBytes()))
         .expect("a writable clone '%s' of '%s'", change.name(), source.name())
-        .expect("no data space is taken until one of the two is written to");
+        .expect("no data space is used until either volume is written to");
   }
 
   // --- sizes
@@ -266,7 +268,7 @@ final class PoolPlanner {
             change.volume(), volume.name(), volume.sizeBytes(), change.sizeBytes());
     return draft
         .step(title.get(), resize)
-        .note("clients see the new size when they connect anew; its file system stays as it is");
+        .note("clients see the new size when they reconnect; the file system is not resized");
   }
 
   private PoolPlanBuilder shrinkVolume(Change.ShrinkVolume change) throws StorageFailure {
@@ -277,12 +279,12 @@ final class PoolPlanner {
     PoolGuards.isValid(() -> Volumes.checkSize(size));
     if (size > volume.sizeBytes()) {
       throw new InvalidArgument(
-          "'%s' has %s and cannot shrink to %s; extend it instead"
+          "cannot shrink '%s' from %s to the larger size %s; extend it instead"
               .formatted(volume.name(), from, Words.bytes(size)));
     }
     draft.touching(volume);
     if (size == volume.sizeBytes()) {
-      return draft.note("'%s' has that size already", volume.name());
+      return draft.note("'%s' already has that size", volume.name());
     }
     PoolGuards.notInUse(state, volume);
     return draft
@@ -291,7 +293,7 @@ final class PoolPlanner {
             "shrink '%s' to %s".formatted(volume.name(), Words.bytes(size)),
             new PoolAction.Resize(state.uuid(volume), volume.name(), volume.sizeBytes(), size))
         .expect("'%s' has %s instead of %s", volume.name(), Words.bytes(size), from)
-        .note("what lies beyond the new end is lost; shrink its file system first");
+        .note("data beyond the new size is lost; shrink the file system first");
   }
 
   private PoolPlanBuilder setQuota(Change.SetQuota change) throws StorageFailure {
@@ -300,7 +302,7 @@ final class PoolPlanner {
     var words = quota == null ? "no quota" : "a quota of " + Words.bytes(quota);
     draft.touching(volume);
     if (Objects.equals(quota, volume.quotaBytes())) {
-      return draft.note("'%s' has %s already", volume.name(), words);
+      return draft.note("'%s' already has %s", volume.name(), words);
     }
 
     return draft
@@ -315,7 +317,7 @@ final class PoolPlanner {
     PoolGuards.isThisPool(state, change.pool());
     PoolGuards.isGrowth("the pool's data", pool.status().dataTotalBytes(), change.sizeBytes());
     if (change.sizeBytes() == pool.status().dataTotalBytes()) {
-      return draft.note("the pool's data is as large as that already");
+      return draft.note("the pool's data already has that size");
     }
     long size = roundUp(change.sizeBytes(), pool.status().dataBlockBytes());
     return draft
@@ -323,9 +325,9 @@ final class PoolPlanner {
             "extend the pool's data to %s".formatted(Words.bytes(size)),
             new PoolAction.ExtendData(size))
         .expect(
-            "the pool has %s more for data: %s",
+            "the pool's data grows by %s to %s",
             Words.bytes(size - pool.status().dataTotalBytes()), Words.bytes(size))
-        .note("a pool is not made smaller again");
+        .note("the pool cannot be shrunk afterwards");
   }
 
   private PoolPlanBuilder extendMetadata(ExtendPoolMetadata change) throws StorageFailure {
@@ -334,11 +336,11 @@ final class PoolPlanner {
         "the pool's metadata", pool.status().metadataTotalBytes(), change.sizeBytes());
     if (change.sizeBytes() > Volumes.maxMetadataBytes()) {
       throw new Refused(
-          "the pool's metadata cannot have %s: the format ends at %s"
+          "cannot extend the pool's metadata to %s: the format limit is %s"
               .formatted(Words.bytes(change.sizeBytes()), Words.bytes(Volumes.maxMetadataBytes())));
     }
     if (change.sizeBytes() == pool.status().metadataTotalBytes()) {
-      return draft.note("the pool's metadata is as large as that already");
+      return draft.note("the pool's metadata already has that size");
     }
     long size = roundUp(change.sizeBytes(), METADATA_BLOCK_BYTES);
     return draft
@@ -346,9 +348,9 @@ final class PoolPlanner {
             "extend the pool's metadata to %s".formatted(Words.bytes(size)),
             new PoolAction.ExtendMetadata(size))
         .expect(
-            "the pool has %s more for metadata: %s",
+            "the pool's metadata grows by %s to %s",
             Words.bytes(size - pool.status().metadataTotalBytes()), Words.bytes(size))
-        .note("a pool is not made smaller again");
+        .note("the pool cannot be shrunk afterwards");
   }
 
   private long roundUp(long bytes, long unit) {
@@ -359,7 +361,7 @@ final class PoolPlanner {
     return rounded;
   }
 
-  // --- what changes
+  // --- modification
 
   private PoolPlanBuilder rollBack(RollBack change) throws StorageFailure {
     var volume = writable(change.volume());
@@ -367,14 +369,14 @@ final class PoolPlanner {
     var snapshot = PoolGuards.volume(state, change.snapshot());
     PoolGuards.isSnapshotOf(state, snapshot, volume);
     PoolGuards.notInUse(state, volume);
-    draft.touching(volume).require("'%s' is %s", snapshot.name(), state.uuid(snapshot));
+    draft.touching(volume).require("'%s' has UUID %s", snapshot.name(), state.uuid(snapshot));
     var safety = change.safetySnapshot();
     PoolGuards.clockGoesOn(pool, safety == null ? 1 : 2);
     if (safety != null) {
       PoolGuards.hasRoom(pool);
 
       take(List.of(snapshot(volume, safety, List.of())))
-          .expect("'%s' keeps what '%s' holds now", safety, volume.name());
+          .expect("'%s' preserves the current content of '%s'", safety, volume.name());
     }
     draft.step(
         draft.rollback(change, volume.sizeBytes(), snapshot.sizeBytes()),
@@ -396,11 +398,12 @@ final class PoolPlanner {
     return draft
         .touching(volume)
         .step(
-            "give the blocks of zeroes of '%s' back to the pool".formatted(volume.name()),
+            "deallocate the zeroed blocks of '%s'".formatted(volume.name()),
             new PoolAction.Trim(state.uuid(volume), volume.name()))
-        .expect("whole blocks of '%s' that hold only zeroes are free again", volume.name())
+        .expect("the zero-filled blocks of '%s' are freed", volume.name())
         .note(
-            "what a file system has freed and not zeroed it gives back itself: fstrim where it is mounted");
+            "to reclaim free blocks that are not zeroed, run fstrim where the file system"
+                + " is mounted");
   }
 
   private PoolPlanBuilder setDiscards(SetDiscards change) throws StorageFailure {
@@ -408,11 +411,11 @@ final class PoolPlanner {
     var wanted = configuring(change.mode(), null);
     requirePossible(wanted);
     if (PoolActionChecks.isDone(wanted, state)) {
-      return draft.note("the pool does so already");
+      return draft.note("the pool already has this setting");
     }
     return draft
         .step(
-            "let the pool's discards be '%s'".formatted(change.mode()),
+            "set the pool's discard mode to '%s'".formatted(change.mode()),
             wanted,
             configuring(PoolOptionChanges.word(pool.options().discard()), null))
         .expect("discards: %s", change.mode());
@@ -441,13 +444,13 @@ final class PoolPlanner {
     PoolGuards.isThisPool(state, change.pool());
     var wanted = new PoolAction.Configure(change);
     if (PoolActionChecks.isDone(wanted, state)) {
-      return draft.note("the pool has these options already");
+      return draft.note("the pool already has these options");
     }
     PoolGuards.isValid(
         () -> PoolOptionChanges.requirePossible(change, pool.status().dataTotalBytes()));
     requirePossible(wanted);
     if (change.readOnly() != null) {
-      draft.note("read-only takes effect when the pool is opened next");
+      draft.note("read-only takes effect the next time the pool is opened");
     }
     return draft.step("set the pool's options", wanted).expect("the pool has the new options");
   }
@@ -466,20 +469,20 @@ final class PoolPlanner {
         .step(
             "send the pool the message '%s'".formatted(text),
             new PoolAction.Message(change.message()))
-        .expect("the pool has carried out '%s'", text);
+        .expect("the pool has executed '%s'", text);
   }
 
   private PoolPlanBuilder setErrorIfNoSpace(SetErrorIfNoSpace change) throws StorageFailure {
     PoolGuards.isThisPool(state, change.pool());
     var wanted = configuring(null, change.enabled());
     if (PoolActionChecks.isDone(wanted, state)) {
-      return draft.note("the pool does so already");
+      return draft.note("the pool already has this setting");
     }
     return draft
         .step(
-            "set what the pool does when it is full", wanted, configuring(null, !change.enabled()))
+            "set the pool's out-of-space behavior", wanted, configuring(null, !change.enabled()))
         .expect(
-            "writes that find it full %s", change.enabled() ? "fail at once" : "wait for space");
+            "writes to a full pool %s", change.enabled() ? "fail immediately" : "wait for space");
   }
 
   private PoolPlanBuilder setSelfExtension(SetSelfExtension change) throws StorageFailure {
@@ -487,7 +490,7 @@ final class PoolPlanner {
     var rule = change.rule();
     var wanted = rule == null ? selfExtension(null, 0, null) : selfExtension(rule);
     if (PoolActionChecks.isDone(wanted, state)) {
-      return draft.note("the pool does so already");
+      return draft.note("the pool already has this setting");
     }
     var before = pool.options().autoExtension();
     var undo =
@@ -496,19 +499,20 @@ final class PoolPlanner {
             : selfExtension(pool.lowWaterBytes(), before.stepBytes(), before.maximumBytes());
     if (rule != null) {
       draft.note(
-          "the pool extends itself when less than %s are free, by %s at a time; both stay as they are when it grows",
+          "the pool auto-extends when less than %s is free, by %s at a time; both values"
+              + " stay fixed as it grows",
           Words.bytes(Objects.requireNonNull(wanted.options().lowWaterBytes())),
           Words.bytes(Objects.requireNonNull(wanted.options().autoExtendStepBytes())));
     }
     return draft
         .step(
             rule == null
-                ? "let the pool no longer extend itself"
-                : "let the pool extend itself up to %s"
+                ? "disable auto-extend"
+                : "enable auto-extend up to %s"
                     .formatted(Words.bytes(Objects.requireNonNull(rule.maximumBytes()))),
             wanted,
             undo)
-        .expect(rule == null ? "the pool stays as large as it is" : "the pool grows when it fills");
+        .expect(rule == null ? "the pool keeps its current size" : "the pool grows when it fills");
   }
 
   private PoolAction.Configure selfExtension(io.lumeo.storage.Pool.SelfExtension rule)
@@ -516,16 +520,17 @@ final class PoolPlanner {
     var maximum = rule.maximumBytes();
     if (maximum == null) {
       throw new Refused(
-          "a Lumeo pool extends itself only up to a size that is stated; give a maximum");
+          "auto-extend of a Lumeo pool requires a maximum size");
     }
     if (maximum <= pool.status().dataTotalBytes()) {
       throw new Refused(
-          "the pool has %s and could not grow up to %s; give a larger maximum"
+          "the pool size of %s already reaches the maximum of %s; use a larger maximum"
               .formatted(Words.bytes(pool.status().dataTotalBytes()), Words.bytes(maximum)));
     }
     if (rule.thresholdPercent() < 1 || rule.thresholdPercent() > 99 || rule.stepPercent() < 1) {
       throw new Refused(
-          "a threshold of %d %% and a step of %d %% make no sense; give 1 to 99 and at least 1"
+          ("invalid threshold %d %% or step %d %%: the threshold must be 1 to 99 and the"
+              + " step at least 1")
               .formatted(rule.thresholdPercent(), rule.stepPercent()));
     }
     long block = pool.status().dataBlockBytes();
@@ -544,10 +549,10 @@ final class PoolPlanner {
     var volume = PoolGuards.volume(state, change.volume());
     if (!change.active()) {
       throw new Unsupported(
-          "'%s' cannot be inactive: a Lumeo pool makes no device that would have to go away"
+          "cannot deactivate '%s': volumes in a Lumeo pool are always active"
               .formatted(volume.name()));
     }
-    return draft.touching(volume).note("'%s' can be used already", volume.name());
+    return draft.touching(volume).note("'%s' is already active", volume.name());
   }
 
   private Volume writable(String uuid) throws StorageFailure {

@@ -66,9 +66,9 @@ record PoolState(
     }
   }
 
-  /// Reads a pool's state. It is consistent unless others change the pool all the time; then each
-  /// volume is right by itself, and the sequence is that before the listing, so that [#refreshed]
-  /// does not take the list for current.
+  /// Reads a pool's state. It is consistent unless the pool changes continuously; then each volume
+  /// is individually valid and the sequence predates the listing, so that [#refreshed] reads it
+  /// again.
   static PoolState read(OpenPool open, Instant now) throws IOException {
     var pool = open.summary();
     for (int look = 1; ; look++) {
@@ -93,16 +93,16 @@ record PoolState(
       try {
         volumes.add(open.volumes().get(name));
       } catch (StorageException.NotFound _) {
-        // The name is free, which the state tells by having no such volume.
+        // The name is unused.
       }
     }
     return new PoolState(pool, new Index(volumes, open.volumes()::uuid, Map.of()), List.of(), now);
   }
 
-  /// This state brought up to date for planning. The volumes are listed again only if the pool's
-  /// sequence has moved, so what they map may be out of date.
+  /// Refreshes this state for planning. Volumes are listed again only if the sequence has changed,
+  /// so their mapped sizes may be outdated.
   ///
-  /// @param withClients whether the plan depends on who is connected; if not, nobody may seem to be
+  /// @param withClients whether to read the connected clients; otherwise the list may be empty
   PoolState refreshed(OpenPool open, boolean withClients, Instant now) throws IOException {
     var current = open.summary();
     if (current.sequence() != pool.sequence() || !current.uuid().equals(pool.uuid())) {
@@ -119,7 +119,7 @@ record PoolState(
     return Optional.ofNullable(index.byUuid.get(uuid));
   }
 
-  /// A volume that a guard has found in this state.
+  /// Returns a volume that is known to exist in this state.
   Volume get(String uuid) {
     return Objects.requireNonNull(index.byUuid.get(uuid), uuid);
   }
@@ -133,7 +133,7 @@ record PoolState(
     return Optional.ofNullable(index.byName.get(name));
   }
 
-  /// The volume of that name that the plan made.
+  /// Finds the volume with this name if the given plan created it.
   Optional<Volume> made(String name, String plan) {
     return named(name)
         .filter(volume -> OwnTags.runIn(volume.tags()).filter(plan::equals).isPresent());
@@ -152,7 +152,7 @@ record PoolState(
     return Objects.requireNonNull(index.uuids.get(volume.id()), volume.name());
   }
 
-  /// What it holds of the pool, shared or not.
+  /// Returns the mapped size, including shared blocks.
   long mappedBytes(Volume volume) {
     var details = index.details.get(volume.name());
     return details == null ? 0 : details.mappedBlocks() * pool.status().dataBlockBytes();
@@ -174,8 +174,8 @@ record PoolState(
     return clients.getOrDefault(volume.name(), List.of());
   }
 
-  /// The uuid of a volume's origin, or null if it has none or it is unknown. A copy from another
-  /// system has the volume there as its origin, whatever it began as here.
+  /// Returns the UUID of a volume's origin, or null if there is none or it is unknown. The origin
+  /// of a replicated snapshot is the volume on the source system.
   @Nullable String origin(Volume volume) {
     var tagged = OwnTags.originIn(volume.tags());
     if (volume.origin() == null) {
@@ -187,8 +187,8 @@ record PoolState(
     return parent(volume).map(this::uuid).or(() -> tagged).orElse(null);
   }
 
-  /// What the catalog says a volume was made from, if that still exists. A younger volume only
-  /// reuses the name of a deleted origin, unless the origin tag shows that the clock was wrong.
+  /// Returns the origin recorded in the catalog, if it still exists. A newer volume merely reuses
+  /// the name of a deleted origin, unless the origin tag shows that the clock was wrong.
   Optional<Volume> parent(Volume volume) {
     return Optional.ofNullable(volume.origin())
         .flatMap(this::named)

@@ -5,9 +5,9 @@ import java.util.List;
 import java.util.ServiceLoader;
 import org.jspecify.annotations.Nullable;
 
-/// An executable step of a plan.
+/// An executable step of a pool plan.
 ///
-/// @param undo what takes it back while it is done, or null when nothing does
+/// @param undo the action that reverts it, or null if it is irreversible
 record PoolStep(String title, PoolAction action, @Nullable PoolAction undo) {
 
   /// Without the CLI module, steps have only their titles.
@@ -16,9 +16,9 @@ record PoolStep(String title, PoolAction action, @Nullable PoolAction undo) {
           .findFirst()
           .orElse((_, _) -> List.of());
 
-  /// As others see it.
+  /// Returns the step as shown to users.
   ///
-  /// @param options by which the command line names the pool
+  /// @param options the command-line options that select the pool
   Plan.Step shown(List<String> options) {
     return new Plan.Step(
         title,

@@ -26,7 +26,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/// Runs the steps of one plan in a pool. If the pool does not answer, a step's outcome is unknown.
+/// Runs the steps of one plan on a pool. If the pool does not respond, a step's outcome is unknown.
 final class PoolSteps implements StepRunner<PoolStep> {
   private final OpenPool pool;
   private final InstantSource clock;
@@ -35,7 +35,7 @@ final class PoolSteps implements StepRunner<PoolStep> {
   private final PoolState before;
   private PoolState now;
 
-  /// @param before the pool as it was found
+  /// @param before the pool state before the plan
   PoolSteps(OpenPool pool, InstantSource clock, PlanId plan, PoolState before) {
     this.pool = pool;
     this.clock = clock;
@@ -44,8 +44,8 @@ final class PoolSteps implements StepRunner<PoolStep> {
     this.now = before;
   }
 
-  /// Runs a plan of one step. The step is one commit of the engine: after a crash it is done or
-  /// not, so there is nothing to finish and no journal is written. The engine's answer is believed.
+  /// Runs a single-step plan. The step is one atomic commit, so no journal is needed and the
+  /// engine's result is trusted.
   Outcome runSingle(Draft<PoolStep> draft, Progress progress) throws StorageFailure {
     var step = draft.steps().getFirst();
     progress.report(step.title(), 0, 1);
@@ -53,7 +53,7 @@ final class PoolSteps implements StepRunner<PoolStep> {
       throw new Cancelled("plan %s was stopped before it could %s".formatted(plan, step.title()));
     }
     try {
-      perform(step, progress, "look at the pool when it answers again");
+      perform(step, progress, "check the pool when it is reachable again");
     } catch (StepFailed failed) {
       throw failed.failure();
     }
@@ -74,7 +74,7 @@ final class PoolSteps implements StepRunner<PoolStep> {
         Difference.between(sizes(before, touched), sizes(now, now.volumes())));
   }
 
-  /// Looks at the pool and only at the volumes of one action, and forgets the others.
+  /// Rereads the pool and only the volumes affected by the action.
   private void lookAt(List<Volume> touched, PoolAction action) throws StorageFailure {
     var names = new ArrayList<>(action.newNames());
     if (action instanceof PoolAction.Relabel relabel) {
@@ -85,7 +85,7 @@ final class PoolSteps implements StepRunner<PoolStep> {
     try {
       now = PoolState.readNamed(names, pool, clock.instant());
     } catch (IOException e) {
-      throw IoFailures.of("look at the pool after the change was made", e);
+      throw IoFailures.of("read the pool state after applying the change", e);
     }
   }
 
@@ -94,7 +94,7 @@ final class PoolSteps implements StepRunner<PoolStep> {
     try {
       now = PoolState.read(pool, clock.instant());
     } catch (IOException e) {
-      throw IoFailures.of("look at the pool", e);
+      throw IoFailures.of("read the pool state", e);
     }
   }
 
@@ -121,23 +121,24 @@ final class PoolSteps implements StepRunner<PoolStep> {
 
   @Override
   public void run(PoolStep step, Progress progress) throws StepFailed, StorageFailure {
-    perform(step, progress, "it is unfinished");
+    perform(step, progress, "the plan is unfinished");
     look();
     if (!isRepeated(step) && !isDone(step)) {
       throw new StepFailed(
           new CommandFailed(
-              "the pool says it succeeded, and one does not see that it could %s; look at the pool"
+              ("the pool reported success, but the request to %s had no visible effect;"
+                  + " check the pool")
                   .formatted(step.title())));
     }
   }
 
-  /// @param advice what to say when nobody knows whether it was done
+  /// @param advice appended to the error if the outcome is unknown
   private void perform(PoolStep step, Progress progress, String advice)
       throws StepFailed, StorageFailure {
     try {
       long freed = pool.run(step.action(), now, watched(step, progress));
       if (step.action() instanceof PoolAction.Trim trim) {
-        said.add("%s given back by '%s'".formatted(Words.bytes(freed), trim.name()));
+        said.add("%s reclaimed from '%s'".formatted(Words.bytes(freed), trim.name()));
       }
     } catch (IOException e) {
       afterComplaint(step, IoFailures.of(step.title(), e), advice);
@@ -162,7 +163,7 @@ final class PoolSteps implements StepRunner<PoolStep> {
               .formatted(plan, step.title(), complaint.getMessage(), advice),
           complaint);
     }
-    // Busy means that nothing was done; an effect that is there all the same is somebody else's.
+    // Busy means that nothing was done; any visible effect came from another client.
     if (complaint instanceof StorageFailure.Busy || !isDone(step)) {
       throw new StepFailed(complaint);
     }
@@ -172,13 +173,13 @@ final class PoolSteps implements StepRunner<PoolStep> {
   public void takeBack(PoolStep step) throws StorageFailure {
     var undo = step.undo();
     if (undo == null) {
-      throw new AssertionError("nothing undoes '%s' of plan %s".formatted(step.title(), plan));
+      throw new AssertionError("step '%s' of plan %s cannot be undone".formatted(step.title(), plan));
     }
     try {
       pool.run(undo, now, io.lumeo.thin.Progress.NONE);
     } catch (IOException e) {
       throw new Partial(
-          "plan %s is half done, and one step could not be taken back, to %s: %s; the plan can be finished"
+          "plan %s is partially applied: cannot undo the step to %s: %s; the plan can be resumed"
               .formatted(plan, step.title(), e.getMessage()),
           e);
     }
@@ -201,7 +202,7 @@ final class PoolSteps implements StepRunner<PoolStep> {
     if (freed != 0) {
       effects.add(
           "the pool has %s %s than before"
-              .formatted(Words.bytes(Math.abs(freed)), freed < 0 ? "less free" : "more free"));
+              .formatted(Words.bytes(Math.abs(freed)), freed < 0 ? "less free space" : "more free space"));
     }
     effects.addAll(said);
     return effects;

@@ -12,8 +12,8 @@ import io.lumeo.thin.PoolStatus;
 /// @param changeCount of its catalog
 record PoolSummary(
     String name, String uuid, long changeCount, PoolStatus status, PoolOptions options) {
-  /// A sum of monotonic counters; every change of the pool raises one. Not the transaction id,
-  /// which its owner may set back.
+  /// Returns the total of several monotonic counters, one of which every change increments. The
+  /// transaction ID is excluded because it can be set back.
   long sequence() {
     return changeCount
         + status.snapshotTime()
@@ -29,24 +29,24 @@ record PoolSummary(
     if (status.needsCheck() && status.mode() != PoolMode.FAIL) {
       return new Health(
           Health.State.READ_ONLY,
-          "the pool needs a check and takes no writes",
+          "the pool needs a check and rejects writes",
           RemedyAction.CLEAR_NEEDS_CHECK
               .of()
-              .withInstruction("stop who has it open, then '{command}'"));
+              .withInstruction("stop the process that has it open, then run '{command}'"));
     }
     return switch (status.mode()) {
       case WRITE -> Health.ok();
       case FAIL ->
           new Health(
               Health.State.FAILED,
-              "the pool has failed and does nothing more",
+              "the pool has failed and rejects all I/O",
               RemedyAction.CHECK_POOL
                   .of()
-                  .withInstruction("stop who has it open, then check it with '{command}'"));
+                  .withInstruction("stop the process that has it open, then run '{command}'"));
       case OUT_OF_DATA_SPACE ->
           new Health(
               Health.State.OUT_OF_SPACE,
-              "no data block is free, so writes that need one wait or fail",
+              "the pool is out of data space, so writes that need new blocks wait or fail",
               RemedyAction.EXTEND_POOL_DATA
                   .of("", "+SIZE")
                   .withInstruction("extend the data with '{command}'"),
@@ -57,7 +57,7 @@ record PoolSummary(
       case OUT_OF_METADATA_SPACE ->
           new Health(
               Health.State.OUT_OF_SPACE,
-              "no metadata block is free, so nothing can be written anew",
+              "the pool is out of metadata space, so no new blocks can be written",
               RemedyAction.EXTEND_POOL_METADATA
                   .of("", "+SIZE")
                   .withInstruction("extend the metadata with '{command}'"));
@@ -65,16 +65,16 @@ record PoolSummary(
           options.readOnly()
               ? new Health(
                   Health.State.READ_ONLY,
-                  "the pool is read-only, as its options say",
+                  "the pool is configured as read-only",
                   RemedyAction.ENABLE_WRITES
                       .of()
-                      .withInstruction("'{command}' ends that at the next opening"))
+                      .withInstruction("run '{command}' and reopen the pool to allow writes"))
               : new Health(
                   Health.State.READ_ONLY,
-                  "the pool takes no writes since a commit failed",
+                  "the pool is read-only because a commit failed",
                   RemedyAction.CHECK_POOL
                       .of()
-                      .withInstruction("stop who has it open and check it with '{command}'"));
+                      .withInstruction("stop the process that has it open, then run '{command}'"));
     };
   }
 

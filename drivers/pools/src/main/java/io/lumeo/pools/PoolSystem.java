@@ -47,12 +47,12 @@ import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// The driver of one of Lumeo's own pools in this process: served by it, or opened for each use.
+/// The storage system for a Lumeo pool that this process serves or opens on demand.
 ///
-/// [PoolPlanner] plans, as a pure function of what was found. A plan of one step is one commit of
-/// the engine and is run directly; a longer one is run by a [PlanExecution], through a journal in
-/// the state directory. Safe for use by several threads. Changes that could lose data run one at a
-/// time, those of other processes with the same state directory included.
+/// [PoolPlanner] plans changes from the pool state. A single-step plan is one engine commit and
+/// runs directly; longer plans run through [PlanExecution] with a journal in the state directory.
+/// Thread-safe. Changes that could lose data are serialized across all processes that share the
+/// state directory.
 public final class PoolSystem implements StorageSystem {
   /// Bounds the size of a server's response. Further ranges are verified instead of skipped.
   private static final int MAX_UNMODIFIED_EXTENTS = 1 << 18;
@@ -71,12 +71,12 @@ public final class PoolSystem implements StorageSystem {
   private final Duration clientGrace;
   private final FileSystemInspector host;
 
-  /// A pool whose volumes are not inspected from here.
+  /// Creates a system without volume inspection.
   ///
-  /// @param name unique among the systems of one state directory: letters, digits and `._-`
-  /// @param access where the pool is found
-  /// @param stateDirectory where journals and locks are kept; they survive a crash of the machine
-  /// @param random for the names of plans
+  /// @param name unique within the state directory: letters, digits and `._-`
+  /// @param access opens the pool
+  /// @param stateDirectory durable storage for journals and locks
+  /// @param random generates plan IDs
   public PoolSystem(
       String name,
       PoolAccess access,
@@ -86,7 +86,7 @@ public final class PoolSystem implements StorageSystem {
     this(name, access, FileSystemInspector.NONE, stateDirectory, clock, random);
   }
 
-  /// The same, whose volumes `host` inspects.
+  /// Creates a system whose volumes `host` inspects.
   public PoolSystem(
       String name,
       PoolAccess access,
@@ -95,7 +95,7 @@ public final class PoolSystem implements StorageSystem {
       InstantSource clock,
       RandomGenerator random) {
     if (!name.matches("[A-Za-z0-9][A-Za-z0-9._-]*")) {
-      throw new IllegalArgumentException("'%s' is not the name of a system".formatted(name));
+      throw new IllegalArgumentException("invalid system name '%s'".formatted(name));
     }
     this.name = name;
     this.journal = new PlanJournal<>(stateDirectory.resolve("plans").resolve(name), PoolStep.class);
@@ -175,7 +175,7 @@ public final class PoolSystem implements StorageSystem {
       throws StorageFailure {
     var bytes = new LinkedHashMap<String, Long>();
     for (var volume : volumes) {
-      var what = "count what '%s' holds alone".formatted(volume.name());
+      var what = "compute the exclusive space of '%s'".formatted(volume.name());
       io.lumeo.thin.Progress watched =
           (done, total) -> {
             if (volumes.size() == 1) {
@@ -186,7 +186,7 @@ public final class PoolSystem implements StorageSystem {
       progress.report(what, bytes.size(), volumes.size());
       if (progress.isCancelled()) {
         throw new StorageFailure.Cancelled(
-            "counting was stopped before '%s'".formatted(volume.name()));
+            "the space calculation was stopped before '%s'".formatted(volume.name()));
       }
       try {
         bytes.put(state.uuid(volume), pool.volumes().usage(volume.id(), watched).exclusiveBytes());
@@ -226,7 +226,7 @@ public final class PoolSystem implements StorageSystem {
                 });
         return new Delta(written, emptied);
       } catch (IOException e) {
-        throw IoFailures.of("tell what '%s' holds".formatted(newer), e);
+        throw IoFailures.of("list the changed blocks of '%s'".formatted(newer), e);
       }
     });
   }
@@ -250,7 +250,7 @@ public final class PoolSystem implements StorageSystem {
     });
   }
 
-  /// As long as they are open, so is a pool that nobody serves, and other processes do not get it.
+  /// An unserved pool stays open, and locked against other processes, until the result is closed.
   @Override
   public VolumeParts open(String volume, List<Extent> parts, boolean writable)
       throws StorageFailure {
@@ -280,12 +280,12 @@ public final class PoolSystem implements StorageSystem {
       lastLook = state;
       return state;
     } catch (IOException e) {
-      throw IoFailures.of("look at the pool", e);
+      throw IoFailures.of("read the pool state", e);
     }
   }
 
-  /// The pool as a change has to know it. Lists the volumes only if they have changed, and not for
-  /// a snapshot of a known volume.
+  /// Returns the state needed to plan a change. Volumes are listed only if they have changed, and
+  /// never for a snapshot of a known volume.
   private PoolState lookFor(Change change, OpenPool pool) throws StorageFailure {
     var last = lastLook;
     if (last == null) {
@@ -310,7 +310,7 @@ public final class PoolSystem implements StorageSystem {
       }
       return state;
     } catch (IOException e) {
-      throw IoFailures.of("look at the pool", e);
+      throw IoFailures.of("read the pool state", e);
     }
   }
 
@@ -330,7 +330,7 @@ public final class PoolSystem implements StorageSystem {
 
   @Override
   public Plan plan(Change change) throws StorageFailure {
-    // A snapshot needs only three names, and those are always read anew.
+    // A snapshot needs only three names, which are always reread.
     return change instanceof Change.CreateSnapshot
         ? planFromLastLook(change)
         : plan(look(), change);
@@ -347,7 +347,7 @@ public final class PoolSystem implements StorageSystem {
         .build(name, change, state.pool().uuid(), state.pool().sequence());
   }
 
-  /// A client that has just hung up may still be listed for a moment, so it is waited for.
+  /// Retries briefly, because a client that has just disconnected may still be listed.
   private Plan plan(PoolState first, Change change) throws StorageFailure {
     var waiting = new RetryWindow(clientGrace, Duration.ofMillis(20));
     for (var state = first; ; state = with(pool -> lookFor(change, pool))) {
@@ -403,9 +403,8 @@ public final class PoolSystem implements StorageSystem {
     return new PlanExecution<>(steps, journal, progress, entry);
   }
 
-  /// Makes the plan once more from the pool as it is now: guards and preconditions are looked at
-  /// again, and nothing is done but what would be planned now. A plan of one step survives changes
-  /// to other volumes, so that clients who work side by side do not fail each other.
+  /// Rebuilds the plan from the current state and checks that it is unchanged. A single-step plan
+  /// tolerates changes to other volumes, so concurrent clients do not conflict.
   private Draft<PoolStep> again(Plan plan, PoolState state) throws StorageFailure {
     PoolGuards.isThisPool(state, plan.pool());
     if (plan.steps().size() > 1 && state.pool().sequence() != plan.sequence()) {
@@ -418,7 +417,7 @@ public final class PoolSystem implements StorageSystem {
     return draft;
   }
 
-  // --- what was begun and not ended
+  // --- interrupted plans
 
   @Override
   public List<UnfinishedPlan> unfinished() throws StorageFailure {
@@ -426,7 +425,7 @@ public final class PoolSystem implements StorageSystem {
     try {
       return Stream.concat(begun.stream(), inspections().leftovers().stream()).toList();
     } catch (StorageFailure.Unreachable unseen) {
-      // What was left in the pool is seen when it answers again.
+      // Leftovers are found once the pool is reachable again.
       return begun;
     }
   }
@@ -485,11 +484,14 @@ public final class PoolSystem implements StorageSystem {
   /// Opens the volumes of a pool by their names.
   @FunctionalInterface
   public interface Devices {
+    /// Opens a volume.
+    ///
+    /// @throws IOException if it does not exist or cannot be opened
     BlockDevice open(String name) throws IOException;
   }
 
-  /// Inspections by this host and under these locks, whose clones the server of the same pool makes
-  /// and `devices` opens.
+  /// Returns an inspector that uses this host and these locks, creates clones through `server` and
+  /// opens them with `devices`.
   public CloneInspector inspectionsThrough(StorageSystem server, Devices devices) {
     return inspections(server, viewer(devices));
   }

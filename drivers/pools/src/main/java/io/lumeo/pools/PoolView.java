@@ -5,33 +5,31 @@ import io.lumeo.thin.PoolMode;
 import java.math.BigInteger;
 import org.jspecify.annotations.Nullable;
 
-/// A pool as REST and the command line show it.
+/// The details of a Lumeo pool, for the CLI and REST API.
 ///
 /// @param name the name of its metadata file without `.meta`
-/// @param metadata where its metadata lies
-/// @param data where its data lies
-/// @param mode what it can still do
-/// @param needsCheck whether it takes no writes until it has been checked
-/// @param transactionId the number a volume manager sets by compare-and-swap, of 64 bits without a
-///   sign
+/// @param metadata the metadata path
+/// @param data the data path
+/// @param mode the operating mode
+/// @param needsCheck whether writes are rejected until the pool is checked
+/// @param transactionId an unsigned 64-bit value that volume managers set by compare-and-swap
 /// @param dataSizeBytes the size of the data device, in whole data blocks
-/// @param lowWaterBytes free space below which an event is raised
-/// @param discard what discards do
+/// @param lowWaterBytes the free space below which an event is raised
+/// @param discard the discard mode
 /// @param zeroNewBlocks whether a partly written new block is zeroed first
-/// @param errorIfNoSpace whether writes that need space fail at once when there is none
-/// @param noSpaceTimeoutSeconds how long they wait otherwise; 0 is for ever
-/// @param commitPeriodSeconds how long a change may stay uncommitted when nobody flushes
-/// @param autoExtendStepBytes by how much the data file grows by itself, or null when it does not
-/// @param autoExtendMaximumBytes how far it grows by itself, or null
-/// @param virtualSizeBytes the sum of the sizes of all volumes and snapshots
-/// @param overProvisioning `virtualSizeBytes` over `dataSizeBytes`
-/// @param overProvisioningWithoutSnapshots the same, snapshots not counted
+/// @param errorIfNoSpace whether writes fail immediately when the pool is full
+/// @param noSpaceTimeoutSeconds how long they wait otherwise; 0 for no timeout
+/// @param commitPeriodSeconds the longest time that a change stays uncommitted without a flush
+/// @param autoExtendStepBytes the auto-extend step, or null if disabled
+/// @param autoExtendMaximumBytes the auto-extend limit, or null
+/// @param virtualSizeBytes the total size of all volumes and snapshots
+/// @param overProvisioning `virtualSizeBytes` divided by `dataSizeBytes`
+/// @param overProvisioningWithoutSnapshots that ratio without snapshots
 /// @param snapshotTime the snapshot clock
-/// @param snapshotTicksLeft how many more ticks the clock has
+/// @param snapshotTicksLeft the remaining ticks of that clock
 /// @param metadataSnapshotBlock the block of the metadata snapshot, or null
-/// @param sequence grows when its volumes, their names, sizes or tags, its options or its own size
-///   change; not when volumes are written
-/// @param uuid who it is, whatever it is called
+/// @param sequence increases when volumes, names, sizes, tags or options change, but not on writes
+/// @param uuid the pool's permanent identifier
 public record PoolView(
     String name,
     String metadata,

@@ -4,13 +4,15 @@ import io.lumeo.thin.volume.Volume;
 import java.io.IOException;
 import java.util.List;
 
-/// The NBD server of a pool, or [#NOBODY].
+/// Lists a pool's NBD exports and locks out their clients during changes.
 @FunctionalInterface
 public interface Serving {
-  /// Nobody does.
+  /// The controller for a pool that is not served.
   Serving NOBODY = List::of;
 
-  /// What is served, to whom.
+  /// Returns the exports and their clients.
+  ///
+  /// @throws IOException if they cannot be listed
   List<ExportView> exports() throws IOException;
 
   /// Runs `change` while no client has the volume open or can open it: a disk must not change under
@@ -22,9 +24,12 @@ public interface Serving {
     return change.make();
   }
 
-  /// What is done undisturbed.
+  /// An operation that runs while clients are locked out.
   @FunctionalInterface
   interface Change<T> {
+    /// Runs the operation.
+    ///
+    /// @throws IOException if it fails
     T make() throws IOException;
   }
 }

@@ -13,15 +13,18 @@ public final class Turn {
 
   private Turn() {}
 
-  /// A way to open a pool, which may be tried again.
+  /// A retryable operation that opens a pool.
   @FunctionalInterface
   public interface Opening<T> {
+    /// Opens the pool.
+    ///
+    /// @throws StorageException.Busy if it is locked
     T open() throws IOException;
   }
 
-  /// Opens a pool as soon as nobody else has it.
+  /// Opens a pool as soon as its lock is free.
   ///
-  /// @throws StorageException.Busy if another still has it after ten seconds
+  /// @throws StorageException.Busy if it is still locked after ten seconds
   public static <T> T await(Opening<T> opening) throws IOException {
     var waiting = new RetryWindow(PATIENCE, PAUSE);
     while (true) {

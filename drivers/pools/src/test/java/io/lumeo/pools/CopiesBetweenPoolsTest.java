@@ -37,7 +37,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Snapshots of one pool carried to another; both lie in their files, and nobody serves them.
+/// Tests snapshot replication between two unserved pools.
 class CopiesBetweenPoolsTest {
   private static final int BLOCK = 64 << 10;
   private static final int MIB = 1 << 20;
@@ -47,7 +47,7 @@ class CopiesBetweenPoolsTest {
   private Place here;
   private Place there;
 
-  /// A pool that is opened for each look and each change.
+  /// A pool that is opened for each operation.
   private final class Place implements PoolAccess {
     private final Path directory;
     private final PoolSystem system;
@@ -158,7 +158,7 @@ class CopiesBetweenPoolsTest {
       change(random, i);
       var snapshot = here.snapshot("s" + i);
       taken.add(snapshot);
-      change(random, i); // nobody waits for the copy
+      change(random, i); // writers do not wait for the copy
 
       var copied = copy(snapshot, Progress.none());
 
@@ -240,7 +240,7 @@ class CopiesBetweenPoolsTest {
     assertThat(there.system.outline().volume(uuid)).isEmpty();
   }
 
-  /// Around what is written, a new block would show what somebody else has deleted.
+  /// The unwritten part of a new block would expose deleted data.
   @Test
   void aPoolThatDoesNotZeroNewBlocksTakesNoCopies() throws Exception {
     try (var pool = there.connect()) {
@@ -258,7 +258,7 @@ class CopiesBetweenPoolsTest {
     var all = List.of(new Extent(0, MIB));
     assertThatThrownBy(() -> here.system.open(here.volume("v").uuid(), all, true))
         .isInstanceOf(Refused.class)
-        .hasMessageContaining("about to arrive");
+        .hasMessageContaining("not an incomplete copy");
     var begin =
         new Change.BeginCopy(
             there.pool(), "c", 2 * MIB, null, "snapshot", "volume", there.now, new TreeSet<>());
@@ -272,7 +272,7 @@ class CopiesBetweenPoolsTest {
         .hasMessageContaining("incomplete copy");
     try (var parts = there.system.open(uuid, all, true)) {
       parts.write(0, ByteBuffer.wrap(new byte[] {1}));
-      // The agent looks at the pool meanwhile, which lies in files that only one can open.
+      // The agent polls the pool concurrently, and its files can be open only once.
       assertThat(there.volume("c").data().usedBytes()).isEqualTo(BLOCK);
       assertThatThrownBy(() -> there.apply(new Change.CompleteCopy(uuid)))
           .isInstanceOf(StorageFailure.Busy.class);

@@ -24,18 +24,17 @@ import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 
-/// A real pool that is served by this process, as a server would, and can be made to fail at any
-/// change: its [OpenPool] counts what is asked of it.
+/// A real in-process pool that counts its changes and can inject a fault at any of them.
 final class ExamplePool implements PoolAccess, AutoCloseable {
   static final long BLOCK = 64 << 10;
   static final long MIB = 1 << 20;
   static final Instant NOW = Instant.parse("2026-03-01T12:00:00Z");
 
-  /// What happens at a change.
+  /// The fault to inject.
   enum Trouble {
-    /// Our process ends right before it is asked for.
+    /// The process dies just before the change.
     DIES_BEFORE,
-    /// Our process ends right after it was done.
+    /// The process dies just after the change.
     DIES_AFTER,
     /// It is refused.
     FAILS,
@@ -49,7 +48,7 @@ final class ExamplePool implements PoolAccess, AutoCloseable {
     void run() throws IOException;
   }
 
-  /// The end of our process.
+  /// Simulates the death of the process.
   static final class Killed extends Error {
     private static final long serialVersionUID = 1;
 
@@ -68,7 +67,7 @@ final class ExamplePool implements PoolAccess, AutoCloseable {
   private boolean gone;
   int listings;
 
-  /// What somebody else does between the last check of each change and the change.
+  /// A concurrent action that runs between the last check and each change.
   Interference meanwhile = () -> {};
 
   Instant now = NOW;
@@ -90,7 +89,7 @@ final class ExamplePool implements PoolAccess, AutoCloseable {
     return new PoolSystem("pool", this, directory.resolve("state"), clock, new Random(1));
   }
 
-  /// Lets the change of that number, counted from 0 and from now, meet trouble.
+  /// Injects a fault at the given change, counted from 0 starting now.
   void troubleAt(int change, Trouble what) {
     trouble = what;
     troubleAt = change;

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// A pool that is open in this process, asked as from outside.
+/// Tests the public operations of an open pool.
 class OpenPoolTest {
   private static final long BLOCK = 64 << 10;
   private static final long MIB = 1 << 20;
@@ -126,10 +126,10 @@ class OpenPoolTest {
   @Test
   void whatWasToMakeItLargerNeverMakesItSmaller() throws IOException {
     var seen = volumes.get("v");
-    pool.resize(seen, 4 * MIB); // by another, since somebody saw 1 MiB
+    pool.resize(seen, 4 * MIB); // extended concurrently after 1 MiB was read
     assertThatThrownBy(() -> pool.resize(seen, 2 * MIB))
         .isInstanceOf(StorageException.Busy.class)
-        .hasMessageContaining("the size of 'v' was changed meanwhile");
+        .hasMessageContaining("the size of 'v' was changed concurrently");
     pool.resize(volumes.get("v"), 5 * MIB);
     assertThat(volumes.get("v").sizeBytes()).isEqualTo(5 * MIB);
   }
@@ -189,7 +189,7 @@ class OpenPoolTest {
         List.<ThrowingCallable>of(() -> extension(MIB, null), () -> extension(null, 64 * MIB))) {
       assertThatThrownBy(incomplete)
           .isInstanceOf(StorageException.InvalidArgument.class)
-          .hasMessageContaining("give both");
+          .hasMessageContaining("requires an auto-extend");
     }
     extension(MIB, 64 * MIB);
     assertThat(extension(2 * MIB, null).autoExtendMaximumBytes()).isEqualTo(64 * MIB);

@@ -32,7 +32,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// A snapshot of a Lumeo pool is looked into by the host, through a throw-away clone.
+/// Tests the inspection of a snapshot through a temporary clone.
 class PoolInspectionTest {
   private static final Inspection SOUND =
       new Inspection(List.of(new Finding("look", true, "")), List.of());

@@ -32,10 +32,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/// Every plan meets every trouble at every change that it makes: our process is killed, the change
-/// is refused, its answer is lost, the server goes away. Afterwards the pool is as it was or as it
-/// was to be, never in between, and no plan is forgotten. A plan of one step leaves nothing to
-/// finish.
+/// Injects every fault (crash, rejection, lost response, unreachable server) at every change of
+/// every plan. The pool must end in either its old or its planned state, and no plan may be lost. A
+/// single-step plan leaves nothing to resume.
 class PoolPlansUnderTroubleTest {
   @TempDir Path directory;
 
@@ -109,7 +108,7 @@ class PoolPlansUnderTroubleTest {
         pool.pool(), name, MIB, base, "snapshot", "volume", ExamplePool.NOW, tags("t"));
   }
 
-  /// A copy that is whole.
+  /// A complete replicated snapshot.
   private static String arrived(ExamplePool pool, String name) throws StorageFailure {
     pool.apply(copy(pool, name, null));
     pool.apply(new Change.CompleteCopy(pool.uuid(name)));
@@ -162,7 +161,7 @@ class PoolPlansUnderTroubleTest {
     return seen;
   }
 
-  /// What becomes of the pool when all goes well.
+  /// Returns the pool state after a run without faults.
   private List<String> afterwards(Scenario scenario) throws Exception {
     try (var pool = pool()) {
       var plan = pool.system.plan(scenario.wanted().in(pool));
@@ -179,7 +178,7 @@ class PoolPlansUnderTroubleTest {
     void run(ExamplePool pool, Plan plan, List<String> before, List<String> after) throws Exception;
   }
 
-  /// Runs a scenario once for each change that it makes, with trouble at that change.
+  /// Runs a scenario once per change, injecting the fault at that change.
   private int atEveryChange(Scenario scenario, Trouble trouble, Trial trial) throws Exception {
     var after = afterwards(scenario);
     for (int change = 0; ; change++) {
@@ -300,7 +299,7 @@ class PoolPlansUnderTroubleTest {
             assertThat(outcome.result()).isEqualTo(Result.UNDONE);
             assertThat(look(pool, plan)).isEqualTo(before);
           } catch (Refused nothingUndoesIt) {
-            assertThat(nothingUndoesIt).hasMessageContaining("finish it");
+            assertThat(nothingUndoesIt).hasMessageContaining("finish the plan");
             restarted.finish(left, Progress.none());
             assertThat(look(pool, plan)).isEqualTo(after);
           }
@@ -333,7 +332,7 @@ class PoolPlansUnderTroubleTest {
       pool.foreign("s");
       var restarted = pool.another();
       assertThatThrownBy(() -> restarted.finish(restarted.unfinished().getFirst(), Progress.none()))
-          .hasMessageContaining("'s' is called 'wanted' now");
+          .hasMessageContaining("'s' was renamed to 'wanted'");
       assertThat(pool.has("s")).isTrue();
     }
   }
@@ -360,7 +359,7 @@ class PoolPlansUnderTroubleTest {
       pool.troubleAt(1, Trouble.FAILS);
       assertThatThrownBy(() -> pool.apply(plan))
           .isInstanceOf(Partial.class)
-          .hasMessageContaining("is half done");
+          .hasMessageContaining("is partially applied");
       assertThat(pool.system.unfinished().getFirst().stepsDone()).isEqualTo(1);
     }
   }

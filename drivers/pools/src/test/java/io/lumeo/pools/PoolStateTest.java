@@ -15,7 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
 class PoolStateTest {
   private static final int MANY = 1_000;
 
-  /// As many of something, which counts how often one of them was taken out.
+  /// A list that counts element accesses.
   private static final class Counted<T> extends AbstractList<T> {
     private final IntFunction<T> each;
     private int taken;
@@ -36,7 +36,7 @@ class PoolStateTest {
     }
   }
 
-  /// Each is the snapshot of the one before, and served to somebody.
+  /// Each is a snapshot of the previous one and has a client.
   @Test
   void howOftenAVolumeIsLookedAtDoesNotDependOnHowManyThereAre(@TempDir Path directory)
       throws Exception {

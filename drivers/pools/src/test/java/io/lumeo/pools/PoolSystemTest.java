@@ -59,7 +59,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// A Lumeo pool seen and changed through the model.
+/// Tests a Lumeo pool through the storage model.
 class PoolSystemTest {
   @TempDir Path directory;
 
@@ -86,7 +86,7 @@ class PoolSystemTest {
     return new Change.CreateSnapshot(volume, name, null, true, true, tags(tags));
   }
 
-  // --- looking
+  // --- inventory
 
   @Test
   void theInventoryShowsThePoolItsVolumesAndTheirLineage() throws Exception {
@@ -256,7 +256,7 @@ class PoolSystemTest {
         .isInstanceOf(IllegalArgumentException.class);
   }
 
-  // --- making
+  // --- creation
 
   @Test
   void aVolumeIsMadeOfItsExactSizeAndKnownByItsTags() throws Exception {
@@ -276,7 +276,7 @@ class PoolSystemTest {
   void aSnapshotSharesItsOriginsBlocksAndTellsWhoseItIs() throws Exception {
     var origin = pool.foreign("v");
     pool.write("v", 1);
-    // What policies put on their snapshots says in advance that Lumeo made them.
+    // Policy tags already mark a snapshot as managed by Lumeo.
     var plan = pool.system.plan(snapshot(origin, "s", OwnTags.MANAGED, "lumeo.policy=daily"));
     pool.apply(plan);
     pool.write("v", 2);
@@ -290,12 +290,12 @@ class PoolSystemTest {
     var origin = pool.foreign("v");
     var plan = pool.system.plan(new Change.CreateSnapshot(origin, "s", null, false, false, tags()));
     assertThat(plan.notes())
-        .anyMatch(note -> note.contains("never written to"))
-        .anyMatch(note -> note.contains("read at once"));
+        .anyMatch(note -> note.contains("read-only"))
+        .anyMatch(note -> note.contains("always active"));
     assertRefused(
         new Change.CreateSnapshot(origin, "s", new StoreSize.OfOrigin(20), true, true, tags()),
         Unsupported.class,
-        "no classic snapshots");
+        "only thin snapshots");
   }
 
   @Test
@@ -328,23 +328,23 @@ class PoolSystemTest {
   void namesAndTagsThatCannotBeAreRefused() throws Exception {
     var v = pool.foreign("v");
     pool.snapshot("v", "taken");
-    assertRefused(snapshot(v, "taken"), AlreadyExists.class, "has a snapshot 'taken' already");
-    assertRefused(snapshot(v, "-rf"), InvalidArgument.class, "is not a volume name");
-    assertRefused(snapshot(v, "thin-7"), Refused.class, "made outside Lumeo");
-    assertRefused(snapshot(v, "a b\n"), Refused.class, "is not a volume name");
-    assertRefused(snapshot(v, "s", "a b"), Refused.class, "cannot be a tag");
-    assertRefused(snapshot(v, "s", "lumeo.run=x"), Refused.class, "Lumeo's own record");
+    assertRefused(snapshot(v, "taken"), AlreadyExists.class, "snapshot 'taken' already exists");
+    assertRefused(snapshot(v, "-rf"), InvalidArgument.class, "invalid volume name");
+    assertRefused(snapshot(v, "thin-7"), Refused.class, "created outside Lumeo");
+    assertRefused(snapshot(v, "a b\n"), Refused.class, "invalid volume name");
+    assertRefused(snapshot(v, "s", "a b"), Refused.class, "invalid tag");
+    assertRefused(snapshot(v, "s", "lumeo.run=x"), Refused.class, "reserved by Lumeo");
     assertRefused(
-        new Change.SetTags(v, tags(OwnTags.MANAGED), tags()), Refused.class, "own record");
+        new Change.SetTags(v, tags(OwnTags.MANAGED), tags()), Refused.class, "reserved by Lumeo");
     assertRefused(
-        new Change.SetTags(v, tags(), tags(OwnTags.origin("u"))), Refused.class, "own record");
+        new Change.SetTags(v, tags(), tags(OwnTags.origin("u"))), Refused.class, "reserved by Lumeo");
     assertRefused(
         new Change.CreateVolume(pool.pool(), "w", 0, tags()),
         InvalidArgument.class,
         "multiple of 512");
     assertRefused(
-        new Change.CreateVolume("other", "w", MIB, tags()), NotFound.class, "no pool other");
-    assertRefused(snapshot("gone", "s"), NotFound.class, "no volume gone");
+        new Change.CreateVolume("other", "w", MIB, tags()), NotFound.class, "pool other does not exist");
+    assertRefused(snapshot("gone", "s"), NotFound.class, "volume gone does not exist");
   }
 
   @Test
@@ -378,11 +378,11 @@ class PoolSystemTest {
     assertThat(again.isEmpty()).isTrue();
     assertThat(pool.apply(again).result()).isEqualTo(Result.UNCHANGED);
     assertRefused(
-        new Change.ExtendVolume(v, MIB, WithFileSystem.LEAVE), Refused.class, "not made smaller");
+        new Change.ExtendVolume(v, MIB, WithFileSystem.LEAVE), Refused.class, "cannot shrink");
     assertRefused(
         new Change.ExtendVolume(v, 4 * MIB, WithFileSystem.GROW),
         Unsupported.class,
-        "does not see the file system");
+        "cannot resize file systems");
     assertRefused(
         new Change.ExtendVolume(pool.snapshot("v", "s"), 4 * MIB, WithFileSystem.LEAVE),
         Refused.class,
@@ -394,10 +394,10 @@ class PoolSystemTest {
     var plan = pool.system.plan(new Change.ExtendPoolData(pool.pool(), 20 * MIB - 5));
     var outcome = pool.apply(plan);
     assertThat(pool.system.inventory().pools().getFirst().data().sizeBytes()).isEqualTo(20 * MIB);
-    assertThat(outcome.effects()).contains("the pool has 4 MiB more free than before");
+    assertThat(outcome.effects()).contains("the pool has 4 MiB more free space than before");
     assertThat(pool.system.plan(new Change.ExtendPoolData(pool.pool(), 20 * MIB)).isEmpty())
         .isTrue();
-    assertRefused(new Change.ExtendPoolData(pool.pool(), MIB), Refused.class, "not made smaller");
+    assertRefused(new Change.ExtendPoolData(pool.pool(), MIB), Refused.class, "cannot shrink");
   }
 
   @Test
@@ -410,9 +410,9 @@ class PoolSystemTest {
     assertThat(pool.system.plan(new Change.ExtendPoolMetadata(pool.pool(), 4 * MIB)).isEmpty())
         .isTrue();
     assertRefused(
-        new Change.ExtendPoolMetadata(pool.pool(), 20L << 30), Refused.class, "the format ends");
+        new Change.ExtendPoolMetadata(pool.pool(), 20L << 30), Refused.class, "the format limit");
     assertRefused(
-        new Change.ExtendPoolMetadata(pool.pool(), MIB), Refused.class, "not made smaller");
+        new Change.ExtendPoolMetadata(pool.pool(), MIB), Refused.class, "cannot shrink");
   }
 
   @Test
@@ -428,15 +428,15 @@ class PoolSystemTest {
     assertRefused(
         new Change.SetSelfExtension(pool.pool(), new SelfExtension(75, 25, true, null)),
         Refused.class,
-        "give a maximum");
+        "requires a maximum");
     assertRefused(
         new Change.SetSelfExtension(pool.pool(), new SelfExtension(75, 25, true, MIB)),
         Refused.class,
-        "give a larger maximum");
+        "use a larger maximum");
     assertRefused(
         new Change.SetSelfExtension(pool.pool(), new SelfExtension(100, 25, true, 64 * MIB)),
         Refused.class,
-        "make no sense");
+        "invalid threshold");
   }
 
   // --- changing
@@ -479,10 +479,10 @@ class PoolSystemTest {
     pool.foreign("w");
     var strange = pool.snapshot("w", "strange");
     assertRefused(
-        new Change.RollBack(v, strange, true, null), Refused.class, "is no snapshot of 'v'");
+        new Change.RollBack(v, strange, true, null), Refused.class, "is not a snapshot of 'v'");
     assertRefused(new Change.RollBack(s, s, true, null), Refused.class, "'s' is a snapshot");
     assertRefused(
-        new Change.RollBack(v, s, true, "s"), Refused.class, "has a snapshot 's' already");
+        new Change.RollBack(v, s, true, "s"), Refused.class, "snapshot 's' already exists");
     pool.connectClient("v");
     assertRefused(new Change.RollBack(v, s, true, null), Busy.class, "127.0.0.1:4711");
   }
@@ -496,7 +496,7 @@ class PoolSystemTest {
     var plan = pool.system.plan(new Change.Trim(v));
     var outcome = pool.apply(plan);
     assertThat(outcome.effects())
-        .contains("the pool has 64 KiB more free than before", "64 KiB given back by 'v'");
+        .contains("the pool has 64 KiB more free space than before", "64 KiB reclaimed from 'v'");
     assertThat(pool.system.inventory().pools().getFirst().data().usedBytes()).isZero();
   }
 
@@ -522,7 +522,7 @@ class PoolSystemTest {
     assertThat(pool.system.plan(new Change.SetDiscards(pool.pool(), "ignore")).isEmpty()).isTrue();
     pool.apply(new Change.SetDiscards(pool.pool(), "passdown"));
     assertRefused(
-        new Change.SetDiscards(pool.pool(), "maybe"), Refused.class, "say ignore, nopassdown");
+        new Change.SetDiscards(pool.pool(), "maybe"), Refused.class, "expected ignore, nopassdown");
   }
 
   @Test
@@ -534,7 +534,7 @@ class PoolSystemTest {
     assertThat(pool.uuid("w")).isEqualTo(v);
     assertThat(pool.volume("s").origin()).isEqualTo(v);
     assertThat(pool.system.plan(new Change.Rename(v, "w")).isEmpty()).isTrue();
-    assertRefused(new Change.Rename(v, "s"), Refused.class, "there is a snapshot 's' already");
+    assertRefused(new Change.Rename(v, "s"), Refused.class, "snapshot 's' already exists");
   }
 
   @Test
@@ -550,7 +550,7 @@ class PoolSystemTest {
   void aVolumeIsAlwaysActive() throws Exception {
     var v = pool.foreign("v");
     assertThat(pool.system.plan(new Change.Activate(v, true)).isEmpty()).isTrue();
-    assertRefused(new Change.Activate(v, false), Unsupported.class, "cannot be inactive");
+    assertRefused(new Change.Activate(v, false), Unsupported.class, "cannot deactivate");
   }
 
   // --- removing
@@ -632,7 +632,7 @@ class PoolSystemTest {
   void onlyWhatNobodyUsesGoesToTheTrash() throws Exception {
     var made = pool.made("made");
     assertRefused(
-        new Change.Trash(made, Duration.ofSeconds(-1)), Refused.class, "less than no time");
+        new Change.Trash(made, Duration.ofSeconds(-1)), Refused.class, "must not be negative");
     assertRefused(new Change.Purge(made), Refused.class, "not in the trash");
     pool.connectClient("made");
     assertRefused(new Change.Trash(made, Duration.ZERO), Busy.class, "in use by 127.0.0.1:4711");
@@ -647,7 +647,7 @@ class PoolSystemTest {
     pool.apply(new Change.Trash(made, Duration.ofMinutes(1)));
     pool.now = NOW.plus(Duration.ofMinutes(1));
     var plan = pool.system.plan(new Change.Purge(made));
-    assertThat(plan.notes()).contains("nothing brings it back");
+    assertThat(plan.notes()).contains("this cannot be undone");
     pool.apply(plan);
     assertThat(pool.volumes.list()).isEmpty();
   }
@@ -659,7 +659,7 @@ class PoolSystemTest {
     assertRefused(new Change.Rename(made, "wanted"), Refused.class, "is in the trash");
     var trashed = pool.volumes.list().getFirst();
     pool.volumes.relabel(trashed.id(), "wanted", trashed.tags());
-    assertRefused(new Change.Purge(made), Refused.class, "so somebody wants it");
+    assertRefused(new Change.Purge(made), Refused.class, "so it may still be needed");
   }
 
   @Test
@@ -668,7 +668,7 @@ class PoolSystemTest {
     pool.apply(new Change.Trash(made, Duration.ZERO));
     var name = pool.volumes.list().getFirst().name();
     pool.volumes.setTags(name, Set.of(OwnTags.MANAGED, OwnTags.trash("made")));
-    assertRefused(new Change.Purge(made), Refused.class, "nobody knows until when");
+    assertRefused(new Change.Purge(made), Refused.class, "the trash expiry of");
   }
 
   @Test
@@ -701,7 +701,7 @@ class PoolSystemTest {
     assertThat(pool.volumes.status().dataUsedBytes()).isZero();
   }
 
-  // --- what only a Lumeo pool has
+  // --- pool-specific features
 
   @Test
   void aQuotaOfNothingIsNoLimitFromTheStartToo() throws Exception {
@@ -747,7 +747,7 @@ class PoolSystemTest {
     assertRefused(
         new Change.CreateSnapshots(List.of(one, one)),
         AlreadyExists.class,
-        "has a snapshot 'a' already");
+        "snapshot 'a' already exists");
     long clock = pool.volumes.status().snapshotTime();
     var outcome = pool.apply(new Change.CreateSnapshots(List.of(one, two)));
     assertThat(outcome.volumes()).contains(pool.uuid("a"), pool.uuid("b"));
@@ -840,7 +840,7 @@ class PoolSystemTest {
     pool.meanwhile = () -> pool.volumes.resize("v", 3 * MIB);
     assertThatThrownBy(() -> pool.apply(plan.change()))
         .isInstanceOf(Busy.class)
-        .hasMessageContaining("the size of 'v' was changed meanwhile");
+        .hasMessageContaining("the size of 'v' was changed concurrently");
   }
 
   @Test
@@ -856,7 +856,7 @@ class PoolSystemTest {
     assertRefused(
         new Change.RollBack(v, s, true, "before"),
         StorageFailure.OutOfSpace.class,
-        "no data block is free");
+        "out of data space");
     assertThat(pool.apply(new Change.RollBack(v, s, true, null)).result()).isEqualTo(Result.DONE);
   }
 
@@ -887,7 +887,7 @@ class PoolSystemTest {
     assertThatThrownBy(() -> pool.apply(deletion)).isInstanceOf(Moved.class);
   }
 
-  // --- what a Lumeo pool has not
+  // --- unsupported features
 
   @Test
   void whatALumeoPoolHasNotIsSaidInOneSentence() throws Exception {
@@ -896,17 +896,17 @@ class PoolSystemTest {
         Map.<Change, String>of(
             new Change.CreateThinPool(
                 pool.pool(), "p", 1, null, null, List.of(), List.of(), null, tags()),
-            "no other pools",
+            "cannot contain other pools",
             new Change.GrowFileSystem(v),
-            "does not see the file system",
+            "cannot resize file systems",
             new Change.ExtendSnapshotStore(v, 5),
-            "no classic snapshots",
+            "only thin snapshots",
             new Change.RepairPoolMetadata(pool.pool()),
-            "not repaired while it is open",
+            "cannot be repaired while it is open",
             new Change.AddDevices(pool.pool(), List.of("/dev/x")),
-            "takes no more",
+            "exactly one data device",
             new Change.RestoreGroupMetadata(pool.pool(), "b"),
-            "no backups of its metadata");
+            "no metadata backups");
     changes.forEach((change, words) -> assertRefused(change, Unsupported.class, words));
   }
 

@@ -5,8 +5,8 @@ import io.lumeo.common.text.Words;
 import io.lumeo.storage.StorageFailure;
 import java.util.Optional;
 
-/// The volumes that a plan can look up: by asking the masters, or in the last inventory. A plan
-/// reads only those that it names, so it costs the same among 10,000.
+/// Looks up volumes for planning, from the masters or the last inventory. A plan reads only the
+/// volumes that it names, so its cost does not depend on the volume count.
 @FunctionalInterface
 interface Catalog {
   /// The masters also accept a stored name.
@@ -19,7 +19,7 @@ interface Catalog {
     return find(uuid)
         .orElseThrow(() ->
             new StorageFailure.NotFound(
-                "there is no volume %s in the pool; look at the inventory"
+                "volume %s does not exist in the pool"
                     .formatted(Words.printable(uuid))));
   }
 }

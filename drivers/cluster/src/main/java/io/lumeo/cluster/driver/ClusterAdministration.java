@@ -32,12 +32,12 @@ import java.util.UUID;
 import java.util.stream.Gatherers;
 import org.jspecify.annotations.Nullable;
 
-/// What operators do to the nodes of a cluster: the [extension][StorageSystem#extension] of its
-/// system. A change returns when the masters have decided it; [#status] shows the work that
-/// follows.
+/// Administrative operations on a cluster, available as an [extension][StorageSystem#extension] of
+/// its storage system. A change returns once the masters have committed it; [#status] shows the
+/// resulting background work.
 ///
-/// All methods throw [StorageFailure.Unreachable] if no master leads, except [#status] and [#node],
-/// which need any one master. Safe for use by several threads.
+/// All methods throw [StorageFailure.Unreachable] if there is no leader, except [#status] and
+/// [#node], which need only one master. Thread-safe.
 public final class ClusterAdministration {
   private static final Duration DISK_PATIENCE = Duration.ofMinutes(2);
 
@@ -47,17 +47,20 @@ public final class ClusterAdministration {
     this.masters = masters;
   }
 
-  /// That of a system.
+  /// Returns the admin interface of a system.
   ///
-  /// @throws StorageFailure.Unsupported if it has no nodes
+  /// @throws StorageFailure.Unsupported if it is not a cluster
   public static ClusterAdministration of(StorageSystem system) throws StorageFailure {
     return system
         .extension(ClusterAdministration.class)
         .orElseThrow(() ->
             new StorageFailure.Unsupported(
-                "%s is no cluster, and has no nodes".formatted(system.name())));
+                "%s is not a cluster".formatted(system.name())));
   }
 
+  /// Returns the cluster status.
+  ///
+  /// @throws StorageFailure.Unreachable if no master responds
   public ClusterView status() throws StorageFailure {
     return ClusterView.of(masters.status());
   }
@@ -69,27 +72,32 @@ public final class ClusterAdministration {
     return status().node(name);
   }
 
-  /// The table of the volume or snapshot of that uuid.
+  /// Returns the extent table of the volume or snapshot with this UUID.
+  ///
+  /// @throws StorageFailure.NotFound if it does not exist
   public List<ExtentView> extents(String volume) throws StorageFailure {
     return masters.extents(volume).stream().map(ExtentView::of).toList();
   }
 
-  /// The first 10,000 of its extents that cannot be read, because no replica is to be had.
+  /// Returns up to 10,000 extents of a volume that have no available replica.
+  ///
+  /// @throws StorageFailure.Unreachable if there is no leader
   public List<ExtentView> unreadable(String volume) throws StorageFailure {
     return masters
-        .call("list the extents that cannot be read", new AdminRequest.ListUnreadable(volume))
+        .call("list the unreadable extents", new AdminRequest.ListUnreadable(volume))
         .extents()
         .stream()
         .map(ExtentView::of)
         .toList();
   }
 
-  /// Lets a volume go on without extents that [#unreadable] has given, and returns those. The
-  /// caller vouches that their datanodes, if they are down, are stopped.
+  /// Makes a volume usable without the given [#unreadable] extents, and returns them. The caller
+  /// must ensure that their datanodes, if down, are really stopped.
   ///
-  /// @param discard whether they read as zeroes from now on; if not, they fail until a replica is
-  ///   back
-  /// @throws StorageFailure.Refused if the volume is in use, or one of them has a replica again
+  /// @param discard whether they read as zeroes from now on; otherwise reads fail until a replica
+  ///     returns
+  /// @throws StorageFailure.Refused if the volume is in use, or one of the extents has a replica
+  ///     again
   public List<ExtentView> salvage(String volume, List<ExtentView> extents, boolean discard)
       throws StorageFailure {
     for (var pids :
@@ -102,14 +110,16 @@ public final class ClusterAdministration {
     return extents;
   }
 
-  /// Makes a secret with which one node of this role can join, once.
+  /// Creates a single-use join token for this role.
+  ///
+  /// @throws StorageFailure.InvalidArgument if `validFor` is not positive
   public String newToken(Peer.Role role, Duration validFor) throws StorageFailure {
     if (!validFor.isPositive()) {
       throw new StorageFailure.InvalidArgument(
-          "a token must be valid for some time; give one such as 1h");
+          "the token lifetime must be positive, such as 1h");
     }
     return masters.with(
-        "make a token",
+        "create a token",
         client -> {
           var token = JoinToken.create(client.credentials());
           client.call(new AdminRequest.AddToken(token.secretHash(), role, validFor));
@@ -117,16 +127,19 @@ public final class ClusterAdministration {
         });
   }
 
-  /// Begins or ends the maintenance or decommission of a datanode, and returns it as it is then.
+  /// Starts or ends maintenance or decommissioning, and returns the updated datanode.
+  ///
+  /// @throws StorageFailure.NotFound if the node does not exist
+  /// @throws StorageFailure.InvalidArgument if it is not a datanode
   public NodeView setMode(String node, NodeMode mode) throws StorageFailure {
     requireDatanode(node);
     masters.call("change the mode of " + node, new AdminRequest.SetMode(node, mode));
     return node(node);
   }
 
-  /// Removes a node of any role, revokes its certificate, and returns it as it was.
+  /// Removes a node, revokes its certificate, and returns its last state.
   ///
-  /// @throws StorageFailure.Refused if data would be lost, or the masters their majority
+  /// @throws StorageFailure.Refused if data or the quorum would be lost
   public NodeView remove(String node) throws StorageFailure {
     var what = "remove the node " + node;
     var known = node(node);
@@ -141,11 +154,11 @@ public final class ClusterAdministration {
     return known;
   }
 
-  /// Has all nodes refuse the certificates that `peer` has got so far, within seconds. The name can
-  /// join again with a new token.
+  /// Revokes all certificates issued to `peer` so far, effective within seconds. The name can
+  /// rejoin with a new token.
   ///
-  /// @throws StorageFailure.NotFound if the cluster knows no such node or administrator
-  /// @throws StorageFailure.Refused for the caller itself, and for a master that is a member
+  /// @throws StorageFailure.NotFound if the node or administrator does not exist
+  /// @throws StorageFailure.Refused for the caller itself, and for a master that is still a member
   public void revoke(Peer peer) throws StorageFailure {
     var what = "revoke the certificate of " + peer.id();
     var known = new LinkedHashSet<>(List.of(Peer.FIRST_ADMIN));
@@ -157,16 +170,17 @@ public final class ClusterAdministration {
     if (!known.contains(peer)) {
       var names = known.stream().filter(it -> it.role() == peer.role()).map(Peer::id).toList();
       throw new StorageFailure.NotFound(
-          "nobody of that role is called %s; the cluster knows [%s]"
+          "%s does not exist in that role; known names: [%s]"
               .formatted(peer.id(), String.join(", ", names)));
     }
     masters.call(what, new AdminRequest.Revoke(peer));
   }
 
-  /// Makes a master that runs a member of the group.
+  /// Adds a running master to the Raft group.
   ///
-  /// @param address where it takes requests: `host:port`
-  /// @param raftAddress where it talks to other masters
+  /// @param address its request address, `host:port`
+  /// @param raftAddress its Raft address
+  /// @throws StorageFailure if the leader is unreachable or rejects the change
   public NodeView addMaster(String node, String address, String raftAddress) throws StorageFailure {
     masters.call(
         "add the master " + node,
@@ -175,42 +189,50 @@ public final class ClusterAdministration {
   }
 
   /// Starts or stops moving replicas until the datanodes are evenly full.
+  ///
+  /// @throws StorageFailure.Unreachable if there is no leader
   public ClusterView rebalance(boolean running) throws StorageFailure {
     masters.call("start or stop the rebalance", new AdminRequest.Rebalance(running));
     return status();
   }
 
-  /// Limits what repair copies to one datanode.
+  /// Limits the repair bandwidth per target datanode.
   ///
   /// @param bytesPerSecond 0 for no limit
+  /// @throws StorageFailure.InvalidArgument if it is negative
   public ClusterView limitRepair(long bytesPerSecond) throws StorageFailure {
     if (bytesPerSecond < 0) {
-      throw new StorageFailure.InvalidArgument("a limit cannot be negative; give 0 for none");
+      throw new StorageFailure.InvalidArgument("the limit must not be negative; use 0 for no limit");
     }
     masters.call("limit repair", new AdminRequest.LimitRepair(bytesPerSecond));
     return status();
   }
 
-  /// Counts space now, and returns when that is done.
+  /// Runs a space accounting scan and waits for it.
+  ///
+  /// @throws StorageFailure.Unreachable if there is no leader
   public ClusterView scan() throws StorageFailure {
-    masters.call("count the space of the cluster", new AdminRequest.Scan());
+    masters.call("scan the cluster's space usage", new AdminRequest.Scan());
     return status();
   }
 
-  /// Starts or stops a datanode's scrub, or neither, and tells how far it is.
+  /// Starts, stops or queries a datanode's scrub, and returns its progress.
+  ///
+  /// @throws StorageFailure.NotFound if the node does not exist
+  /// @throws StorageFailure.InvalidArgument if it is not a datanode
   public ScrubView scrub(String node, ScrubAction action) throws StorageFailure {
     requireDatanode(node);
     var scrub =
         masters.call(
-            "ask %s about its scrub".formatted(node), new AdminRequest.ScrubNode(node, action));
+            "send the scrub request to %s".formatted(node), new AdminRequest.ScrubNode(node, action));
     return new ScrubView(
         node, scrub.running(), scrub.checkedBytes(), scrub.damagedBlocks(), scrub.lastFinished());
   }
 
-  /// Has a datanode that runs use the disks that are new in its configuration file. If one fails to
-  /// open, those before it stay in use, and the failure names them.
+  /// Adds the new disks in a running datanode's configuration file. If one fails to open, the
+  /// earlier ones stay in use and the error lists them.
   ///
-  /// @throws StorageFailure.InvalidArgument if the file or a directory is wrong; none is added then
+  /// @throws StorageFailure.InvalidArgument if the file or a directory is invalid; no disk is added
   public AddedDisksView addDisks(String node) throws StorageFailure {
     var address = requireDatanode(node).address();
     var answer =
@@ -223,26 +245,34 @@ public final class ClusterAdministration {
         node, names(answer.get("added")), names(answer.get("grown")), names(answer.get("changed")));
   }
 
-  /// An upgrade to the version of this program, which has not begun.
+  /// Prepares a rolling upgrade to this program's version.
   public RollingUpgrade upgrade(RollingUpgrade.Settings settings) {
     return new RollingUpgrade(masters, settings);
   }
 
-  /// What the machines and zones of the cluster lack for this code; empty if nothing.
+  /// Describes why the cluster has too few machines or zones for this erasure code; empty if it has
+  /// enough.
+  ///
+  /// @throws StorageFailure.Unreachable if no master responds
   public Optional<String> shortage(Redundancy.Coding code) throws StorageFailure {
     return Machines.of(masters.status().datanodes()).shortage(code);
   }
 
-  /// Work with the files of a cluster.
+  /// A task that uses the cluster's files.
   @FunctionalInterface
   public interface FileWork<T> {
+    /// Runs the task.
+    ///
+    /// @throws IOException if an I/O operation fails
+    /// @throws StorageFailure if the task is rejected or fails
     T with(ClusterFiles files) throws IOException, StorageFailure;
   }
 
-  /// Does work with the files, talking to the datanodes directly.
+  /// Runs a file task that connects directly to the datanodes.
   ///
-  /// @param what is done, for the message of a failure: `upload a.txt`
-  /// @throws IOException only what the work met outside the cluster
+  /// @param what the action, for error messages: `upload a.txt`
+  /// @throws StorageFailure if a cluster request fails
+  /// @throws IOException only for failures outside the cluster
   public <T> T withFiles(String what, FileWork<T> work) throws StorageFailure, IOException {
     try (var files = masters.with(what, ClusterFiles::open)) {
       return work.with(files);
@@ -251,47 +281,58 @@ public final class ClusterAdministration {
     }
   }
 
-  /// A page of files. It needs no datanode.
+  /// Lists a page of files without contacting datanodes.
   ///
-  /// @param stale whether any master may answer; the page then says if it may be old
+  /// @param stale whether any master may respond; the page then indicates if it may be outdated
+  /// @throws StorageFailure.Unreachable if no suitable master responds
   public FilePage listFiles(FileQuery query, boolean stale) throws StorageFailure {
     return masters.with(
         "list the files", client -> client.call(new FileRequest.ListFiles(query, stale)));
   }
 
-  /// A failure of the files in the terms of the storage model.
+  /// Converts a file operation failure to the storage model.
   public static StorageFailure failure(String what, IOException cause) {
     return ClusterFailures.of(what, cause);
   }
 
-  /// See [BackupPlace#take].
+  /// Creates a backup; see [BackupPlace#take].
+  ///
+  /// @throws StorageFailure if the cluster cannot be read or the backup cannot be written
   public BackupSummary backUp(BackupPlace place, BackupKind kind, Progress progress)
       throws StorageFailure {
     return masters.with("take a backup", client -> place.take(kind, client, progress));
   }
 
-  /// See [AdminRequest.Restore].
+  /// Queries or advances a restore; see [AdminRequest.Restore].
+  ///
+  /// @throws StorageFailure.Unreachable if there is no leader
   public RestoreReport restore(List<String> without) throws StorageFailure {
-    return masters.call("ask about the restore", new AdminRequest.Restore(without));
+    return masters.call("get the restore status", new AdminRequest.Restore(without));
   }
 
-  /// See [AdminRequest.Adopt]; returns the uuid of the new volume.
+  /// Adopts orphan extents as a new volume and returns its UUID; see [AdminRequest.Adopt].
+  ///
+  /// @throws StorageFailure if the name is invalid or the masters reject the request
   public String adopt(String found, String name, @Nullable String over) throws StorageFailure {
     PlanBuilder.checkPortableName(name);
     var uuid = UUID.randomUUID().toString();
-    masters.call("adopt what was found", new AdminRequest.Adopt(found, uuid, name, over));
+    masters.call("adopt the orphan extents", new AdminRequest.Adopt(found, uuid, name, over));
     return uuid;
   }
 
-  /// See [FileRecovery#run].
+  /// Recovers files; see [FileRecovery#run].
+  ///
+  /// @throws StorageFailure if the recovery fails
   public FileRecovery.Result recoverFiles(FileRecovery.Order order, Progress progress)
       throws StorageFailure {
     return masters.with("recover the files", client -> FileRecovery.run(client, order, progress));
   }
 
-  /// See [AdminRequest.Discard]; returns what is left.
+  /// Discards orphan extents and returns the updated report; see [AdminRequest.Discard].
+  ///
+  /// @throws StorageFailure if the leader is unreachable or rejects the request
   public RestoreReport discard(String found) throws StorageFailure {
-    masters.call("discard what was found", new AdminRequest.Discard(found));
+    masters.call("discard the orphan extents", new AdminRequest.Discard(found));
     return restore(List.of());
   }
 
@@ -303,7 +344,7 @@ public final class ClusterAdministration {
     var known = node(node);
     if (known.role() != Peer.Role.DATANODE) {
       throw new StorageFailure.InvalidArgument(
-          "%s is no datanode; name one that is".formatted(node));
+          "%s is not a datanode".formatted(node));
     }
     return known;
   }

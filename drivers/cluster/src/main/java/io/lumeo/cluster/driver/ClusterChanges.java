@@ -15,14 +15,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/// Plans and applies the changes of a cluster's volumes. Each is one decision of the masters, so
-/// there is no journal, no lock and nothing half done. Safe for use by several threads.
+/// Plans and applies changes to a cluster's volumes. Each change is one atomic metadata command, so
+/// no journal or lock is needed. Thread-safe.
 ///
-/// @param system its name
+/// @param system the system name
 record ClusterChanges(String system, Masters masters, VolumeContent content) {
-  /// Drafts the change, and asks the masters whether they would make it and what it does to space.
+  /// Plans the change and asks the masters to validate it and estimate its effect on space.
   Plan plan(Change change, PlanId id) throws StorageFailure {
-    // First: whatever changes while the plan is made then counts as after it.
+    // Read first, so that concurrent changes are ordered after the plan.
     long sequence = masters.get().sequence();
     var draft = draft(change, id, sequence);
     var batch = draft.batch();
@@ -45,26 +45,26 @@ record ClusterChanges(String system, Masters masters, VolumeContent content) {
     }
     if (effect.settledBytes() > 0) {
       draft.expect(
-          "it takes %s of the cluster, over all replicas", Words.bytes(effect.settledBytes()));
+          "uses %s of cluster space, including all replicas", Words.bytes(effect.settledBytes()));
     } else if (effect.settledBytes() < 0) {
       draft.expect(
-          "it frees %s of the cluster at the next scan", Words.bytes(-effect.settledBytes()));
+          "frees %s of cluster space at the next scan", Words.bytes(-effect.settledBytes()));
     }
     if (effect.firstWriteBytes() > 0) {
       draft.note(
-          "the first write to each extent that is then shared takes more, %s for all of them",
+          "the first write to each shared extent uses more space, up to %s in total",
           Words.bytes(effect.firstWriteBytes()));
     }
   }
 
-  /// Drafts the plan again, and does it only if it is still the same. It survives changes to other
-  /// volumes, so that clients who work side by side do not fail each other.
+  /// Rebuilds the plan and applies it only if it is unchanged. Changes to other volumes do not
+  /// invalidate it, so concurrent clients do not conflict.
   Outcome apply(Plan plan, Progress progress) throws StorageFailure {
     if (!plan.system().equals(system)
         || !PlanId.isOne(plan.id())
         || !plan.pool().equals(masters.uuid())) {
       throw new StorageFailure.NotFound(
-          "the plan %s is none of %s's".formatted(Words.printable(plan.id()), system));
+          "plan %s does not belong to %s".formatted(Words.printable(plan.id()), system));
     }
     if (plan.isEmpty()) {
       return new Outcome(plan.id(), Outcome.Result.UNCHANGED, List.of(), List.of(), List.of());
@@ -80,7 +80,7 @@ record ClusterChanges(String system, Masters masters, VolumeContent content) {
     if (plan.change() instanceof Change.Trim(var uuid)) {
       var volume = ((Catalog) masters::find).get(uuid);
       effects.add(
-          "%s given back by '%s'"
+          "%s reclaimed from '%s'"
               .formatted(Words.bytes(content.trim(volume, progress)), volume.name()));
     } else {
       submit(draft);
@@ -102,7 +102,7 @@ record ClusterChanges(String system, Masters masters, VolumeContent content) {
           draft.what(), new AdminRequest.Submit(draft.id().text(), draft.batch().orElseThrow()));
     } catch (StorageFailure.Unreachable unanswered) {
       throw new StorageFailure.TimedOut(
-          "%s; it may have been done all the same, so look before you try again"
+          "%s; the change may still have been applied, so check before you retry"
               .formatted(unanswered.getMessage()));
     }
   }
@@ -116,7 +116,7 @@ record ClusterChanges(String system, Masters masters, VolumeContent content) {
       before.put(Difference.SEQUENCE, plan.sequence());
       return Difference.between(before, after);
     } catch (StorageFailure _) {
-      // The change is made; that its figures are missing from the record must not say otherwise.
+      // The change succeeded; missing sizes in the audit record must not turn it into a failure.
       return Difference.NONE;
     }
   }

@@ -46,8 +46,8 @@ public final class ClusterDriver implements StorageDriver {
     return new ClusterSystem(name, credentials(name, options), host, state, clock);
   }
 
-  /// The cluster's directory, whose credentials are in `admin`. Those of another name may lie
-  /// beside the `admin` of another cluster.
+  /// Returns the cluster directory if the credentials are in its `admin` subdirectory. Credentials
+  /// under another name could be next to a different cluster's `admin`.
   @Override
   public Optional<Path> mountDirectory(Map<String, String> options) {
     return Optional.ofNullable(options.get(CREDENTIALS))
@@ -60,7 +60,8 @@ public final class ClusterDriver implements StorageDriver {
     var directory = options.getOrDefault(CREDENTIALS, "");
     if (!directory.startsWith("/")) {
       throw new StorageFailure.InvalidArgument(
-          "the cluster %s has no credentials; give it 'credentials', the absolute path of an administrator's directory"
+          ("cluster %s has no credentials; set 'credentials' to the absolute path of an"
+              + " administrator's credentials directory")
               .formatted(name));
     }
     return Path.of(directory);

@@ -6,11 +6,11 @@ import io.lumeo.storage.IoFailures;
 import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
 
-/// The one place that maps the failures of a cluster to those of the storage model.
+/// Maps cluster exceptions to storage model exceptions.
 final class ClusterFailures {
   private ClusterFailures() {}
 
-  /// @param what could not be done: `take snapshot 'day'`
+  /// @param what the failed action: `take snapshot 'day'`
   static StorageFailure of(String what, IOException failure) {
     if (!(failure instanceof ClusterException known)) {
       return IoFailures.of(what, failure);

@@ -19,22 +19,22 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/// What is wrong with a cluster, by its status: a pure function.
+/// Derives a cluster's health and problems from its status, without side effects.
 ///
-/// @param problems the worst first
+/// @param problems most severe first
 record ClusterHealthCheck(ClusterStatus status, List<Problem> problems) {
   private static final String NO_USABLE_SPACE =
-      "no usable space is left, so new data cannot get all its replicas";
+      "no usable space is left, so new data cannot be fully replicated";
 
   static ClusterHealthCheck of(ClusterStatus status) {
     var found = new ClusterHealthCheck(status, new ArrayList<>());
     if (status.stale()) {
-      // All else that this master knows may be old.
+      // The rest of this master's status may be outdated.
       found.problems.add(
           Problem.of(
               ProblemCode.NO_MAJORITY,
               ClusterInventory.POOL,
-              "no master has a majority, so what is shown may be old",
+              "no quorum of masters, so this information may be outdated",
               RemedyAction.EXPLAIN_MASTER_EXPORT
                   .of()
                   .withInstruction(
@@ -49,9 +49,8 @@ record ClusterHealthCheck(ClusterStatus status, List<Problem> problems) {
     return found;
   }
 
-  /// Never worse than degraded while there is space: the volumes that a failure has not hit can
-  /// still be used and snapshotted. The exception is a rollback of the masters, which stops
-  /// everything.
+  /// Returns at worst degraded while space remains, since unaffected volumes are still usable. The
+  /// exception is a rollback of the masters, which halts the cluster.
   Health health() {
     if (!status.stale() && status.problem(ProblemCode.ROLLBACK_DETECTED).isPresent()) {
       return new Health(
@@ -64,7 +63,7 @@ record ClusterHealthCheck(ClusterStatus status, List<Problem> problems) {
       return new Health(
           Health.State.OUT_OF_SPACE,
           "the disks of the cluster are full",
-          Remedy.manual("delete something, or add a disk or a datanode"));
+          Remedy.manual("delete data, or add a disk or a datanode"));
     }
     if (!problems.isEmpty()) {
       return new Health(Health.State.DEGRADED, problems.getFirst().detail());
@@ -75,7 +74,7 @@ record ClusterHealthCheck(ClusterStatus status, List<Problem> problems) {
     var unheard = status.unheardDatanodes();
     if (!unheard.isEmpty()) {
       return new Health(
-          Health.State.DEGRADED, "%s is silent, and may be down".formatted(unheard.getFirst()));
+          Health.State.DEGRADED, "%s is not responding and may be down".formatted(unheard.getFirst()));
     }
     int degraded = status.healing().degraded();
     return degraded == 0
@@ -86,10 +85,10 @@ record ClusterHealthCheck(ClusterStatus status, List<Problem> problems) {
         : new Health(Health.State.DEGRADED, "%d extents are being repaired".formatted(degraded));
   }
 
-  /// The problems with remedies that reach this cluster. Those of single volumes are ruled out: one
-  /// datanode that is down would raise thousands of alerts.
+  /// Returns the problems with remedies targeted at this cluster. Per-volume problems are
+  /// suppressed, because one failed datanode would raise thousands of alerts.
   ///
-  /// @param silences why nodes are not heard from, by their names
+  /// @param silences the reasons why nodes are unreachable, by node name
   CheckResult result(Advisor advisor, Map<String, String> silences) {
     var collector = new ProblemCollector(advisor.inventory());
     for (var problem : findings(silences)) {
@@ -118,7 +117,7 @@ record ClusterHealthCheck(ClusterStatus status, List<Problem> problems) {
     return collector.result();
   }
 
-  /// The problems with their reasons, and what is amiss without harming the cluster's health.
+  /// Returns the problems with their causes, plus those that do not affect cluster health.
   List<Problem> findings(Map<String, String> silences) {
     var all = new ArrayList<Problem>();
     for (var problem : problems) {
@@ -140,16 +139,17 @@ record ClusterHealthCheck(ClusterStatus status, List<Problem> problems) {
                 ProblemCode.NODE_DOWN,
                 node,
                 "the heartbeats of %s do not arrive; %s".formatted(node, silences.get(node)),
-                Remedy.manual("Mend the way from that datanode to the masters.")));
+                Remedy.manual("Fix the network path from that datanode to the masters.")));
       }
       if (status.hasAsyncWal(node)) {
         all.add(
             Problem.of(
                 ProblemCode.WAL_ASYNC,
                 node,
-                "%s has its 'wal_sync_mode' set to 'async'".formatted(node),
+                "%s has 'wal_sync_mode' set to 'async'".formatted(node),
                 Remedy.manual(
-                    "Set it to 'sync' and restart the datanode, unless the volumes can be made again.")));
+                    "Set it to 'sync' and restart the datanode, unless the volumes can be"
+                        + " recreated.")));
       }
     }
     if (!status.stale()) {
@@ -172,8 +172,8 @@ record ClusterHealthCheck(ClusterStatus status, List<Problem> problems) {
     return all;
   }
 
-  /// The reason for a health that no other finding explains. Missing replicas are expected during
-  /// maintenance, and are only a note then.
+  /// Explains an unhealthy state that no other problem covers. Missing replicas are only
+  /// informational during maintenance.
   private Problem healthProblem() {
     var reason = health().reason();
     if (lacksUsableSpace() && status.isHealthy()) {
@@ -200,7 +200,7 @@ record ClusterHealthCheck(ClusterStatus status, List<Problem> problems) {
       add(
           ProblemCode.DATA_UNAVAILABLE,
           ClusterInventory.POOL,
-          "%d extents have no current replica that is up, in: %s"
+          "%d extents have no available replica; affected volumes: %s"
               .formatted(healing.unavailable(), String.join(", ", healing.unreadableVolumes())),
           "Start the datanodes that are down; do not remove them or wipe their disks.");
     }
@@ -208,7 +208,7 @@ record ClusterHealthCheck(ClusterStatus status, List<Problem> problems) {
       add(
           ProblemCode.REPLICAS_MISSING,
           ClusterInventory.POOL,
-          "%d extents lack a replica; %s"
+          "%d extents are under-replicated; %s"
               .formatted(healing.degraded(), healing.waiting().getFirst().reason()),
           "Bring a datanode back, or add one with free space.");
     }
@@ -217,7 +217,8 @@ record ClusterHealthCheck(ClusterStatus status, List<Problem> problems) {
           ProblemCode.REPLICA_DAMAGED,
           ClusterInventory.POOL,
           "%d replicas have damaged blocks".formatted(healing.damaged()),
-          "If they are not mended, no replica has those blocks; restore the volume from a copy.");
+          "If they are not repaired automatically, no replica has those blocks; restore"
+              + " the volume from a backup.");
     }
   }
 
@@ -259,7 +260,7 @@ record ClusterHealthCheck(ClusterStatus status, List<Problem> problems) {
         ProblemCode.NODE_DOWN,
         node,
         "%s is down".formatted(node),
-        "Start %s again, or remove it if it is gone for good.".formatted(node));
+        "Restart %s, or remove it if it is permanently lost.".formatted(node));
   }
 
   private void add(ProblemCode code, String object, String detail, String remedy) {

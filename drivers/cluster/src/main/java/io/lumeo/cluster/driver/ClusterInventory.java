@@ -47,7 +47,7 @@ record ClusterInventory(ClusterStatus status, @Nullable FloatingSocket floating)
           SnapshotNames.PLAIN,
           new PoolRemedies(
               Map.of(),
-              "The cluster checks and mends itself; its status says what it waits for.",
+              "The cluster checks and repairs itself; its status shows any blocked repairs.",
               RemedyAction.SHOW_CLUSTER.of().readOnly(),
               Remedy.manual("Add a disk or a datanode to the cluster.")),
           VolumeOptions.ALL,
@@ -75,7 +75,7 @@ record ClusterInventory(ClusterStatus status, @Nullable FloatingSocket floating)
         isStale);
   }
 
-  /// Of the pool. What is promised counts as used, since nobody else can have it.
+  /// Returns the pool usage. Reserved space counts as used.
   UsageSample usage() {
     return new UsageSample(status.uuid(), data(), null, ClusterHealthCheck.of(status).health());
   }
@@ -149,10 +149,10 @@ record ClusterInventory(ClusterStatus status, @Nullable FloatingSocket floating)
       return Health.ok();
     }
     return volume.fewestReplicas() == 0
-        ? new Health(Health.State.FAILED, "a part of it has no current replica that is up")
+        ? new Health(Health.State.FAILED, "some extents have no available replica")
         : new Health(
             Health.State.DEGRADED,
-            "a part of it has %d of its %d replicas".formatted(volume.fewestReplicas(), wanted));
+            "some extents have only %d of %d replicas".formatted(volume.fewestReplicas(), wanted));
   }
 
   private static Set<Capability> capabilities(VolumeInfo volume) {
@@ -171,8 +171,8 @@ record ClusterInventory(ClusterStatus status, @Nullable FloatingSocket floating)
     return can;
   }
 
-  /// At the gateway that has its lease, else at any that is up; by the floating socket if that
-  /// leads there.
+  /// Returns the NBD URI at the gateway that holds the lease, or else at any live one, preferring
+  /// the floating socket.
   private @Nullable String address(VolumeInfo volume, ExportNames exports) {
     if (volume.trashed()) {
       return null;
@@ -193,7 +193,7 @@ record ClusterInventory(ClusterStatus status, @Nullable FloatingSocket floating)
         .map(FloatingSocket::uri);
   }
 
-  /// What `pool show` adds.
+  /// Returns the extra fields for `pool show`.
   Map<String, @Nullable Object> details() {
     var fields = Records.fields(status.space());
     fields.remove("usedBytes");
@@ -210,7 +210,7 @@ record ClusterInventory(ClusterStatus status, @Nullable FloatingSocket floating)
         + (option.choices().isEmpty() ? "NAME" : String.join("|", option.choices()));
   }
 
-  /// What `volume show` adds.
+  /// Returns the extra fields for `volume show`.
   static Map<String, @Nullable Object> details(VolumeInfo volume) {
     var fields = Records.fields(volume.options());
     fields.put("fewestReplicas", volume.fewestReplicas());

@@ -21,8 +21,8 @@ import java.util.TreeMap;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/// The planning primitives of a cluster. The masters apply a plan as one atomic batch, so a step is
-/// only a title.
+/// Builds plans for a cluster. The masters apply a plan as one atomic batch, so a step is only a
+/// title.
 final class ClusterPlanBuilder extends PlanBuilder<String, ClusterPlanBuilder> {
   private final Catalog catalog;
   private final long sequence;
@@ -88,9 +88,9 @@ final class ClusterPlanBuilder extends PlanBuilder<String, ClusterPlanBuilder> {
     var name = volume.ref().name();
     return guarding(volume)
         .require("'%s' has %s", name, OwnTags.inWords(volume.tags()))
-        .step("remove '%s' for good".formatted(name), new VolumeChange.Delete(uuid))
-        .expect("'%s' is gone", name)
-        .note("nothing brings it back");
+        .step("permanently remove '%s'".formatted(name), new VolumeChange.Delete(uuid))
+        .expect("'%s' is removed", name)
+        .note("this cannot be undone");
   }
 
   long sequence() {
@@ -100,17 +100,17 @@ final class ClusterPlanBuilder extends PlanBuilder<String, ClusterPlanBuilder> {
   ClusterPlanBuilder touching(VolumeInfo volume) {
     addVolume(volume.uuid());
     sizesBefore.put(volume.uuid(), volume.sizeBytes());
-    return require("'%s' is %s", volume.name(), volume.uuid());
+    return require("'%s' has UUID %s", volume.name(), volume.uuid());
   }
 
-  /// The same for a volume that was judged by its tags: a hold or a restore that comes first, from
-  /// whichever machine, makes the masters refuse the batch.
+  /// Also requires unchanged tags, so that the masters reject the batch after a concurrent hold or
+  /// restore from any client.
   ClusterPlanBuilder guarding(VolumeInfo volume) {
     batch.addFirst(new VolumeChange.RequireTags(volume.uuid(), volume.tags()));
     return touching(volume);
   }
 
-  /// Adds a step that the masters have no part in.
+  /// Adds a step that runs on the client.
   ClusterPlanBuilder step(String title) {
     return addStep(title, new Plan.Step(title, List.of(), List.of()));
   }
@@ -120,16 +120,16 @@ final class ClusterPlanBuilder extends PlanBuilder<String, ClusterPlanBuilder> {
     return step(title);
   }
 
-  /// The uuid of a volume that this plan makes: the same whenever it is drafted again.
+  /// Returns a deterministic UUID for a volume that this plan creates.
   String made(String name) {
     var uuid =
         UUID.nameUUIDFromBytes((id() + "/" + name).getBytes(StandardCharsets.UTF_8)).toString();
     addVolume(uuid);
-    require("no volume is called '%s'", name);
+    require("no volume is named '%s'", name);
     return uuid;
   }
 
-  /// What the masters are to do, if anything.
+  /// Returns the change to submit to the masters, if any.
   Optional<VolumeChange> batch() {
     return batch.size() <= 1
         ? batch.stream().findFirst()
@@ -140,7 +140,7 @@ final class ClusterPlanBuilder extends PlanBuilder<String, ClusterPlanBuilder> {
     return new TreeMap<>(sizesBefore);
   }
 
-  /// Its steps, as what could not be done: `make volume 'db' of 1 GiB`.
+  /// Describes the steps for error messages: `create volume 'db' of 1 GiB`.
   String what() {
     return String.join(", ", steps());
   }

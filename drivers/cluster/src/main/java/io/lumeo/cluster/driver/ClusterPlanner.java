@@ -9,13 +9,12 @@ import io.lumeo.storage.plan.TrashPlanner;
 import java.util.List;
 import java.util.TreeSet;
 
-/// Plans one change of a cluster's volumes. The same volumes, change and plan id give the same
-/// steps, so a plan is checked before it is applied by making it again.
+/// Plans one change to a cluster's volumes. Planning is deterministic for the same volumes, change
+/// and plan ID, so a plan is validated by rebuilding it.
 ///
-/// Whether there is space and whether a volume is in use is for the masters to say: only they can
-/// say it at the moment of the change.
+/// Free space and volume use are checked by the masters, atomically with the change.
 ///
-/// @param pool the uuid of the cluster
+/// @param pool the cluster UUID
 record ClusterPlanner(String pool, Catalog volumes, ClusterPlanBuilder draft) {
   ClusterPlanner(String pool, ClusterPlanBuilder draft) {
     this(pool, draft.catalog(), draft);
@@ -43,11 +42,11 @@ record ClusterPlanner(String pool, Catalog volumes, ClusterPlanBuilder draft) {
       case Change.Purge c -> trash.purge(c);
       case Change.Delete c -> trash.delete(c);
       case Change.Activate c when c.active() ->
-          draft.note("'%s' can be used already", volumes.get(c.volume()).name());
+          draft.note("'%s' is already active", volumes.get(c.volume()).name());
       case Change.Activate c -> shutOutGateways(c.volume(), creation);
       case Change.GrowFileSystem _ -> throw seesNoFileSystems();
       case Change.ExtendPoolData _, Change.AddDevices _, Change.SetSelfExtension _ ->
-          throw new Unsupported("a cluster grows with its disks; add a disk or a datanode");
+          throw new Unsupported("a cluster's pool cannot be extended directly; add a disk or a datanode");
       case Change.ShrinkVolume _,
           Change.SetQuota _,
           Change.ExtendSnapshotStore _,
@@ -63,13 +62,14 @@ record ClusterPlanner(String pool, Catalog volumes, ClusterPlanBuilder draft) {
           Change.SendPoolMessage _,
           Change.Maintain _ ->
           throw new Unsupported(
-              "a cluster cannot make a change of the kind '%s'".formatted(change.kind()));
+              "change '%s' is not supported on a cluster".formatted(change.kind()));
     };
   }
 
   private static Unsupported seesNoFileSystems() {
     return new Unsupported(
-        "a cluster does not see the file system on a volume; extend the volume alone, then let the file system grow where it is mounted");
+        "a cluster cannot resize file systems; extend only the volume, then grow the file"
+            + " system where it is mounted");
   }
 
   private ClusterPlanBuilder extend(Change.ExtendVolume change) throws StorageFailure {
@@ -86,14 +86,14 @@ record ClusterPlanner(String pool, Catalog volumes, ClusterPlanBuilder draft) {
         : draft
             .step(title.get(), grow)
             .note(
-                "clients see the new size when they connect anew; its file system stays as it is");
+                "clients see the new size when they reconnect; the file system is not resized");
   }
 
   private ClusterPlanBuilder rollBack(Change.RollBack change, CreationPlans creation)
       throws StorageFailure {
     var volume = writable(change.volume());
     var snapshot = volumes.get(change.snapshot());
-    draft.touching(volume).require("'%s' is %s", snapshot.name(), snapshot.uuid());
+    draft.touching(volume).require("'%s' has UUID %s", snapshot.name(), snapshot.uuid());
     var safety = change.safetySnapshot();
     if (safety != null) {
       creation.snapshots(
@@ -110,8 +110,9 @@ record ClusterPlanner(String pool, Catalog volumes, ClusterPlanBuilder draft) {
     return draft;
   }
 
-  /// A gateway that was cut off keeps its clients, and would resume its lease when it is back. A
-  /// rollback ends that right and is refused under a lease; this one is to the present content.
+  /// A partitioned gateway keeps its clients and would resume its lease on return. A rollback
+  /// prevents that and is rejected while a lease is held, so this rolls back to the current
+  /// content.
   private ClusterPlanBuilder shutOutGateways(String uuid, CreationPlans creation)
       throws StorageFailure {
     var volume = writable(uuid);
@@ -123,19 +124,20 @@ record ClusterPlanner(String pool, Catalog volumes, ClusterPlanBuilder draft) {
         .step(
             "roll '%s' back to '%s'".formatted(volume.name(), name),
             new VolumeChange.Rollback(volume.uuid(), present))
-        .step("remove '%s' for good".formatted(name), new VolumeChange.Delete(present))
-        .note("its clients so far cannot go on; new ones can connect");
+        .step("permanently remove '%s'".formatted(name), new VolumeChange.Delete(present))
+        .note("existing clients are fenced; new clients can connect");
   }
 
   private ClusterPlanBuilder trim(Change.Trim change) throws StorageFailure {
     var volume = writable(change.volume());
     return draft
         .touching(volume)
-        .step("give the blocks of zeroes of '%s' back to the pool".formatted(volume.name()))
-        .expect("whole blocks of '%s' that hold only zeroes are free again", volume.name())
-        .note("no client can use it meanwhile")
+        .step("deallocate the zeroed blocks of '%s'".formatted(volume.name()))
+        .expect("the zero-filled blocks of '%s' are freed", volume.name())
+        .note("the volume is unavailable to clients during the trim")
         .note(
-            "what a file system has freed and not zeroed it gives back itself: fstrim where it is mounted");
+            "to reclaim free blocks that are not zeroed, run fstrim where the file system"
+                + " is mounted");
   }
 
   private VolumeInfo writable(String uuid) throws StorageFailure {

@@ -42,10 +42,10 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/// A cluster as a [StorageSystem]. Safe for use by several threads.
+/// The [StorageSystem] implementation for a cluster. Thread-safe.
 ///
-/// When no master has a majority, inventories come from any master and are [marked as
-/// stale][Inventory#isStale]; nothing is planned by such an answer.
+/// Without a quorum, inventories come from any master and are [marked as stale][Inventory#isStale];
+/// plans never use stale data.
 final class ClusterSystem implements StorageSystem {
   /// Up to so many volumes, an inventory is one request to the masters.
   private static final int CHEAP_VOLUMES = 1000;
@@ -66,8 +66,8 @@ final class ClusterSystem implements StorageSystem {
 
   private record Look(ClusterStatus status, Inventory inventory, Map<String, VolumeInfo> volumes) {}
 
-  /// @param host looks into volumes; null if none does
-  /// @param state the directory of the locks of inspections
+  /// @param host inspects volumes; null if inspection is unsupported
+  /// @param state the directory for inspection locks
   ClusterSystem(
       String name,
       Path credentials,
@@ -94,14 +94,14 @@ final class ClusterSystem implements StorageSystem {
     return Optional.of(new ClusterAdministration(masters)).filter(type::isInstance).map(type::cast);
   }
 
-  // --- looking
+  // --- inventory
 
   @Override
   public Inventory inventory() throws StorageFailure {
     return look().inventory();
   }
 
-  /// Not while the masters are away either: each request would wait for them.
+  /// Also false while the masters are unreachable, since each request would block.
   @Override
   public boolean isInventoryCheap() {
     return isCheap;
@@ -139,7 +139,7 @@ final class ClusterSystem implements StorageSystem {
             advisors.apply(look.inventory()).withSpaces(spaces), Silences.examine(look.status()));
   }
 
-  /// Only of the pool: the figures of volumes change with a scan, and come with the inventory.
+  /// Returns only pool usage: volume usage changes with scans and is part of the inventory.
   @Override
   public List<UsageSample> usage() throws StorageFailure {
     return List.of(new ClusterInventory(masters.status()).usage());
@@ -180,7 +180,7 @@ final class ClusterSystem implements StorageSystem {
   @Override
   public Map<String, Long> exclusiveBytes(Set<String> volumes, Progress progress)
       throws StorageFailure {
-    masters.call("count the space of the cluster", new AdminRequest.Scan());
+    masters.call("scan the cluster's space usage", new AdminRequest.Scan());
     return masters.volumes(false).volumes().stream()
         .filter(volume -> volumes.contains(volume.uuid()) && volume.uniqueBytes() >= 0)
         .collect(Collectors.toMap(VolumeInfo::uuid, VolumeInfo::uniqueBytes));
@@ -188,7 +188,7 @@ final class ClusterSystem implements StorageSystem {
 
   @Override
   public SpaceExplanation explain(String volume) throws StorageFailure {
-    masters.call("count the space of the cluster", new AdminRequest.Scan());
+    masters.call("scan the cluster's space usage", new AdminRequest.Scan());
     var explanation = masters.call("explain a volume", new AdminRequest.Explain(volume));
     return Explanations.of(explanation, masters.status().geometry());
   }
@@ -219,10 +219,10 @@ final class ClusterSystem implements StorageSystem {
   public Inspection inspect(InspectionRequest request, Progress progress) throws StorageFailure {
     if (host == null) {
       throw new StorageFailure.Unsupported(
-          "no host looks into the volumes of this pool",
+          "no host is available to inspect the volumes of this pool",
           RemedyAction.MOUNT_VOLUME
               .of()
-              .withInstruction("mount the snapshot with '{command}' and look yourself"));
+              .withInstruction("mount the snapshot with '{command}' and inspect it manually"));
     }
     return inspections().inspect(request, progress);
   }
@@ -239,7 +239,7 @@ final class ClusterSystem implements StorageSystem {
         this::newPlanId);
   }
 
-  // --- changing
+  // --- changes
 
   private PlanId newPlanId() {
     return PlanId.at(clock.instant(), new SecureRandom());
@@ -268,8 +268,8 @@ final class ClusterSystem implements StorageSystem {
     return changes.apply(plan, progress);
   }
 
-  /// Only the clones of inspections that were killed. The locks that tell so are this machine's;
-  /// one that another machine looks into has a lease, which keeps it.
+  /// Returns only the clones left by killed inspections. The locks are local; a clone that another
+  /// machine is inspecting is protected by its lease.
   @Override
   public List<UnfinishedPlan> unfinished() throws StorageFailure {
     return unfinished(inventory());

@@ -8,15 +8,15 @@ import io.lumeo.storage.health.Health;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// The state of a cluster, for commands and REST. Sizes are bytes; those of `space` are raw, over
-/// all replicas.
+/// The cluster status for the CLI and REST API. Sizes are in bytes; those in `space` are raw and
+/// include all replicas.
 ///
-/// @param stale whether no master has a majority, so that all of this may be old
-/// @param healthReason what is wrong, or empty
-/// @param problems what needs an operator, the most urgent first, each with what to do
-/// @param notes information that does not affect the health
-/// @param leader the master that leads, or null
-/// @param repairBytesPerSecond the most that repair copies to one datanode; 0 for no limit
+/// @param stale whether it may be outdated because there is no quorum
+/// @param healthReason empty if healthy
+/// @param problems problems that require action, most urgent first, with remedies
+/// @param notes information that does not affect health
+/// @param leader the current leader, or null
+/// @param repairBytesPerSecond the repair bandwidth limit per target datanode; 0 for no limit
 public record ClusterView(
     String uuid,
     boolean stale,
@@ -32,12 +32,12 @@ public record ClusterView(
     ClusterStatus.Space space,
     Healing healing,
     List<NodeView> nodes) {
-  /// What is being healed.
+  /// The repair status.
   ///
-  /// @param degraded extents with fewer current replicas up than wanted
-  /// @param unavailable extents with none
-  /// @param mendedReplicas damaged replicas that this leader has mended
-  /// @param waiting why repair, decommission or rebalance wait, if they do
+  /// @param degraded under-replicated extents
+  /// @param unavailable extents with no available replica
+  /// @param mendedReplicas damaged replicas that this leader has repaired
+  /// @param waiting the reasons why repair, decommissioning or rebalancing is blocked
   public record Healing(
       int extents,
       int degraded,
@@ -83,7 +83,7 @@ public record ClusterView(
         .findFirst()
         .orElseThrow(() ->
             new StorageFailure.NotFound(
-                "the cluster has no node '%s'; it has %s"
+                "node '%s' does not exist; known nodes: %s"
                     .formatted(
                         Words.printable(name),
                         String.join(", ", nodes.stream().map(NodeView::name).toList()))));

@@ -14,9 +14,9 @@ import java.util.Map;
 import java.util.SortedSet;
 import org.jspecify.annotations.Nullable;
 
-/// Plans that make something: volumes, snapshots, clones, and copies from other systems.
+/// Plans the creation of volumes, snapshots, clones and replicated snapshots in a cluster.
 ///
-/// @param pool the uuid of the cluster
+/// @param pool the cluster UUID
 record CreationPlans(String pool, Catalog volumes, ClusterPlanBuilder draft) {
   ClusterPlanBuilder volume(Change.CreateVolume change) throws StorageFailure {
     if (change.keyFile() != null || change.externalOrigin() != null || change.setsQuota()) {
@@ -38,18 +38,18 @@ record CreationPlans(String pool, Catalog volumes, ClusterPlanBuilder draft) {
     var size = Words.bytes(sizeBytes);
     return draft
         .step(
-            "make volume '%s' of %s (%s)".formatted(name, size, VolumeOptions.text(options)),
+            "create volume '%s' of %s (%s)".formatted(name, size, VolumeOptions.text(options)),
             new VolumeChange.Create(draft.made(name), name, sizeBytes, options, tags))
         .expect("an empty volume '%s' of %s", name, size);
   }
 
   ClusterPlanBuilder snapshots(List<Change.CreateSnapshot> changes) throws StorageFailure {
     var snapshots = new ArrayList<VolumeChange.SnapshotOf>();
-    var title = "take %d snapshots at one instant".formatted(changes.size());
+    var title = "take %d snapshots at one point in time".formatted(changes.size());
     for (var change : changes) {
       if (change.store() != null) {
         throw new StorageFailure.Unsupported(
-            "the snapshots of a cluster are thin and need no store; leave the store's size out");
+            "cluster snapshots are thin and need no store; omit the store size");
       }
 
       var origin = volumes.get(change.volume());
@@ -90,7 +90,8 @@ record CreationPlans(String pool, Catalog volumes, ClusterPlanBuilder draft) {
             new VolumeChange.Clone(source.uuid(), draft.made(name), name, thick, tags));
   }
 
-  /// A copy begins as a clone of the previous one, and is tagged as arriving until it is complete.
+  /// A replicated snapshot starts as a clone of the previous one and is tagged as incomplete until
+  /// it is sealed.
   ClusterPlanBuilder beginCopy(Change.BeginCopy change) throws StorageFailure {
     checkPool(change.pool());
 
@@ -102,7 +103,7 @@ record CreationPlans(String pool, Catalog volumes, ClusterPlanBuilder draft) {
     var base = volumes.get(change.base());
     return share(base, copy.storedName(), false, copy.tags())
         .expect(
-            "a volume '%s' that begins as '%s', which a copy is written to",
+            "a volume '%s', based on '%s', to receive the copy",
             change.name(), base.name());
   }
 
@@ -112,13 +113,13 @@ record CreationPlans(String pool, Catalog volumes, ClusterPlanBuilder draft) {
     var arriving = volume.tags().stream().filter(tag -> OwnTags.isArriving(List.of(tag))).toList();
     draft.touching(volume);
     if (arriving.isEmpty()) {
-      return draft.note("'%s' is not about to become a copy", volume.name());
+      return draft.note("'%s' is not an incoming replicated snapshot", volume.name());
     }
     return draft
         .step(
             volume.snapshot()
                 ? "change the tags of '%s'".formatted(volume.name())
-                : "make a snapshot of '%s' itself".formatted(volume.name()),
+                : "convert '%s' to a snapshot".formatted(volume.name()),
             new VolumeChange.Update(
                 volume.uuid(),
                 null,
@@ -126,18 +127,18 @@ record CreationPlans(String pool, Catalog volumes, ClusterPlanBuilder draft) {
                 complete ? arriving : List.of(),
                 null,
                 volume.snapshot() ? null : true))
-        .expect("'%s' is a snapshot, and nobody writes to it", volume.name());
+        .expect("'%s' is a read-only snapshot", volume.name());
   }
 
   private void checkPool(String uuid) throws StorageFailure.NotFound {
     if (!pool.equals(uuid)) {
       throw new StorageFailure.NotFound(
-          "there is no pool %s here; look at the inventory".formatted(Words.printable(uuid)));
+          "pool %s does not exist".formatted(Words.printable(uuid)));
     }
   }
 
   private static StorageFailure unsupportedAttribute() {
     return new StorageFailure.Unsupported(
-        "the volumes of a cluster have no encryption, quota or external origin; leave that out");
+        "cluster volumes do not support encryption, quotas or external origins");
   }
 }

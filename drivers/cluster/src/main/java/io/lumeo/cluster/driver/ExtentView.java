@@ -4,17 +4,17 @@ import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.Replica;
 import java.util.List;
 
-/// An extent of a volume, for commands.
+/// An extent of a volume, for the CLI.
 ///
-/// @param slot its place in the volume's table
-/// @param origin the pid that it was copied from on write, or 0
+/// @param slot its index in the extent table
+/// @param origin the pid of its copy-on-write parent, or 0
 /// @param generation 0 if it was never opened
-/// @param open whether a gateway may write it now
-/// @param referrers how many volumes and snapshots have it
-/// @param costBytes over all replicas
-/// @param located the datanodes that must hold a replica
-/// @param current those of them that are up to date
-/// @param alive those of the current ones that are up
+/// @param open whether a gateway may write to it
+/// @param referrers the number of volumes and snapshots that reference it
+/// @param costBytes including all replicas
+/// @param located the datanodes assigned a replica
+/// @param current those with an up-to-date replica
+/// @param alive the current ones that are up
 public record ExtentView(
     int slot,
     long pid,

@@ -11,11 +11,11 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 
-/// The link `nbd.sock` beside the credentials of a cluster on one machine. `lumeo cluster up` keeps
-/// it leading to a gateway that runs, so a client that connects again fails over.
+/// The `nbd.sock` symbolic link next to the credentials of a single-machine cluster. `lumeo cluster
+/// up` keeps it pointing to a running gateway, so reconnecting clients fail over.
 ///
-/// @param gateway where it leads now
-/// @param uri as that of a gateway
+/// @param gateway the current target
+/// @param uri in the format of a gateway URI
 record FloatingSocket(String gateway, String uri) {
   private static final String SOCKET = "?socket=";
 

@@ -21,9 +21,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/// Blocking requests to the masters of one cluster. It connects at the first request, and hangs up
-/// when none has come for a minute: a [StorageSystem] is never closed. Safe for use by several
-/// threads.
+/// A shared blocking connection to a cluster's masters. It connects lazily and closes after an idle
+/// minute, because a [StorageSystem] is never closed. Thread-safe.
 final class Masters {
   private static final Duration LINGER = Duration.ofMinutes(1);
   private static final int PAGE = 1000;
@@ -31,7 +30,7 @@ final class Masters {
   /// Long enough for the masters to elect a leader, if they can.
   private static final Duration ELECTION = Duration.ofSeconds(4);
 
-  /// How often a list is read again because a change came between its pages.
+  /// How many times a listing is attempted if it changes between pages.
   private static final int ATTEMPTS = 3;
 
   private final Path directory;
@@ -46,13 +45,13 @@ final class Masters {
     this.directory = directory;
   }
 
-  /// Work with a connected client.
+  /// A task that uses a connected client.
   @FunctionalInterface
   interface Work<T> {
     T with(AdminClient client) throws IOException;
   }
 
-  /// @param what is done, for the message of a failure: `list the volumes`
+  /// @param what the action, for error messages: `list the volumes`
   <R extends Record> R call(String what, AdminRequest<R> request) throws StorageFailure {
     return with(what, open -> open.call(request));
   }
@@ -75,7 +74,7 @@ final class Masters {
 
   /// The leader's status; without a leader that of any master, marked as stale.
   ClusterStatus status() throws StorageFailure {
-    var what = "ask the cluster's masters";
+    var what = "query the cluster's masters";
     try {
       return with(what, open -> open.call(new AdminRequest.Status(false), ELECTION, ELECTION));
     } catch (StorageFailure.Unreachable _) {
@@ -88,14 +87,14 @@ final class Masters {
   /// A master that knows a leader suggests that the first attempt was only slow.
   private ClusterStatus ofLeaderElse(ClusterStatus stale) throws StorageFailure {
     try {
-      return call("ask the cluster's masters", new AdminRequest.Status(false));
+      return call("query the cluster's masters", new AdminRequest.Status(false));
     } catch (StorageFailure.Unreachable _) {
       return stale;
     }
   }
 
-  /// All volumes and snapshots. They are of one moment unless changes keep coming; then each is of
-  /// some moment during the call, and the sequence is that of the first.
+  /// Lists all volumes and snapshots. The result is consistent unless changes keep arriving; then
+  /// each entry is valid at some point during the call, and the sequence is that of the first page.
   Volumes volumes(boolean stale) throws StorageFailure {
     for (int attempt = 1; ; attempt++) {
       var first = page(null, stale);
@@ -117,9 +116,9 @@ final class Masters {
     return call("list the cluster's volumes", new AdminRequest.ListVolumes(after, PAGE, stale));
   }
 
-  /// Those of these volumes and snapshots that exist.
+  /// Returns the given volumes and snapshots, skipping missing ones.
   Volumes get(String... uuids) throws StorageFailure {
-    return call("ask the cluster's masters", new AdminRequest.GetVolumes(List.of(uuids)));
+    return call("query the cluster's masters", new AdminRequest.GetVolumes(List.of(uuids)));
   }
 
   Optional<VolumeInfo> find(String uuid) throws StorageFailure {
@@ -147,16 +146,16 @@ final class Masters {
       if (Files.notExists(directory)
           || (Files.isReadable(directory) && !Credentials.exist(directory))) {
         throw new StorageFailure.NotFound(
-            "%s holds no administrator's credentials".formatted(directory),
+            "%s contains no administrator credentials".formatted(directory),
             RemedyAction.CREATE_CLUSTER
                 .of()
-                .withInstruction("name the directory that '{command}' made"));
+                .withInstruction("specify the directory created by '{command}'"));
       }
       try {
         client = AdminClient.open(directory);
       } catch (AccessDeniedException e) {
         throw new StorageFailure.Denied(
-            "the credentials in %s may not be read; run this as their owner"
+            "cannot read the credentials in %s: permission denied; run this as their owner"
                 .formatted(e.getFile()));
       } catch (IOException e) {
         throw ClusterFailures.of("read the credentials in " + directory, e);

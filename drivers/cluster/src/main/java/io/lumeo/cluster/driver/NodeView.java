@@ -10,18 +10,19 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// A master, datanode or gateway, for commands and REST. What a role lacks is null or empty.
+/// A master, datanode or gateway, for the CLI and REST API. Fields that do not apply to the role
+/// are null or empty.
 ///
 /// @param role `master`, `datanode` or `gateway`
-/// @param leader whether it is the master that leads
+/// @param leader whether it is the leader
 /// @param mode of a datanode
-/// @param extents how many replicas a datanode holds
-/// @param safeToStop whether every extent of a datanode has a current replica elsewhere that is up
-/// @param remainingExtents what a decommission has still to move
-/// @param volumes how many leases a gateway holds
-/// @param uri what clients of a gateway connect to, with `{name}` for a volume's name
-/// @param version what it ran when it last answered the leader: `0.1.0 (protocol 1.1)`
-/// @param asyncWal whether it is a datanode that is known to have `wal_sync_mode: async`
+/// @param extents the number of replicas on a datanode
+/// @param safeToStop whether every extent of a datanode has a current replica on another live node
+/// @param remainingExtents the extents that a decommission still has to move
+/// @param volumes the number of leases that a gateway holds
+/// @param uri a gateway's NBD URI, with `{name}` for the volume name
+/// @param version the last version reported to the leader: `0.1.0 (protocol 1.1)`
+/// @param asyncWal whether it is a datanode known to have `wal_sync_mode: async`
 public record NodeView(
     String name,
     Peer.Role role,
@@ -40,11 +41,11 @@ public record NodeView(
     @Nullable String uri,
     @Nullable String version,
     boolean asyncWal) {
-  /// Whether it answers the leading master.
+  /// Whether the leader can reach the node.
   public enum State {
     UP,
     DOWN,
-    /// No master leads.
+    /// There is no leader.
     UNKNOWN
   }
 

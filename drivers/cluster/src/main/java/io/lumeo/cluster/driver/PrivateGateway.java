@@ -13,19 +13,19 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.util.UUID;
 
-/// A gateway inside this process, with the administrator's credentials. It talks to the datanodes
-/// directly, so a copy needs no gateway that runs and no access to its NBD port; and it takes the
-/// lease like any other, so there is still one writer.
+/// An in-process gateway that uses administrator credentials. It connects directly to the
+/// datanodes, so copying needs no running gateway, and it acquires leases like any other, so there
+/// is still a single writer.
 ///
-/// It does not listen. If the masters need one of its extents closed, they end its lease, and the
-/// work fails and can be repeated.
+/// It accepts no connections. If the masters need to close one of its extents, they revoke its
+/// lease; the operation fails and can be retried.
 final class PrivateGateway implements Closeable {
   private static final System.Logger LOG = System.getLogger(PrivateGateway.class.getName());
 
   private final SerialLoop loop =
       new SerialLoop(
           "private-gateway",
-          bug -> LOG.log(System.Logger.Level.ERROR, "a gateway of this process has failed", bug));
+          bug -> LOG.log(System.Logger.Level.ERROR, "the embedded gateway failed", bug));
   private final TlsNetwork network;
   private final Gateway gateway;
   private final Geometry geometry;
@@ -45,7 +45,7 @@ final class PrivateGateway implements Closeable {
 
   static PrivateGateway start(Masters masters) throws StorageFailure {
     return masters.with(
-        "ask the cluster's masters",
+        "query the cluster's masters",
         admin -> new PrivateGateway(admin, admin.call(new AdminRequest.Status(false))));
   }
 
@@ -53,7 +53,7 @@ final class PrivateGateway implements Closeable {
     return geometry;
   }
 
-  /// The caller closes it before this, which gives its lease back.
+  /// The caller must close the volume, which releases its lease, before closing the gateway.
   ReplicatedVolume open(String uuid) throws IOException {
     return gateway.attach(uuid);
   }

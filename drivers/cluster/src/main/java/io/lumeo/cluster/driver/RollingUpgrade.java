@@ -19,11 +19,11 @@ import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
-/// Brings a running cluster to the version of this program by restarting one node at a time:
-/// datanodes, gateways, the followers, and last the leader, which hands over as it stops.
+/// Upgrades a running cluster to this program's version by restarting one node at a time:
+/// datanodes, gateways, followers, and finally the leader, which transfers leadership as it stops.
 ///
-/// No node is touched unless the whole cluster is well. Nothing is remembered: run again, it goes
-/// on with the nodes that still run another version. For use by one thread.
+/// A node is restarted only while the whole cluster is healthy. The upgrade is stateless: a rerun
+/// continues with the nodes that still run another version. Not thread-safe.
 public final class RollingUpgrade {
   private static final List<Role> ORDER = List.of(Role.DATANODE, Role.GATEWAY, Role.MASTER);
   private static final Duration PAUSE = Duration.ofMillis(250);
@@ -38,18 +38,21 @@ public final class RollingUpgrade {
   /// Stops a node cleanly and starts it with the new program. It need not wait until that runs.
   @FunctionalInterface
   public interface Restart {
+    /// Restarts the node.
+    ///
+    /// @throws StorageFailure if the restart fails
     void of(Step step) throws StorageFailure;
   }
 
-  /// How an upgrade is run.
+  /// The settings of an upgrade.
   ///
-  /// @param patience how long to wait for one thing, such as a node to come back
-  /// @param progress gets a line for each step, and for what it waits for
-  /// @param stopAsked ends the upgrade at its next wait
+  /// @param patience the timeout for each wait, such as for a node to return
+  /// @param progress receives a line for each step and wait reason
+  /// @param stopAsked cancels the upgrade at its next wait
   public record Settings(
       Restart restart, Duration patience, Consumer<String> progress, BooleanSupplier stopAsked) {}
 
-  /// What is still waited for, if anything.
+  /// Returns the reason to keep waiting, if any.
   @FunctionalInterface
   private interface Obstacle {
     Optional<String> find() throws StorageFailure;
@@ -63,11 +66,11 @@ public final class RollingUpgrade {
     this.settings = settings;
   }
 
-  /// The nodes that run another version, in their order. Changes nothing.
+  /// Returns the nodes that run another version, in restart order. Read-only.
   ///
-  /// @param all also those that run this one
-  /// @throws StorageFailure.Refused if a node is away, a node's version is newer or too old, or a
-  ///   restart would leave data without a replica
+  /// @param all whether to include nodes that already run this version
+  /// @throws StorageFailure.Refused if a node is down, its version is newer or too old, or a
+  ///     restart would make data unavailable
   public List<Step> plan(boolean all) throws StorageFailure {
     var status = masters.status();
     var steps = new ArrayList<Step>();
@@ -76,7 +79,7 @@ public final class RollingUpgrade {
       var software = greet(node.name(), node.address()).software();
       requireNone(unfit(node.name(), software));
       if (all || !software.equals(Software.CURRENT)) {
-        // Repair may yet add one; then the node's turn waits for that.
+        // A running repair may still add a replica; the node's restart waits for it.
         if (healing(status).isEmpty()) {
           requireNone(soleReplica(node));
         }
@@ -87,10 +90,10 @@ public final class RollingUpgrade {
     return steps;
   }
 
-  /// Restarts the nodes of a plan. However it ends, it takes a datanode out of maintenance again,
-  /// so that the cluster can replace one that has not come back.
+  /// Restarts the nodes of a plan. Datanodes always leave maintenance afterwards, so that the
+  /// cluster can repair the data of one that does not return.
   ///
-  /// @throws StorageFailure.Partial with the cause and the nodes that are left
+  /// @throws StorageFailure.Partial with the cause and the remaining nodes
   public void run(List<Step> plan) throws StorageFailure {
     var left = new ArrayList<>(plan);
     try {
@@ -106,7 +109,7 @@ public final class RollingUpgrade {
           case DATANODE -> datanode(step);
           case GATEWAY -> gateway(step);
           case MASTER -> master(step);
-          case ADMIN, ANONYMOUS -> throw new IllegalArgumentException(step + " is no node");
+          case ADMIN, ANONYMOUS -> throw new IllegalArgumentException(step + " is not a node");
         }
         left.removeFirst();
       }
@@ -114,7 +117,7 @@ public final class RollingUpgrade {
     } catch (StorageFailure cause) {
       var names = left.stream().map(Step::node).toList();
       throw new StorageFailure.Partial(
-          "the upgrade has stopped: %s; run it again to go on; nodes left: %s"
+          "the upgrade stopped: %s; run it again to resume; nodes left: %s"
               .formatted(cause.getMessage(), names.isEmpty() ? "0" : String.join(", ", names)),
           cause);
     }
@@ -128,7 +131,7 @@ public final class RollingUpgrade {
       await(() -> soleReplica(ClusterView.of(masters.status()).node(node)));
       restart(step);
       await(
-          () -> unless(incarnation(node) != before, "the leader has not heard from %s yet", node));
+          () -> unless(incarnation(node) != before, "waiting for a heartbeat from %s", node));
     }
   }
 
@@ -136,7 +139,7 @@ public final class RollingUpgrade {
   private void gateway(Step step) throws StorageFailure {
     restart(step);
     long end = System.nanoTime() + masters.status().timings().down().toNanos();
-    await(() -> unless(System.nanoTime() - end > 0, "watching whether %s stays up", step.node()));
+    await(() -> unless(System.nanoTime() - end > 0, "checking that %s stays up", step.node()));
   }
 
   private void master(Step step) throws StorageFailure {
@@ -146,7 +149,7 @@ public final class RollingUpgrade {
       var own =
           masters
               .with(
-                  "ask " + step.node(),
+                  "contact " + step.node(),
                   client -> client.call(step.address(), new AdminRequest.Status(true), ANSWER))
               .masters();
       return unless(
@@ -164,10 +167,10 @@ public final class RollingUpgrade {
       var now = greet(node, step.address());
       if (!now.equals(before) && !now.software().equals(Software.CURRENT)) {
         throw new StorageFailure.Refused(
-            "%s has come back with %s; install %s on its machine"
+            "%s restarted with %s; install %s on its machine"
                 .formatted(node, now.software(), Software.CURRENT));
       }
-      return unless(!now.equals(before), "%s still runs the program that it ran before", node);
+      return unless(!now.equals(before), "%s has not restarted yet", node);
     });
   }
 
@@ -195,7 +198,7 @@ public final class RollingUpgrade {
       }
       if (!window.goesOn()) {
         throw new StorageFailure.TimedOut(
-            "after %s: %s".formatted(Units.text(settings.patience()), said));
+            "timed out after %s: %s".formatted(Units.text(settings.patience()), said));
       }
     }
   }
@@ -210,7 +213,7 @@ public final class RollingUpgrade {
 
   private static Optional<String> absence(ClusterStatus status) {
     if (status.stale()) {
-      return Optional.of("no master leads");
+      return Optional.of("the cluster has no leader");
     }
     for (var node : NodeView.all(status)) {
       var mode = node.mode();
@@ -226,13 +229,13 @@ public final class RollingUpgrade {
 
   private static Optional<String> healing(ClusterStatus status) {
     int unwell = status.healing().degraded() + status.healing().damaged();
-    return unless(unwell == 0, "%d extents lack a sound replica", unwell);
+    return unless(unwell == 0, "%d extents have a missing or damaged replica", unwell);
   }
 
   private static Optional<String> unfit(String node, Software software) {
     var target = Software.CURRENT.protocol();
     return target.isBefore(software.protocol())
-        ? Optional.of("%s runs %s, and there is no way back".formatted(node, software))
+        ? Optional.of("%s runs %s, and downgrades are not supported".formatted(node, software))
         : software.protocol().conflictWith(target);
   }
 
@@ -250,7 +253,7 @@ public final class RollingUpgrade {
   private static void requireNone(Optional<String> obstacle) throws StorageFailure {
     if (obstacle.isPresent()) {
       throw new StorageFailure.Refused(
-          "the upgrade does not begin: %s".formatted(obstacle.get()),
+          "cannot start the upgrade: %s".formatted(obstacle.get()),
           RemedyAction.SHOW_CLUSTER.of().withInstruction("see '{command}'"));
     }
   }
@@ -261,7 +264,7 @@ public final class RollingUpgrade {
   }
 
   private Greeting greet(String node, String address) throws StorageFailure {
-    return masters.with("ask " + node, client -> client.greet(address, ANSWER));
+    return masters.with("contact " + node, client -> client.greet(address, ANSWER));
   }
 
   private long incarnation(String node) throws StorageFailure {
@@ -269,7 +272,7 @@ public final class RollingUpgrade {
         .map(ClusterStatus.Datanode::status)
         .filter(datanode -> datanode.node().equals(node))
         .findFirst()
-        .orElseThrow(() -> new StorageFailure.NotFound("there is no datanode " + node))
+        .orElseThrow(() -> new StorageFailure.NotFound("unknown datanode " + node))
         .incarnation();
   }
 

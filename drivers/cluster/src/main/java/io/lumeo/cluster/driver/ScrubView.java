@@ -3,10 +3,10 @@ package io.lumeo.cluster.driver;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
-/// How far a datanode's scrub is, which proves every checksum.
+/// The progress of a datanode's scrub, which verifies every checksum.
 ///
-/// @param checkedBytes by the scrub that runs, or else by the last
-/// @param lastFinished null if none has since the datanode started
+/// @param checkedBytes for the running scrub, or else the last one
+/// @param lastFinished null if none has finished since the datanode started
 public record ScrubView(
     String node,
     boolean running,

@@ -11,16 +11,16 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
 
-/// Asks the nodes that the masters do not hear from why that is, all at once.
+/// Concurrently probes the nodes that the masters cannot reach, to determine the cause.
 final class Silences {
   private static final Duration PATIENCE = Duration.ofSeconds(2);
 
-  /// Where more are silent, the first few tell the reason.
+  /// If more nodes are unreachable, a sample is enough to find the cause.
   private static final int MOST_NODES = 16;
 
   private Silences() {}
 
-  /// The reason of each node that gives one, by its name. Blocks for some seconds at most.
+  /// Returns the causes found, by node name. Blocks for a few seconds at most.
   static Map<String, String> examine(ClusterStatus status) {
     var probe = new NodeProbe(status.uuid(), InstantSource.system(), PATIENCE);
     var reasons = new ConcurrentSkipListMap<String, String>();
@@ -39,7 +39,7 @@ final class Silences {
     return new TreeMap<>(reasons);
   }
 
-  /// A datanode that answers probes stays up without heartbeats, but then has no vitals.
+  /// A datanode that responds to probes stays up without heartbeats, but then has no stats.
   private static boolean isSilent(NodeView node, ClusterStatus status) {
     if (status.stale()) {
       return node.role() == Peer.Role.MASTER && node.state() != NodeView.State.UP;

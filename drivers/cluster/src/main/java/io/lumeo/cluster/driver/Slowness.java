@@ -10,13 +10,13 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.ToLongFunction;
 
-/// What makes a cluster slow, by the vitals of its datanodes: one node, all disks, the network, or
-/// a setting. A pure function.
+/// Identifies a cluster's performance bottleneck from datanode stats: one node, all disks, the
+/// network or a setting. Stateless.
 final class Slowness {
-  /// Where the alarm of `lumeofs_io_latency_ms` begins.
+  /// The alert threshold of `lumeofs_io_latency_ms`.
   private static final long SLOW_MICROS = 20_000;
 
-  /// A wait for a turn that is worth a change of settings.
+  /// The queue wait time that justifies changing a setting.
   private static final long WAIT_MICROS = 5_000;
 
   private Slowness() {}
@@ -36,8 +36,8 @@ final class Slowness {
       found.add(
           slow(
               ClusterInventory.POOL,
-              "the network between the leading master and all datanodes is slow",
-              "Look at the switches, and at the link of the leading master."));
+              "the network between the leader and all datanodes is slow",
+              "Check the switches and the leader's network link."));
     } else {
       datanodes.forEach(datanode -> ofOne(datanode).ifPresent(found::add));
     }
@@ -50,16 +50,17 @@ final class Slowness {
       return Optional.of(
           slow(
               node,
-              "disk %s of %s is slow, with %d ms a call"
+              "disk %s of %s is slow: %d ms per request"
                   .formatted(it.slowestDisk(), node, it.diskMicros() / 1000),
-              "Look at that disk, and at what else uses it; decommission the datanode if it stays slow."));
+              "Check the disk and its other workloads; decommission the datanode if it"
+                  + " stays slow."));
     } else if (it.roundTripMicros() > SLOW_MICROS) {
       return Optional.of(
           slow(
               node,
-              "the network to %s is slow, with %d ms a round trip"
+              "the network to %s is slow: %d ms per round trip"
                   .formatted(node, it.roundTripMicros() / 1000),
-              "Look at the link of its machine."));
+              "Check the network link of that machine."));
     }
     long wait = Math.max(it.readWaitMicros(), it.writeWaitMicros());
     if (wait > WAIT_MICROS && wait > 2 * it.diskMicros()) {
@@ -67,14 +68,14 @@ final class Slowness {
       return Optional.of(
           slow(
               node,
-              "calls on %s wait %d ms for their turn because of '%s'"
+              "requests on %s are queued for %d ms because of '%s'"
                   .formatted(node, wait / 1000, key),
               "Raise that setting, and restart the datanode."));
     }
     return Optional.empty();
   }
 
-  /// Of those that have measured it, if they are several.
+  /// Considers only datanodes with a measurement, and requires at least two.
   private static boolean areAllSlow(List<Vitals> datanodes, ToLongFunction<Vitals> micros) {
     var measured =
         datanodes.stream().mapToLong(micros).filter(time -> time > 0).summaryStatistics();

@@ -9,10 +9,9 @@ import io.lumeo.problem.Remedy;
 import io.lumeo.problem.Severity;
 import java.util.List;
 
-/// Maps the problems in a cluster's status to their alerts, unless the status figures have raised
-/// the same alert already.
+/// Maps the problems in a cluster status to alerts, skipping duplicates.
 ///
-/// @param found the alerts raised by the figures; modified in place
+/// @param found the alerts already raised by the health check; modified in place
 record StatusAlerts(ClusterStatus status, List<Problem> found) {
   void addAll() {
     status.problems().forEach(this::add);
@@ -42,7 +41,7 @@ record StatusAlerts(ClusterStatus status, List<Problem> found) {
           DATANODE_DOWN,
           GATEWAY_DOWN,
           DATANODE_DISK_FAILED,
-          EXTENTS_UNREADABLE -> {} // the figures always show these
+          EXTENTS_UNREADABLE -> {} // the health check always reports these
       case HEARTBEATS_MISSING, MAINTENANCE_OVERDUE -> {
         if (!has(ProblemCode.NODE_DOWN, alert.subject())) {
           found.add(alert);

@@ -18,18 +18,18 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// Reads and writes the bytes of volumes for copies, inspections and trims, each through a
-/// [PrivateGateway] of its own. Safe for use by several threads.
+/// Reads and writes volume data for copies, inspections and trims, each through its own
+/// [PrivateGateway]. Thread-safe.
 record VolumeContent(Masters masters) {
-  /// Work with the NBD address of a volume.
+  /// A task that uses the NBD address of a volume.
   @FunctionalInterface
   interface Client<T> {
     T at(String address) throws StorageFailure;
   }
 
-  /// No data travels: the datanodes say which blocks differ.
+  /// Transfers no data: the datanodes report which blocks differ.
   ///
-  /// @param base null for a volume that never held anything
+  /// @param base null to compare with an empty volume
   Delta delta(VolumeInfo snapshot, @Nullable VolumeInfo base) throws StorageFailure {
     var written = new ArrayList<Extent>();
     var emptied = new ArrayList<Extent>();
@@ -49,14 +49,14 @@ record VolumeContent(Masters masters) {
       return new Delta(
           Extent.tidy(written, newer.sizeBytes()), Extent.tidy(emptied, newer.sizeBytes()));
     } catch (IOException e) {
-      throw ClusterFailures.of("tell what '%s' holds".formatted(snapshot.name()), e);
+      throw ClusterFailures.of("list the changed blocks of '%s'".formatted(snapshot.name()), e);
     }
   }
 
   private static String uuidOfSnapshot(VolumeInfo snapshot) throws StorageFailure {
     if (!snapshot.snapshot()) {
       throw new StorageFailure.Unsupported(
-          "'%s' is no snapshot, and changes while it is compared; take one of it"
+          "'%s' is not a snapshot and may change during the comparison; create a snapshot first"
               .formatted(snapshot.name()));
     }
     return snapshot.uuid();
@@ -72,7 +72,7 @@ record VolumeContent(Masters masters) {
     }
   }
 
-  /// Serves one volume on a Unix socket that only this user reaches, while `client` works.
+  /// Serves a volume on a private Unix socket while `client` runs.
   <T> T serve(Volume volume, Client<T> client) throws StorageFailure {
     try (var gateway = PrivateGateway.start(masters);
         var device = gateway.open(volume.uuid());
@@ -83,12 +83,12 @@ record VolumeContent(Masters masters) {
     }
   }
 
-  /// Gives back the blocks that hold only zeroes. The lease keeps every other writer out, so no
-  /// write can come between the look and the punch.
+  /// Frees zero-filled blocks. The lease excludes other writers, so no write can occur between the
+  /// read and the hole punch.
   ///
-  /// @return their bytes, of one replica
+  /// @return the bytes freed per replica
   long trim(VolumeInfo volume, Progress progress) throws StorageFailure {
-    var what = "give the blocks of zeroes of '%s' back to the pool".formatted(volume.name());
+    var what = "deallocate the zeroed blocks of '%s'".formatted(volume.name());
     try (var gateway = PrivateGateway.start(masters);
         var device = gateway.open(volume.uuid())) {
       var geometry = gateway.geometry();

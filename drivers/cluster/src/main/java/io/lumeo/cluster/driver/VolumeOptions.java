@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/// The options of a cluster's volumes, as they are declared to the layers above.
+/// Declares and parses the options of cluster volumes.
 final class VolumeOptions {
   static final int DEFAULT_REPLICAS = 3;
 
@@ -17,25 +17,25 @@ final class VolumeOptions {
   private static final VolumeOption REPLICAS =
       new VolumeOption(
           VolumeOption.REPLICAS,
-          "How many replicas it has",
+          "Number of replicas",
           COUNTS,
           Integer.toString(DEFAULT_REPLICAS));
   private static final VolumeOption MIN_REPLICAS =
-      new VolumeOption("min-replicas", "Writes wait while it has fewer replicas than", COUNTS, "1");
+      new VolumeOption("min-replicas", "Minimum number of replicas required for writes", COUNTS, "1");
   private static final VolumeOption THICK =
-      VolumeOption.flag("thick", "Reserve all of its space now");
+      VolumeOption.flag("thick", "Reserve all space at creation");
   private static final VolumeOption PINNED =
-      VolumeOption.flag("pinned", "Keep it wholly in the performance tier");
+      VolumeOption.flag("pinned", "Keep all data in the performance tier");
   private static final VolumeOption PREFER_LOCAL =
       new VolumeOption(
-          "prefer-local", "A host or datanode that is to hold one replica", List.of(), "");
+          "prefer-local", "Host or datanode that should hold one replica", List.of(), "");
 
   static final List<VolumeOption> ALL =
       List.of(REPLICAS, MIN_REPLICAS, THICK, PINNED, PREFER_LOCAL);
 
   private VolumeOptions() {}
 
-  /// Those of an empty volume.
+  /// Parses the options of a new volume.
   static VolumeChange.Options ofNew(Map<String, String> given) throws StorageFailure {
     VolumeOption.check(ALL, given);
     var local = PREFER_LOCAL.in(given);
@@ -47,14 +47,14 @@ final class VolumeOptions {
         Boolean.parseBoolean(PINNED.in(given)));
   }
 
-  /// Whether a clone is to be thick; null for as its source is. It shares extents, so it can differ
-  /// in nothing else.
+  /// Whether a clone is thick; null to inherit from its source. No other option can differ, because
+  /// the extents are shared.
   static @Nullable Boolean isCloneThick(Map<String, String> given) throws StorageFailure {
     VolumeOption.check(List.of(THICK), given);
     return given.isEmpty() ? null : Boolean.valueOf(THICK.in(given));
   }
 
-  /// As they are typed: `replicas=2,thick`.
+  /// Formats options in command-line syntax: `replicas=2,thick`.
   static String text(VolumeChange.Options options) {
     var words = new ArrayList<>(List.of(REPLICAS.name() + "=" + options.replicas()));
     if (options.minReplicas() > 1) {

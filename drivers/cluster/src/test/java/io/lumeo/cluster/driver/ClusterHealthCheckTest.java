@@ -56,18 +56,18 @@ class ClusterHealthCheckTest {
   void eachProblemOfTheStatusRaisesItsAlert() {
     assertAlert(ClusterProblems.datanodeDiskFull("a", "d1", 90), "disk-nearly-full " + POOL);
     assertAlert(ClusterProblems.extentsUnrecoverable(1, "db"), "data-unavailable " + POOL);
-    assertAlert(ClusterProblems.placementViolated(3), "replicas-crowded " + POOL);
-    assertAlert(ClusterProblems.erasureCodingBlocked(3, "add a machine"), "coding-stalled " + POOL);
+    assertAlert(ClusterProblems.placementViolated(3), "replicas-colocated " + POOL);
+    assertAlert(ClusterProblems.erasureCodingBlocked(3, "add a machine"), "erasure-coding-stalled " + POOL);
     assertAlert(KEPT_OUT, "restore-unfinished d1");
     assertAlert(ClusterProblems.extentsOrphaned(2), "restore-unfinished " + POOL);
     assertAlert(ClusterProblems.segmentsHeld(2), "restore-unfinished " + POOL);
     assertAlert(CONFLICT, "node-down d1");
     assertAlert(UNHEARD, "node-down d1");
     assertAlert(OVERDUE, "flag-left-set d1");
-    assertAlert(ClusterProblems.datanodeDecommissioned("d1"), "note cluster-attention d1");
-    assertAlert(ClusterProblems.backupRunning(), "note cluster-attention " + POOL);
-    assertAlert(NOT_HEALED, "note cluster-attention " + POOL);
-    assertAlert(Problem.of(ProblemCode.UNKNOWN, "", ""), "cluster-attention " + POOL);
+    assertAlert(ClusterProblems.datanodeDecommissioned("d1"), "note cluster-problem d1");
+    assertAlert(ClusterProblems.backupRunning(), "note cluster-problem " + POOL);
+    assertAlert(NOT_HEALED, "note cluster-problem " + POOL);
+    assertAlert(Problem.of(ProblemCode.UNKNOWN, "", ""), "cluster-problem " + POOL);
   }
 
   private void assertAlert(Problem reported, String alert) {
@@ -114,10 +114,10 @@ class ClusterHealthCheckTest {
   void aRepairInProgressIsAWarningExceptDuringMaintenance() {
     degraded = 3;
     copies.add(new ClusterStatus.Copy(1, "d1", "repair", 0, 1));
-    assertThat(found()).containsExactly("cluster-attention " + POOL);
+    assertThat(found()).containsExactly("cluster-problem " + POOL);
 
     mode = NodeMode.MAINTENANCE;
-    assertThat(found()).containsExactly("note cluster-attention " + POOL);
+    assertThat(found()).containsExactly("note cluster-problem " + POOL);
   }
 
   @Test
@@ -143,7 +143,7 @@ class ClusterHealthCheckTest {
   void withoutAMajorityNothingElseIsBelieved() {
     isStale = true;
 
-    assertThat(found(KEPT_OUT)).containsExactly("no-majority " + POOL);
+    assertThat(found(KEPT_OUT)).containsExactly("no-quorum " + POOL);
   }
 
   @Test
@@ -201,7 +201,7 @@ class ClusterHealthCheckTest {
         .containsExactly(
             "End the maintenance: end-maintenance d1 --host c",
             "List the extents: show-restore --host c",
-            "Get the files back: recover-files --host c");
+            "Recover the files: recover-files --host c");
   }
 
   @Test

@@ -73,7 +73,7 @@ class ClusterViewTest {
     var view = ClusterView.of(status(List.of(ClusterProblems.heartbeatsMissing("d2", "m"))));
 
     assertThat(view.health()).isEqualTo(Health.State.DEGRADED);
-    assertThat(view.healthReason()).startsWith("d2 is silent");
+    assertThat(view.healthReason()).startsWith("d2 is not responding");
   }
 
   @Test

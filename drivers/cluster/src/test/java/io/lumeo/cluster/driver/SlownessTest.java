@@ -16,8 +16,8 @@ class SlownessTest {
     assertThat(details(WELL, IDLE)).isEmpty();
     assertThat(details(WELL, vitals("c", 40, 0, 300, 1), vitals("d", 1, 0, 0, 30)))
         .containsExactly(
-            "disk big of c is slow, with 40 ms a call",
-            "the network to d is slow, with 30 ms a round trip");
+            "disk big of c is slow: 40 ms per request",
+            "the network to d is slow: 30 ms per round trip");
   }
 
   @Test
@@ -25,15 +25,15 @@ class SlownessTest {
     assertThat(details(IDLE, vitals("c", 40, 0, 0, 1), vitals("d", 30, 0, 0, 1)))
         .containsExactly("the disks of all busy datanodes are slow");
     assertThat(details(IDLE, vitals("c", 1, 0, 0, 40), vitals("d", 1, 0, 0, 30)))
-        .containsExactly("the network between the leading master and all datanodes is slow");
+        .containsExactly("the network between the leader and all datanodes is slow");
   }
 
   @Test
   void aSettingIsNamedIfCallsWaitForADiskThatIsFast() {
     assertThat(details(vitals("c", 1, 9, 0, 1), vitals("d", 1, 0, 8, 1), vitals("e", 6, 0, 8, 1)))
         .containsExactly(
-            "calls on c wait 9 ms for their turn because of 'read_threads'",
-            "calls on d wait 8 ms for their turn because of 'max_concurrent_writes'");
+            "requests on c are queued for 9 ms because of 'read_threads'",
+            "requests on d are queued for 8 ms because of 'max_concurrent_writes'");
   }
 
   private static List<String> details(Vitals... datanodes) {

@@ -33,7 +33,7 @@ public record BackupName(String group, long sequence, String reason, PlanId plan
     return "%s.%08d.%s.%s%s".formatted(group, sequence, reason, plan, ENDING);
   }
 
-  /// File name of the pool metadata dump beside it, which is never removed automatically.
+  /// File name of the accompanying pool metadata dump, which is never removed automatically.
   public String dumpFileName() {
     return "%s.%08d.%s.%s.xml".formatted(group, sequence, reason, plan);
   }

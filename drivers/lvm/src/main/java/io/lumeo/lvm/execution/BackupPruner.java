@@ -21,7 +21,7 @@ import java.util.List;
 /// Deletes expired metadata backups, at most once an hour. The last run is recorded in a marker
 /// file, since each CLI command is a new process.
 ///
-/// @param marks the directory of the marks, one a group
+/// @param marks holds one marker file per volume group
 public record BackupPruner(HostCommands host, DriverRules rules, Path marks, InstantSource clock) {
   private static final Duration LOOKED_FOR_EVERY = Duration.ofHours(1);
 
@@ -41,7 +41,7 @@ public record BackupPruner(HostCommands host, DriverRules rules, Path marks, Ins
           ? outcome
           : outcome.alsoWith("%d old backups of %s removed".formatted(removed, group.name()));
     } catch (StorageFailure | IOException e) {
-      return outcome.alsoWith("old backups could not be removed: " + e.getMessage());
+      return outcome.alsoWith("cannot remove old backups: " + e.getMessage());
     }
   }
 

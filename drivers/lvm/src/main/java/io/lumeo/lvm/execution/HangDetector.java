@@ -13,7 +13,7 @@ import java.util.concurrent.atomic.AtomicReference;
 public final class HangDetector implements Commands {
   private final Commands commands;
 
-  /// The command that hangs; empty while none does.
+  /// The hung command; empty if there is none.
   private final AtomicReference<String> stuck;
 
   public HangDetector(Commands commands) {
@@ -50,12 +50,15 @@ public final class HangDetector implements Commands {
     }
   }
 
-  /// Refuses if a command hangs.
+  /// Checks that the host accepts changes.
+  ///
+  /// @throws Unreachable if a command is hung
   public void checkNotStuck() throws Unreachable {
     var hanging = stuck.get();
     if (!hanging.isEmpty()) {
       throw new Unreachable(
-          "%s takes no changes since a command hangs in its kernel (%s); look at dmsetup info and the kernel's log"
+          ("cannot change %s: a command is hung in the kernel (%s); check dmsetup info and"
+              + " the kernel log")
               .formatted(host(), hanging));
     }
   }

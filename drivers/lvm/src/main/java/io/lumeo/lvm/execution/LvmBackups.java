@@ -9,13 +9,13 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.regex.Pattern;
 
-/// LVM's own metadata backup files.
+/// The status of LVM's own metadata backup files.
 ///
-/// @param enabled whether it writes one after each change
-/// @param directory where it keeps the newest of each group
-/// @param sequences the sequence number in the newest, by the name of the group
-/// @param archiveDirectory where it keeps older ones
-/// @param archivedFiles how many those are
+/// @param enabled whether LVM writes a backup after each change
+/// @param directory holds the latest backup of each volume group
+/// @param sequences the sequence number of the latest backup, by volume group name
+/// @param archiveDirectory holds older backups
+/// @param archivedFiles the number of archived backups
 public record LvmBackups(
     boolean enabled,
     String directory,
@@ -30,6 +30,9 @@ public record LvmBackups(
   private static final Pattern SEQUENCE =
       Pattern.compile("(?:[^\\x00]*/)?([^/\\x00]+)\\x00\\s*seqno = (\\d{1,18})");
 
+  /// Reads the backup status of a host.
+  ///
+  /// @throws StorageFailure if LVM's configuration cannot be read
   public static LvmBackups read(HostCommands host) throws StorageFailure {
     var settings =
         SettingsReader.parse(
@@ -42,7 +45,7 @@ public record LvmBackups(
         enabled, directory, sequences(host, directory), archive, files(host, archive));
   }
 
-  /// A directory that is not there yet holds no backups.
+  /// A missing directory counts as empty.
   private static Map<String, Long> sequences(HostCommands host, String directory)
       throws StorageFailure {
     var grep =

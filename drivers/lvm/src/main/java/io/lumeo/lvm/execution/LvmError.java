@@ -15,9 +15,9 @@ import java.util.stream.Stream;
 /// counts. The wording is the same in lvm2 2.03.16, 2.03.31 and 2.03.40.
 enum LvmError {
   NO_SPACE("[Ii]nsufficient free space: (?<needed>\\d+) extents? needed, but only (?<free>\\d+)"),
-  /// As lvcreate says it.
+  /// The wording of lvcreate.
   NO_SPACE_FOR_NEW("insufficient free space \\((?<free>\\d+) extents\\): (?<needed>\\d+) required"),
-  /// There is enough, but not where the allocation policy or the stripes want it.
+  /// Enough extents are free, but not where the allocation policy or striping requires them.
   NO_PLACE("Insufficient suitable .*for logical volume [^:]+: (?<needed>\\d+) more required"),
   NOT_LARGER(
       "New size given \\(\\d+ extents\\) not larger than existing size|"
@@ -30,7 +30,7 @@ enum LvmError {
       "Volume group \"[^\"]+\" not found|Failed to find logical volume|Cannot process volume group"),
   /// The file system is frozen, which LVM must do itself when it suspends the volume.
   FROZEN("suspend ioctl on .*failed: Device or resource busy"),
-  /// As cryptsetup says it.
+  /// The wording of cryptsetup.
   WRONG_KEY("No key available with this passphrase"),
   /// With stdin closed, the command assumed no.
   UNEXPECTED_PROMPT("\\[y/n\\]"),
@@ -50,11 +50,11 @@ enum LvmError {
         .orElse(OTHER);
   }
 
-  /// The matching failure.
+  /// Converts a command's stderr to an exception.
   ///
-  /// @param what the step that failed, for people
+  /// @param what the title of the failed step
   /// @param said the command's last error line
-  /// @param extentBytes the group's extent size
+  /// @param extentBytes the volume group's extent size
   static StorageFailure failure(String stderr, String what, String said, long extentBytes) {
     var error = of(stderr);
     var text = "%s failed: %s".formatted(what, Words.printable(said));
@@ -63,36 +63,39 @@ enum LvmError {
         long needed = error.extents(stderr, "needed") * extentBytes;
         long free = error.extents(stderr, "free") * extentBytes;
         yield new OutOfSpace(
-            "%s needs %s and the group has %s free; add a device to the group"
+            ("cannot %s: %s is needed, but the volume group has %s free; add a device to"
+                + " the volume group")
                 .formatted(what, Words.bytes(needed), Words.bytes(free)),
             needed - free);
       }
       case NO_PLACE -> {
         long needed = error.extents(stderr, "needed") * extentBytes;
         yield new OutOfSpace(
-            "%s needs %s more where its layout and allocation policy let it lie; add a device to the group"
+            ("cannot %s: its layout and allocation policy need %s more of suitable space;"
+                + " add a device to the volume group")
                 .formatted(what, Words.bytes(needed)),
             needed);
       }
       case POOL_FULL -> new OutOfSpace(text + "; extend the thin pool, then plan again", 0);
-      case GONE -> new NotFound(text + "; look at the host again");
+      case GONE -> new NotFound(text + "; rescan the host");
       case IN_USE -> new Busy(text + "; close or unmount it, then plan again");
       case FROZEN ->
           new Busy(
-              "%s failed, as the file system is frozen; LVM freezes it by itself, so thaw it (fsfreeze --unfreeze), and plan again"
+              ("cannot %s: the file system is already frozen, and LVM must freeze it"
+                  + " itself; thaw it (fsfreeze --unfreeze) and plan again")
                   .formatted(what));
       case WRONG_KEY ->
           new CommandFailed(
-              "%s failed, as the key in that file is another one".formatted(what),
+              "cannot %s: the key file contains the wrong key".formatted(what),
               RemedyAction.UNLOCK_VOLUME
                   .of("GROUP/NAME", "FILE")
-                  .withInstruction("name the right file with '{command}'"));
+                  .withInstruction("specify the correct key file with '{command}'"));
       case ORIGIN_ACTIVE -> new Refused(text + "; remove its snapshots or deactivate it first");
       case SNAPSHOT_INVALID ->
-          new Refused(text + "; it overflowed and its content is lost, remove it");
+          new Refused(text + "; the snapshot overflowed and its content is lost, so remove it");
       case UNEXPECTED_PROMPT ->
           new CommandFailed(
-              text + "; it asked a question that the plan did not foresee, so it was answered no");
+              text + "; the command prompted unexpectedly, and the prompt was declined");
       case NOT_LARGER, EXISTS, OTHER -> new CommandFailed(text);
     };
   }

@@ -36,8 +36,9 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/// Runs the steps of one plan as commands on a host, and verifies each against the host's state,
-/// which counts for more than the exit status. After a timeout the result is unknown.
+/// Runs the steps of one plan as commands on a host. Each step is verified against the host's
+/// state, which takes precedence over the exit status. After a timeout the result is unknown. Not
+/// thread-safe.
 public final class LvmStepRunner implements StepRunner<Step> {
   /// How long to wait for a volume to be closed: probes by an agent or `blkid` open each volume
   /// briefly.
@@ -55,13 +56,13 @@ public final class LvmStepRunner implements StepRunner<Step> {
   /// Whether LVM's report is unchanged by this plan since the last read.
   private boolean fresh = true;
 
-  /// Whether no step has run since then.
+  /// Whether no step has run since the last read.
   private boolean newest = true;
 
   /// Whether a command reported an error although its postcondition holds.
   private boolean sawError;
 
-  /// @param before the host as it was found; the group's lock is held since before that
+  /// @param before the initial host state, read while holding the volume group's lock
   public LvmStepRunner(Commands commands, LvmReader reader, Draft<Step> draft, HostState before) {
     this.commands = commands;
     this.reader = reader;
@@ -83,7 +84,7 @@ public final class LvmStepRunner implements StepRunner<Step> {
     now = isOfContents ? reader.withContents(now, volumes) : reader.again(before, volumes);
     var since = toProbe(conditions);
     if (!volumes.containsAll(since)) {
-      now = reader.withContents(now, since); // this plan has made it just now
+      now = reader.withContents(now, since); // just created by this plan
     }
     fresh = true;
     newest = true;
@@ -159,7 +160,7 @@ public final class LvmStepRunner implements StepRunner<Step> {
       look(step.requires());
       failing = failing(step);
     }
-    return failing.map(condition -> "it is no longer so that " + condition.words());
+    return failing.map(condition -> "precondition no longer holds: " + condition.words());
   }
 
   private Optional<Condition> failing(Step step) {
@@ -180,13 +181,13 @@ public final class LvmStepRunner implements StepRunner<Step> {
       result = Optional.of(again ? commands.run(command(step, progress)) : first);
     } catch (CommandFailure.NotStarted e) {
       throw new StepFailed(
-          new CommandFailed("could not %s: %s".formatted(step.title(), e.getMessage()), e));
+          new CommandFailed("cannot %s: %s".formatted(step.title(), e.getMessage()), e));
     } catch (CommandFailure e) {
       result = resultUnseen(step, e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new Cancelled(
-          "%s was interrupted while it wanted to %s; it is unfinished"
+          "%s was interrupted while trying to %s; the plan is unfinished"
               .formatted(what(), step.title()));
     }
     if (result.isPresent()) {
@@ -228,7 +229,7 @@ public final class LvmStepRunner implements StepRunner<Step> {
   private Optional<CommandResult> resultUnseen(Step step, CommandFailure failure)
       throws StorageFailure {
     var text =
-        "it is not known whether %s could %s: %s; it is unfinished"
+        "%s tried to %s, but the result is unknown: %s; the plan is unfinished"
             .formatted(what(), step.title(), failure.getMessage());
     if (failure instanceof CommandFailure.TimedOut && !step.isRepeated()) {
       look();
@@ -267,15 +268,15 @@ public final class LvmStepRunner implements StepRunner<Step> {
     if (!isSo) {
       throw new StepFailed(
           new CommandFailed(
-              "%s says it succeeded, and it is not so that %s; %s"
+              "%s reported success, but the postcondition (%s) does not hold; %s"
                   .formatted(
                       step.arguments().getFirst().equals("lvm")
                           ? step.arguments().get(1)
                           : step.arguments().getFirst(),
                       step.done().words(),
                       result.complaint().isEmpty()
-                          ? "look at the host"
-                          : "it says: " + Words.printable(result.complaint()))));
+                          ? "check the host"
+                          : "output: " + Words.printable(result.complaint()))));
     }
   }
 
@@ -300,7 +301,8 @@ public final class LvmStepRunner implements StepRunner<Step> {
     look();
     if (isToBeSeen(step)) {
       throw new Partial(
-          "%s is half done, and it could not be taken back that %s: %s; the plan can be finished"
+          ("%s is partially applied, and rolling back a step (%s) failed: %s; the plan can"
+              + " still be finished")
               .formatted(what(), step.done().words(), Words.printable(result.complaint())),
           new HostCommands(commands).failed(undo, result));
     }
@@ -328,7 +330,8 @@ public final class LvmStepRunner implements StepRunner<Step> {
     for (var step : draft.steps()) {
       if (step.done() instanceof Condition.Merging merge && hasFailed(merge)) {
         return Optional.of(
-            "the merge of %s has failed, and its origin may be unreadable; keep all its snapshots, read the kernel's log and run: %s"
+            ("the merge of %s failed, and its origin may be unreadable; keep all its"
+                + " snapshots, check the kernel log and run: %s")
                 .formatted(merge.name(), RemedyAction.DIAGNOSE.of().command()));
       }
     }

@@ -31,10 +31,12 @@ public record BootReferences(CommandCache cache) {
                       .split(" ", -1)))
           .within(Step.SHORT);
 
-  /// A line that is no comment, behind the name of its file.
+  /// A non-comment line, prefixed with its file name.
   private static final Pattern LINE = Pattern.compile("([^:]+):\\s*+([^#].*)");
 
-  /// The reference to each volume that has a twin at boot, by the uuid of the volume.
+  /// Returns the references that match more than one volume at boot, by volume uuid.
+  ///
+  /// @throws StorageFailure if a command cannot be run
   public Map<String, String> ambiguous(HostState state) throws StorageFailure {
     var found = new HashMap<String, String>();
     for (var group : state.report().groups()) {
@@ -63,7 +65,10 @@ public record BootReferences(CommandCache cache) {
         && uuid.equals(state.content(origin.uuid()).map(HostState.Content::uuid));
   }
 
-  /// Such as `LABEL=data in /etc/fstab`. Empty also for a volume that cannot be read now.
+  /// Returns a reference such as `LABEL=data in /etc/fstab`; empty if there is none or the volume
+  /// is unreadable.
+  ///
+  /// @throws StorageFailure if a command cannot be run
   public Optional<String> of(VolumeRow volume) throws StorageFailure {
     var device = volume.path();
     if (device == null || !ContentReader.canBeProbed(volume)) {

@@ -45,12 +45,12 @@ public record CheckedHost(
     return Objects.requireNonNull(rows.get(uuid), uuid);
   }
 
-  /// LVM's report of the group that a pool of the inventory is, or lies in.
+  /// LVM's report of the volume group that is, or contains, the given pool.
   public LvmReport.Group group(Pool pool) {
     return state.report().group(inventory().outermost(pool).uuid()).orElseThrow();
   }
 
-  /// The extent size of a volume's group; 0 if LVM does not tell it.
+  /// The extent size of a volume's volume group; 0 if unknown.
   long extentBytes(Volume volume) {
     return inventory()
         .pool(volume.pool())
@@ -66,12 +66,12 @@ public record CheckedHost(
     return Optional.ofNullable(volumes.get(String.valueOf(snapshot.origin())));
   }
 
-  /// A command that only looks, to be run on this host.
+  /// Returns a remedy that runs a read-only command on this host.
   Remedy look(String command) {
     return advisor.look(command);
   }
 
-  /// The advice to do a task for the group, pool or volume of that uuid.
+  /// Returns remedies that run a maintenance task on a volume group, pool or volume.
   List<Remedy> maintain(String uuid, Change.Maintenance task) {
     return advisor.propose(new Change.Maintain(uuid, task));
   }

@@ -9,22 +9,21 @@ import io.lumeo.storage.health.ProblemCollector;
 import java.util.List;
 import java.util.Map;
 
-/// The input of LVM's own checks: a host's state, read in detail, and what lies beside LVM's
-/// report.
+/// The LVM-specific health check of a host, with all of its input.
 ///
-/// @param faults of the devices of physical volumes, or of those below them
+/// @param faults faults of physical volumes and their underlying devices
 /// @param warnings warnings of the host's tools
 /// @param ambiguousAtBoot by volume uuid, the boot-time UUID or label reference and its file, if a
-///   snapshot or clone that also matches is active at boot
+///     snapshot or clone that also matches is active at boot
 public record Checkup(
     HostState state,
     LvmBackups backups,
     List<DeviceStack.Fault> faults,
     List<LvmWarning> warnings,
     Map<String, String> ambiguousAtBoot) {
-  /// What is wrong by what only LVM knows.
+  /// Runs the LVM-specific checks.
   ///
-  /// @param advisor of the inventory of this state
+  /// @param advisor the advisor for the inventory of this state
   public CheckResult diagnose(Advisor advisor) {
     var host = CheckedHost.of(advisor, state);
     var problems = new ProblemCollector(advisor.inventory());

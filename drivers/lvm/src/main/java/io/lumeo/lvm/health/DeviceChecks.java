@@ -16,12 +16,12 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/// What can be wrong with physical volumes and below them, and what LVM warns of.
+/// Health checks of physical volumes, their underlying devices and LVM's warnings.
 record DeviceChecks(CheckedHost host, ProblemCollector problems) {
-  /// Of messages that are not known here: the tools repeat themselves.
+  /// Limits unrecognized messages, which the tools often repeat.
   private static final int MOST_MESSAGES = 10;
 
-  /// How much larger than its physical volume a device may be: room for its label and alignment.
+  /// How much larger than its physical volume a device may be, for the label and alignment.
   private static final long DEVICE_SLACK_BYTES = 64 << 20;
 
   private static final String LIST_DEVICES = "pvs -o+pv_uuid,dev_size";
@@ -55,20 +55,21 @@ record DeviceChecks(CheckedHost host, ProblemCollector problems) {
       problems.add(
           ProblemCode.DEVICE_NOT_ALLOCATABLE,
           path,
-          "%s of group %s are free on %s, and nothing may be put there"
+          "%s of volume group %s is free on %s, but the device is not allocatable"
               .formatted(roughBytes(device.freeBytes()), device.group(), path),
           List.of(
               manual(
-                  "Unless the device is to be retired, allow it again; see --allocatable in pvchange(8).")));
+                  "Unless the device is being retired, make it allocatable; see"
+                      + " --allocatable in pvchange(8).")));
     }
   }
 
   private static String sizes(DeviceRow device) {
-    return "%s has %s and LVM uses %s of it"
+    return "%s has %s, but LVM uses only %s"
         .formatted(device.path(), roughBytes(device.deviceBytes()), roughBytes(device.sizeBytes()));
   }
 
-  /// A table, hence long.
+  /// Long because it has one case per fault.
   private void fault(DeviceStack.Fault fault) {
     var path = fault.device();
     var what =
@@ -82,12 +83,13 @@ record DeviceChecks(CheckedHost host, ProblemCollector problems) {
               path,
               what + " is read-only",
               "dmesg",
-              "Find out who protects it: the disk itself, a storage array, or a hypervisor.");
+              "Find the source of the write protection: the disk, a storage array or a"
+                  + " hypervisor.");
       case OFFLINE ->
           problems.add(
               ProblemCode.DEVICE_OFFLINE,
               path,
-              what + " takes no I/O",
+              what + " is not accepting I/O",
               List.of(
                   host.look("lsblk -s -o+STATE " + quoted(fault.physicalVolume())),
                   host.look("dmesg")));
@@ -95,16 +97,16 @@ record DeviceChecks(CheckedHost host, ProblemCollector problems) {
           add(
               ProblemCode.DEVICE_FILE_DELETED,
               path,
-              "the file of %s was deleted".formatted(what),
+              "the backing file of %s was deleted".formatted(what),
               "losetup --list " + quoted(path),
               "Move its data to another device now; see pvmove(8).");
       case ARRAY_DEGRADED ->
           add(
               ProblemCode.ARRAY_DEGRADED,
               path,
-              what + " is a RAID that lacks a disk",
+              what + " is a degraded RAID array",
               "cat /proc/mdstat",
-              "Replace the disk, unless the array is being rebuilt already.");
+              "Replace the failed disk, unless the array is already rebuilding.");
       case PATH_FAILED ->
           add(
               ProblemCode.PATH_FAILED,
@@ -115,7 +117,7 @@ record DeviceChecks(CheckedHost host, ProblemCollector problems) {
     }
   }
 
-  /// A table, hence long.
+  /// Long because it has one case per warning.
   private void warning(LvmWarning.Kind kind, String subject, String detail) {
     switch (kind) {
       case DUPLICATE ->
@@ -125,67 +127,70 @@ record DeviceChecks(CheckedHost host, ProblemCollector problems) {
               "%s is the same physical volume as %s, which LVM uses"
                   .formatted(subject, pathOf(detail)),
               "pvs --duplicates -o+pv_uuid",
-              "If they are paths to one disk, let multipath own them. If one is a copy, detach it or give it an identity of its own; see vgimportclone(8).");
+              "If they are paths to one disk, configure multipath. If one is a copy,"
+                  + " detach it or give it a new UUID; see vgimportclone(8).");
       case SHRUNK ->
           add(
               ProblemCode.DEVICE_SHRUNK,
               subject,
               shrunk(subject),
               "pvs --segments -o+lv_name,dev_size " + quoted(subject),
-              "Give the device its size back. Let LVM accept the new one only if no volume lies beyond it; see pvresize(8).");
+              "Restore the device's original size. Accept the new size only if no volume"
+                  + " extends beyond it; see pvresize(8).");
       case MISMATCH ->
           add(
               ProblemCode.DEVICE_MISMATCH,
               subject,
-              "%s runs on %s, and LVM finds its physical volume elsewhere"
+              "%s is using %s, but LVM finds its physical volume on another device"
                   .formatted(subject, detail),
               "lvs -o+devices " + quoted(subject),
-              "Hide the wrong device from LVM, by its filter or its devices file.");
+              "Exclude the wrong device with LVM's filter or devices file.");
       case ORPHANED ->
           add(
               ProblemCode.DEVICE_ORPHANED,
               subject,
-              subject + " belongs to a group whose metadata are not found",
+              subject + " belongs to a volume group whose metadata is missing",
               LIST_DEVICES,
-              "Bring back the group's other devices, or see \"A group's metadata is lost\" in the handbook.");
+              "Reattach the volume group's other devices, or see \"A group's metadata is"
+                  + " lost\" in the handbook.");
       case DAMAGED ->
           problems.add(
               ProblemCode.GROUP_METADATA_DAMAGED,
               subject,
-              "LVM's metadata on %s are damaged".formatted(subject),
+              "the LVM metadata on %s is damaged".formatted(subject),
               rewrite(subject));
       case STALE ->
           problems.add(
               ProblemCode.GROUP_METADATA_STALE,
               subject,
-              "LVM's metadata on %s are not up to date".formatted(subject),
+              "the LVM metadata on %s is out of date".formatted(subject),
               rewrite(subject));
       case RETURNED ->
           add(
               ProblemCode.DEVICE_RETURNED,
               subject,
-              subject + " is back, and its group was changed without it",
+              subject + " has reappeared, but its volume group changed while it was missing",
               LIST_DEVICES,
-              "If its data are whole, take it in again; see --restoremissing in vgextend(8).");
+              "If its data is intact, add it back; see --restoremissing in vgextend(8).");
       case OUTDATED ->
           add(
               ProblemCode.DEVICE_RETURNED,
               subject,
-              subject + " is back, and was taken out of its group meanwhile",
+              subject + " has reappeared, but was removed from its volume group while it was missing",
               LIST_DEVICES,
-              "Copy off what is needed of it, and detach it.");
+              "Copy any needed data from the device, then detach it.");
       case NAME_TWICE ->
           add(
               ProblemCode.GROUP_NAME_DUPLICATE,
               subject,
-              "several groups are called " + subject,
+              "multiple volume groups are named " + subject,
               "pvs -o+vg_uuid",
-              "Hide the one that is not this host's from LVM, or rename it by its uuid; see vgrename(8).");
+              "Hide the foreign volume group from LVM, or rename it by UUID; see vgrename(8).");
       case NOT_FOUND ->
           add(
               ProblemCode.DEVICES_FILE_STALE,
               subject,
-              "LVM's devices file lists a device that was %s and is not found".formatted(subject),
+              "LVM's devices file lists a missing device, last seen as %s".formatted(subject),
               "lvm lvmdevices",
               "Add the disk under its new id, or delete the entry if it is gone; see lvmdevices(8).");
       case OTHER ->
@@ -198,9 +203,9 @@ record DeviceChecks(CheckedHost host, ProblemCollector problems) {
     }
   }
 
-  /// Adds a problem that only a person can mend.
+  /// Adds a problem that needs a manual fix.
   ///
-  /// @param command shows more of it
+  /// @param command a command that shows details
   private void add(ProblemCode code, String object, String detail, String command, String remedy) {
     problems.add(code, object, detail, List.of(host.look(command), manual(remedy)));
   }
@@ -213,12 +218,12 @@ record DeviceChecks(CheckedHost host, ProblemCollector problems) {
             .filter(device -> device.path().equals(path))
             .findFirst()
             .map(device ->
-                " to %s, and LVM counts on %s"
+                " to %s, but LVM expects %s"
                     .formatted(roughBytes(device.deviceBytes()), roughBytes(device.sizeBytes())))
             .orElse("");
   }
 
-  /// Metadata are written anew from another copy, if LVM has found one.
+  /// Proposes rewriting the metadata from another copy, if LVM has found one.
   private List<Remedy> rewrite(String path) {
     return groupOf(path)
         .map(group -> host.maintain(group.uuid(), Maintenance.METADATA))
@@ -226,7 +231,8 @@ record DeviceChecks(CheckedHost host, ProblemCollector problems) {
             List.of(
                 host.look(LIST_DEVICES),
                 manual(
-                    "No group that LVM can read has this device; see \"A group's metadata is lost\" in the handbook.")));
+                    "The device is not in any readable volume group; see \"A group's"
+                        + " metadata is lost\" in the handbook.")));
   }
 
   private Optional<Pool> groupOf(String path) {
@@ -244,7 +250,7 @@ record DeviceChecks(CheckedHost host, ProblemCollector problems) {
         .orElse("another device");
   }
 
-  /// Whole, on one line, and without characters that a terminal would obey.
+  /// Replaces control characters, without truncating the text.
   private static String printable(String text) {
     return text.strip().replaceAll("\\p{Cntrl}", "?");
   }

@@ -30,10 +30,10 @@ public record DeviceStack(HostCommands host) {
   /// In the status of a multipath device: a path's number, `F`, and how often it has failed.
   private static final Pattern FAILED_PATH = Pattern.compile(" \\d+:\\d+ F \\d+");
 
-  /// A fault of a physical volume's device, or of one below it.
+  /// A fault of a physical volume's device or of an underlying device.
   ///
-  /// @param device the path of the one that has the fault
-  /// @param physicalVolume the path of the one that LVM uses; may be the same
+  /// @param device the path of the faulty device
+  /// @param physicalVolume the path of the device that LVM uses; may be the same
   public record Fault(Kind kind, String device, String physicalVolume) {
     public enum Kind {
       READ_ONLY,
@@ -64,15 +64,16 @@ public record DeviceStack(HostCommands host) {
     }
   }
 
-  /// The faults found.
+  /// Returns the detected faults.
   ///
-  /// @param warnings is told when the host cannot say
+  /// @param warnings receives a message if the devices cannot be queried
+  /// @throws StorageFailure if the host is unreachable or a command times out
   public List<Fault> faults(LvmReport report, List<String> warnings) throws StorageFailure {
     var paths = report.devices().filter(device -> !device.missing()).map(DeviceRow::path).toList();
     try {
       return paths.isEmpty() ? List.of() : faultsOf(layers(paths));
     } catch (StorageFailure.CommandFailed | InvalidJson unknown) {
-      warnings.add("what lies below the physical volumes is not known: " + unknown.getMessage());
+      warnings.add("cannot inspect the devices below the physical volumes: " + unknown.getMessage());
       return List.of();
     }
   }

@@ -10,8 +10,8 @@ import io.lumeo.storage.health.Health.State;
 import io.lumeo.storage.naming.OwnTags;
 import org.jspecify.annotations.Nullable;
 
-/// Derives the [Health] of groups, pools and volumes: what is wrong, what it means and the next
-/// step. Kernel status takes precedence over LVM's report.
+/// Derives the [Health] of volume groups, pools and volumes: state, reason and remedies. Kernel
+/// status takes precedence over LVM's report.
 public final class Diagnosis {
   private Diagnosis() {}
 
@@ -23,29 +23,29 @@ public final class Diagnosis {
     if (group.exported()) {
       return new Health(
           State.UNKNOWN,
-          "group %s is exported for another host".formatted(name),
+          "volume group %s is exported".formatted(name),
           RemedyAction.RUN_PROGRAM
               .of("vgimport %s".formatted(name))
-              .withInstruction("run `{command}` if it is to be used here"));
+              .withInstruction("run `{command}` to use it on this host"));
     }
     if (isForeign(group, systemId)) {
       return new Health(
           State.UNKNOWN,
-          "group %s belongs to the host with the system id %s".formatted(name, group.systemId()),
-          Remedy.manual("it is only shown here"));
+          "volume group %s belongs to the host with system ID %s".formatted(name, group.systemId()),
+          Remedy.manual("it can only be viewed from this host"));
     }
     if (group.partial()) {
       return new Health(
           State.DEGRADED,
-          "%d of the devices of group %s are missing and what lies on them cannot be read"
+          "volume group %2$s is missing %1$d of its devices, and their data is unreadable"
               .formatted(Math.max(1, group.missingDevices()), name),
           RemedyAction.MAINTAIN_LVM
               .of("metadata", name)
               .withInstruction(
-                  "bring them back and run `{command}`, and do not remove them from the group"),
+                  "reattach them and run `{command}`; do not remove them from the volume group"),
           RemedyAction.RUN_PROGRAM
               .of("lvmdevices --check")
-              .withInstruction("one that is there may be missing in LVM's list: `{command}`"));
+              .withInstruction("an attached device may be missing from LVM's devices file: `{command}`"));
     }
     return Health.ok();
   }
@@ -61,7 +61,7 @@ public final class Diagnosis {
       case TargetStatus.Failed failed ->
           new Health(
               State.FAILED,
-              "the kernel has given up pool %s (%s)".formatted(name, failed.word()),
+              "the kernel has marked pool %s as failed (%s)".formatted(name, failed.word()),
               RemedyAction.REPAIR_LVM_POOL
                   .of(name)
                   .withInstruction("deactivate it, then run `{command}`"));
@@ -76,16 +76,16 @@ public final class Diagnosis {
       return status.needsCheck()
           ? needsCheck(
               State.READ_ONLY,
-              "the metadata of pool %s need a check and it takes no writes".formatted(name),
-              "unmount what is on it, deactivate it",
+              "pool %s is read-only and needs a metadata check".formatted(name),
+              "unmount its volumes, deactivate it",
               name)
           : new Health(
               State.READ_ONLY,
-              "pool %s takes no writes, as its metadata are full or could not be written"
+              "pool %s is read-only because its metadata is full or could not be written"
                   .formatted(name),
               RemedyAction.EXTEND_POOL_METADATA
                   .of(name, "+SIZE")
-                  .withInstruction("extend them with `{command}`"));
+                  .withInstruction("extend the metadata with `{command}`"));
     }
     if (status.mode() == TargetStatus.ThinPool.Mode.OUT_OF_DATA_SPACE) {
       return new Health(
@@ -99,8 +99,8 @@ public final class Diagnosis {
     if (status.needsCheck()) {
       return needsCheck(
           State.DEGRADED,
-          "the metadata of pool %s need a check".formatted(name),
-          "at the next chance deactivate it",
+          "pool %s needs a metadata check".formatted(name),
+          "at the next opportunity, deactivate it",
           name);
     }
     return pool.healthStatus().equals("partial") ? partial(pool) : Health.ok();
@@ -126,17 +126,17 @@ public final class Diagnosis {
       case "metadata_read_only" ->
           new Health(
               State.READ_ONLY,
-              "the metadata of pool %s are read-only".formatted(name),
+              "the metadata of pool %s is read-only".formatted(name),
               RemedyAction.EXTEND_POOL_METADATA
                   .of(name, "+SIZE")
-                  .withInstruction("extend them with `{command}`, or repair the pool"));
+                  .withInstruction("extend the metadata with `{command}`, or repair the pool"));
       case "partial" -> partial(pool);
       default ->
           pool.active()
               ? checked(pool)
               : new Health(
                   State.UNKNOWN,
-                  "pool %s is inactive, so nobody knows how full it is".formatted(name),
+                  "pool %s is inactive, so its usage is unknown".formatted(name),
                   RemedyAction.ACTIVATE_VOLUME
                       .of()
                       .withInstruction("activate one of its volumes with `{command}`"));
@@ -147,7 +147,7 @@ public final class Diagnosis {
     return pool.checkNeeded().isYes()
         ? needsCheck(
             State.DEGRADED,
-            "the metadata of pool %s need a check".formatted(pool.fullName()),
+            "pool %s needs a metadata check".formatted(pool.fullName()),
             "deactivate it",
             pool.fullName())
         : Health.ok();
@@ -161,7 +161,7 @@ public final class Diagnosis {
       return new Health(
           State.FAILED,
           "the merge %s %s has failed".formatted(volume.isClassicSnapshot() ? "of" : "into", name),
-          Remedy.manual("look at the kernel's log before anything is written"));
+          Remedy.manual("check the kernel log before writing to it"));
     }
     if (status instanceof TargetStatus.InvalidSnapshot
         || (status instanceof TargetStatus.Snapshot store
@@ -172,13 +172,13 @@ public final class Diagnosis {
           State.INVALID,
           "snapshot %s has overflowed and its content is lost".formatted(name),
           removal(volume),
-          Remedy.manual("give the next one a larger store"));
+          Remedy.manual("use a larger store for the next snapshot"));
     }
     if (status instanceof TargetStatus.Failed failed) {
       return new Health(
           State.FAILED,
-          "the kernel has given up %s (%s)".formatted(name, failed.word()),
-          Remedy.manual("look at its pool and its devices"));
+          "the kernel has marked %s as failed (%s)".formatted(name, failed.word()),
+          Remedy.manual("check its pool and devices"));
     }
 
     if (volume.healthStatus().equals("partial")) {
@@ -187,10 +187,10 @@ public final class Diagnosis {
     if (volume.suspended().isYes()) {
       return new Health(
           State.DEGRADED,
-          "%s is suspended and every write to it waits".formatted(name),
+          "%s is suspended and all writes are blocked".formatted(name),
           RemedyAction.RUN_PROGRAM
               .of("dmsetup resume %s".formatted(volume.deviceMapperPath()))
-              .withInstruction("see what suspended it, or run `{command}`"));
+              .withInstruction("find out what suspended it, or run `{command}`"));
     }
     if (isMerging(volume)) {
       return new Health(
@@ -201,13 +201,13 @@ public final class Diagnosis {
     return ofRedundancy(volume);
   }
 
-  /// Lumeo removes only what it has made.
+  /// Lumeo removes only volumes that it created.
   private static Remedy removal(VolumeRow volume) {
     return volume.tags().contains(OwnTags.MANAGED)
         ? RemedyAction.DELETE_SNAPSHOT
             .of(volume.fullName())
             .withInstruction("remove it with `{command}`")
-        : Remedy.manual("remove it as lvremove(8) says");
+        : Remedy.manual("remove it manually; see lvremove(8)");
   }
 
   public static boolean isMerging(VolumeRow volume) {
@@ -221,7 +221,7 @@ public final class Diagnosis {
       case "mismatches exist" ->
           new Health(
               State.DEGRADED,
-              "the copies of %s differ".formatted(name),
+              "the RAID images of %s differ".formatted(name),
               RemedyAction.RUN_PROGRAM
                   .of("lvchange --syncaction repair %s".formatted(name))
                   .withInstruction("run `{command}`"));
@@ -229,17 +229,17 @@ public final class Diagnosis {
           new Health(
               State.FAILED,
               "%s has failed".formatted(name),
-              Remedy.manual("look at its pool and its devices"));
+              Remedy.manual("check its pool and devices"));
       default ->
           new Health(
               State.DEGRADED,
-              "a device of %s was gone (%s)".formatted(name, volume.healthStatus()),
+              "a device of %s was unavailable (%s)".formatted(name, volume.healthStatus()),
               RemedyAction.RUN_PROGRAM
                   .of("lvchange --refresh %s".formatted(name))
                   .withInstruction("run `{command}`"),
               RemedyAction.RUN_PROGRAM
                   .of("lvconvert --repair %s".formatted(name))
-                  .withInstruction("or `{command}` when it is gone for good"));
+                  .withInstruction("or `{command}` if the device is permanently lost"));
     };
   }
 
@@ -248,24 +248,24 @@ public final class Diagnosis {
     return redundant
         ? new Health(
             State.DEGRADED,
-            "a device of %s is missing and its data have lost a copy".formatted(volume.fullName()),
+            "a device of %s is missing and redundancy is reduced".formatted(volume.fullName()),
             RemedyAction.RUN_PROGRAM
                 .of("lvconvert --repair %s".formatted(volume.fullName()))
-                .withInstruction("bring it back, or run `{command}`"))
+                .withInstruction("reattach the device, or run `{command}`"))
         : new Health(
             State.FAILED,
-            "a device of %s is missing and what lay on it cannot be read"
+            "a device of %s is missing and its data is unreadable"
                 .formatted(volume.fullName()),
-            Remedy.manual("bring the device back"));
+            Remedy.manual("reattach the device"));
   }
 
-  /// `raid` alone is said of `raid0` too, which has no second copy of anything.
+  /// LVM also reports `raid` for `raid0`, which has no redundancy.
   private static boolean isRedundant(String layout) {
     return layout.equals("mirror") || layout.matches("raid[1-9].*");
   }
 
   /// LVM checks a pool's metadata on activation, but on Debian 12 it clears the needs-check flag of
-  /// sound metadata only if told to.
+  /// consistent metadata only on request.
   private static Health needsCheck(State state, String reason, String first, String name) {
     return new Health(
         state,
@@ -276,9 +276,10 @@ public final class Diagnosis {
                     + name)
             .withInstruction(
                 first
-                    + " and activate it again with `{command}`, which has it checked and takes the mark away"),
+                    + " and reactivate it with `{command}`, which checks the metadata"
+                        + " and clears the flag"),
         RemedyAction.REPAIR_LVM_POOL
             .of(name)
-            .withInstruction("only if that fails run `{command}`"));
+            .withInstruction("only if that fails, run `{command}`"));
   }
 }

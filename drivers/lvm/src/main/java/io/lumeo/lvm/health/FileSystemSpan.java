@@ -21,8 +21,8 @@ public final class FileSystemSpan {
   private static final Duration DEADLINE = Duration.ofSeconds(20);
   private static final Duration BATCH_DEADLINE = Duration.ofMinutes(1);
 
-  /// From this many on, superblocks are read directly: 200 processes take as long as the rest of an
-  /// inventory.
+  /// With at least this many devices, superblocks are read directly: 200 processes take as long as
+  /// the rest of an inventory.
   private static final int MANY = 16;
 
   private static final Pattern EXT_BLOCKS = Pattern.compile("(?m)^Block count:\\s+(\\d+)$");
@@ -32,7 +32,7 @@ public final class FileSystemSpan {
 
   private FileSystemSpan() {}
 
-  /// Whether this class knows the type.
+  /// Whether the file system type is supported.
   public static boolean knows(String type) {
     return isExt(type) || type.equals("xfs");
   }
@@ -64,8 +64,10 @@ public final class FileSystemSpan {
     }
   }
 
-  /// The sizes that can be read. Queries are batched, since each command costs three processes and
-  /// possibly a round trip; unanswered ones are retried alone. For very many, superblocks are read.
+  /// Returns the readable sizes in bytes. Queries are batched, since each command costs three
+  /// processes and possibly a round trip; those without a result are retried individually.
+  ///
+  /// @throws StorageFailure if the host is unreachable or a command times out
   public static Map<Query, Long> ask(HostCommands host, List<Query> queries) throws StorageFailure {
     var sizes = new HashMap<>(fromSuperblocks(host, queries));
     var byTool =
@@ -116,7 +118,7 @@ public final class FileSystemSpan {
     arguments.addAll(queries.getFirst().tool());
     arguments.addAll(List.of("{}", ";"));
     try {
-      // Its status says only whether any of them went wrong.
+      // The exit status does not identify which query failed.
       var output = host.run(Command.of(arguments).within(BATCH_DEADLINE)).stdout();
       var byPath = queries.stream().collect(Collectors.toMap(Query::path, q -> q, (a, b) -> a));
       return sizes(output, byPath);
@@ -145,7 +147,7 @@ public final class FileSystemSpan {
     return sizes;
   }
 
-  /// Empty if the tool is missing or cannot tell.
+  /// Returns empty if the tool is missing or fails.
   private static OptionalLong alone(HostCommands host, Query query) throws StorageFailure {
     try {
       var result = host.run(query.command());

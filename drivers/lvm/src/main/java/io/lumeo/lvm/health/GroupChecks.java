@@ -11,10 +11,10 @@ import io.lumeo.storage.health.Health;
 import io.lumeo.storage.health.ProblemCollector;
 import java.util.List;
 
-/// What can be wrong with volume groups.
+/// Health checks of volume groups.
 record GroupChecks(CheckedHost host, ProblemCollector problems) {
 
-  /// Of the area where LVM keeps a group's own metadata; a change that does not fit is refused.
+  /// A fraction of the volume group's metadata area. LVM rejects a change that does not fit.
   private static final double GROUP_METADATA = 0.85;
 
   void run() {
@@ -37,12 +37,13 @@ record GroupChecks(CheckedHost host, ProblemCollector problems) {
           List.of(
               host.look("vgs --foreign -o+vg_exported,vg_systemid"),
               manual(
-                  "If it is to be used here, its owner exports it and you import it; see vgimport(8).")));
+                  "To use it here, export it on its owning host and import it on this one;"
+                      + " see vgimport(8).")));
       problems.ruleOut(ProblemCode.GROUP_CANNOT_EXTEND, group.uuid());
     }
   }
 
-  /// A group without free space is as it should be, unless something in it may want more.
+  /// A full volume group is normal unless it contains something that may need to grow.
   private void room(Pool group) {
     if (!group.health().isOk() || group.data().freeBytes() >= Math.max(1, group.unitBytes())) {
       return;
@@ -55,7 +56,7 @@ record GroupChecks(CheckedHost host, ProblemCollector problems) {
         ProblemCode.GROUP_FULL,
         group,
         !growing,
-        "group %s has no extent free".formatted(group.name()),
+        "volume group %s has no free extents".formatted(group.name()),
         host.advisor().addDevice(group));
   }
 
@@ -65,12 +66,14 @@ record GroupChecks(CheckedHost host, ProblemCollector problems) {
       problems.add(
           ProblemCode.GROUP_METADATA_FULL,
           group,
-          "LVM's own record of group %s fills %s of its place"
+          "the metadata area of volume group %s is %s full"
               .formatted(group.name(), percent(metadata.ratio())),
           List.of(
               host.look("vgs -o+vg_mda_free,vg_mda_size " + quoted(group.name())),
               manual(
-                  "Remove volumes you can spare, or move the record to a device with a larger metadata area; see --metadatasize in pvcreate(8) and --metadataignore in pvchange(8).")));
+                  "Remove unneeded volumes, or move the metadata to a device with a larger"
+                      + " metadata area; see --metadatasize in pvcreate(8) and --metadataignore"
+                      + " in pvchange(8).")));
     }
   }
 
@@ -84,6 +87,6 @@ record GroupChecks(CheckedHost host, ProblemCollector problems) {
                 ProblemCode.GROUP_NAME_TOO_LONG,
                 group,
                 reason,
-                List.of(manual("Give the group a shorter name; see vgrename(8)."))));
+                List.of(manual("Give the volume group a shorter name; see vgrename(8)."))));
   }
 }

@@ -12,7 +12,7 @@ import io.lumeo.storage.health.ProblemCollector;
 import io.lumeo.storage.plan.Change.Maintenance;
 import java.util.List;
 
-/// What can be wrong with LVM on a host: its daemon, its backups, and moves that have not ended.
+/// Host-wide LVM health checks: dmeventd, metadata backups and unfinished moves.
 record HostChecks(CheckedHost host, LvmBackups backups, ProblemCollector problems) {
   /// Each change of a group adds files to the archive, and LVM reads all their names.
   private static final int ARCHIVED_FILES = 5_000;
@@ -42,12 +42,12 @@ record HostChecks(CheckedHost host, LvmBackups backups, ProblemCollector problem
         ProblemCode.MONITOR_NOT_RUNNING,
         host.inventory().system(),
         settings.monitorAlive()
-            ? "LVM is to extend things by itself, and activation/monitoring is 0"
-            : "LVM is to extend things by itself, and dmeventd does not run",
+            ? "LVM auto-extension is enabled, but activation/monitoring is 0"
+            : "LVM auto-extension is enabled, but dmeventd is not running",
         settings.monitorAlive()
             ? List.of(manual("Set activation/monitoring to 1 in lvm.conf."))
             : List.of(
-                manual("Enable and restart the service lvm2-monitor."),
+                manual("Enable and restart the lvm2-monitor service."),
                 host.look("systemctl status lvm2-monitor")));
   }
 
@@ -62,14 +62,14 @@ record HostChecks(CheckedHost host, LvmBackups backups, ProblemCollector problem
       problems.add(
           ProblemCode.BACKUPS_OFF,
           host.inventory().system(),
-          "LVM keeps no backups of its metadata: backup/backup is 0",
+          "LVM metadata backups are disabled: backup/backup is 0",
           List.of(manual("Set backup/backup to 1 in lvm.conf.")));
     }
     if (backups.archivedFiles() > ARCHIVED_FILES) {
       problems.add(
           ProblemCode.ARCHIVE_CROWDED,
           backups.archiveDirectory(),
-          "%d files lie in %s".formatted(backups.archivedFiles(), backups.archiveDirectory()),
+          "%d files have accumulated in %s".formatted(backups.archivedFiles(), backups.archiveDirectory()),
           List.of(manual("Lower backup/retain_days in lvm.conf, or delete the older files.")));
     }
   }
@@ -89,9 +89,10 @@ record HostChecks(CheckedHost host, LvmBackups backups, ProblemCollector problem
         ProblemCode.BACKUP_OUTDATED,
         group,
         sequence == null
-            ? "there is no backup of the metadata of group %s in %s"
+            ? "volume group %s has no metadata backup in %s"
                 .formatted(group.name(), backups.directory())
-            : "the backup of the metadata of group %s is at sequence %d and the group at %d"
+            : ("the metadata backup of volume group %s is at sequence %d, but the current"
+                + " sequence is %d")
                 .formatted(group.name(), sequence, group.sequence()),
         host.maintain(group.uuid(), Maintenance.BACKUP));
   }
@@ -102,10 +103,10 @@ record HostChecks(CheckedHost host, LvmBackups backups, ProblemCollector problem
       problems.add(
           ProblemCode.MOVE_UNFINISHED,
           group,
-          "data are being moved in group %s (%s)".formatted(group.name(), move),
+          "data is being moved in volume group %s (%s)".formatted(group.name(), move),
           List.of(
               host.look("lvs -a -o+copy_percent " + quoted(group.name())),
-              manual("A move that was cut short is resumed or aborted; see pvmove(8).")));
+              manual("If the move was interrupted, resume or abort it; see pvmove(8).")));
     }
   }
 }

@@ -17,7 +17,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/// The checks of snapshots that need what only LVM knows.
+/// LVM-specific health checks of snapshots.
 ///
 /// @param ambiguousAtBoot as in [Checkup]
 record SnapshotChecks(
@@ -37,7 +37,7 @@ record SnapshotChecks(
 
   // --- classic snapshots
 
-  /// It holds what its origin still lacks: nobody is to remove it as lost.
+  /// Such a snapshot holds data that its origin still lacks, so it must not be removed as invalid.
   private boolean hasFailedToMerge(Volume snapshot) {
     return host.row(snapshot.uuid()).mergeFailed();
   }
@@ -83,7 +83,7 @@ record SnapshotChecks(
     problems.add(
         ProblemCode.SNAPSHOT_NOT_EXTENDED,
         snapshot,
-        "nothing extends the store of snapshot %s: %s".formatted(name, whyNot(settings, monitored)),
+        "the store of snapshot %s is not auto-extended: %s".formatted(name, whyNot(settings, monitored)),
         advice);
   }
 
@@ -92,8 +92,8 @@ record SnapshotChecks(
       return "activation/snapshot_autoextend_threshold is 100";
     }
     return settings.monitorAlive() && !monitored
-        ? "dmeventd was not told to watch it"
-        : "dmeventd does not run";
+        ? "dmeventd is not monitoring it"
+        : "dmeventd is not running";
   }
 
   private void ofThin(Volume snapshot, Volume origin) {
@@ -114,7 +114,7 @@ record SnapshotChecks(
         origin,
         "%s matches both %s and a snapshot or clone that is activated at boot"
             .formatted(reference, name),
-        List.of(manual("Name the volume there by its path, /dev/%s.".formatted(name))));
+        List.of(manual("Refer to the volume in that file by its path, /dev/%s.".formatted(name))));
   }
 
   private void merging(Volume snapshot) {
@@ -143,7 +143,7 @@ record SnapshotChecks(
     problems.add(
         ProblemCode.MERGE_WAITING,
         snapshot,
-        "snapshot %s is to be merged into %s, and is not yet"
+        "snapshot %s is waiting to be merged into %s"
             .formatted(name(snapshot), origin.map(this::name).orElse("its origin")),
         origin
             .map(volume -> host.advisor().propose(new Change.Activate(volume.uuid(), true)))

@@ -32,7 +32,7 @@ record Superblock(ByteBuffer bytes) {
   private static final int EXT_INCOMPATIBLE = EXT + 96;
   private static final int EXT_64BIT = 0x80;
 
-  /// `struct xfs_dsb`, big-endian: its magic, the bytes of a block, the blocks of data.
+  /// `struct xfs_dsb`, big-endian: magic number, block size and data block count.
   private static final int XFS_MAGIC = 0;
 
   private static final int XFS_BLOCK_BYTES = 4;
@@ -72,7 +72,7 @@ record Superblock(ByteBuffer bytes) {
     return found;
   }
 
-  /// How many bytes a file system of that type spans; empty when this is none.
+  /// Returns the file system size in bytes; empty if the superblock is not of that type.
   OptionalLong span(String type) {
     return type.equals("xfs") ? xfs() : ext();
   }

@@ -15,7 +15,7 @@ import io.lumeo.storage.plan.Change;
 import java.util.List;
 import java.util.stream.Stream;
 
-/// The checks of thin pools that need what only LVM knows.
+/// LVM-specific health checks of thin pools.
 record ThinPoolChecks(CheckedHost host, ProblemCollector problems) {
   void run() {
     for (var pool : host.inventory().pools()) {
@@ -32,12 +32,13 @@ record ThinPoolChecks(CheckedHost host, ProblemCollector problems) {
     }
   }
 
-  /// What is exported or another host's is inactive here as it should be.
+  /// Exported and foreign pools are expected to be inactive here.
   private boolean isOurs(Pool pool) {
     return group(pool).health().state() != Health.State.UNKNOWN;
   }
 
-  /// A pool's health does not tell a mark for a check from a lost mirror or from full metadata.
+  /// A pool's health state does not distinguish the needs-check flag from a lost mirror or full
+  /// metadata.
   private void health(Pool pool) {
     var reason = pool.health().reason();
     var state = pool.health().state();
@@ -49,7 +50,8 @@ record ThinPoolChecks(CheckedHost host, ProblemCollector problems) {
           reason,
           List.of(
               manual(
-                  "It starts when one of its volumes is activated. If that fails, see \"A pool's metadata is damaged\" in the handbook.")));
+                  "Activate one of its volumes to start the pool. If that fails, see \"A"
+                      + " pool's metadata is damaged\" in the handbook.")));
     } else if (isMarked && (state == Health.State.DEGRADED || state == Health.State.READ_ONLY)) {
       problems.add(ProblemCode.POOL_NEEDS_CHECK, pool, reason, List.of());
       problems.ruleOut(ProblemCode.POOL_READ_ONLY, pool.uuid());
@@ -60,7 +62,7 @@ record ThinPoolChecks(CheckedHost host, ProblemCollector problems) {
     }
   }
 
-  // --- who makes it larger
+  // --- auto-extension
 
   private void growth(Pool pool) {
     long promised = promisedBytes(pool);
@@ -70,7 +72,7 @@ record ThinPoolChecks(CheckedHost host, ProblemCollector problems) {
       return;
     }
     if (!host.state().settings().monitorAlive()) {
-      problems.ruleOut(ProblemCode.POOL_NOT_WATCHED, pool.uuid()); // that is told once, of the host
+      problems.ruleOut(ProblemCode.POOL_NOT_WATCHED, pool.uuid()); // reported once per host
     }
     if (self.watched() && pool.data().ratio() * 100 > self.thresholdPercent() + 2) {
       overdue(pool, self);
@@ -93,7 +95,7 @@ record ThinPoolChecks(CheckedHost host, ProblemCollector problems) {
     problems.add(
         ProblemCode.POOL_OVER_PROVISIONED,
         pool,
-        "pool %s has %s and has promised %s to its volumes, and LVM does not extend it"
+        "pool %s has %s, but its volumes total %s and LVM does not auto-extend it"
             .formatted(name(pool), roughBytes(pool.data().sizeBytes()), roughBytes(promised)),
         host.advisor()
             .propose(
@@ -120,7 +122,7 @@ record ThinPoolChecks(CheckedHost host, ProblemCollector problems) {
           ProblemCode.POOL_OVER_PROVISIONED,
           pool,
           true,
-          "pool %s has promised %s to its volumes, and with all of its group it has %s"
+          "the volumes of pool %s total %s, but its volume group lets it grow to only %s"
               .formatted(name(pool), roughBytes(promised), roughBytes(reachable)),
           host.advisor().addDevice(group(pool)));
     }
@@ -142,15 +144,16 @@ record ThinPoolChecks(CheckedHost host, ProblemCollector problems) {
       problems.add(
           ProblemCode.METADATA_SNAPSHOT_HELD,
           pool,
-          "somebody has reserved a metadata snapshot of pool %s".formatted(name),
+          "a metadata snapshot of pool %s is reserved".formatted(name),
           List.of(
               host.look("pgrep -a thin_"),
               manual(
-                  "If nothing reads it, send the pool the message release_metadata_snap; see dmsetup(8).")));
+                  "If no process is reading it, send release_metadata_snap to the pool;"
+                      + " see dmsetup(8).")));
     }
   }
 
-  /// LVM keeps no transaction id for a pool whose thin devices another program makes.
+  /// LVM keeps no transaction id for a pool whose thin devices are created by another program.
   private void transactionId(Pool pool) {
     var row = host.row(pool.uuid());
     if (!(host.state().status().get(pool.uuid()) instanceof TargetStatus.ThinPool running)
@@ -163,7 +166,7 @@ record ThinPoolChecks(CheckedHost host, ProblemCollector problems) {
     problems.add(
         ProblemCode.TRANSACTION_ID_MISMATCH,
         pool,
-        "pool %s is at transaction %d and LVM's metadata at %d"
+        "pool %s is at transaction %d, but LVM's metadata is at %d"
             .formatted(name, running.transactionId(), reported.orElse(0)),
         List.of(
             host.look("dmsetup status --target thin-pool"),
@@ -182,12 +185,13 @@ record ThinPoolChecks(CheckedHost host, ProblemCollector problems) {
         ProblemCode.NO_METADATA_SPARE,
         pool,
         spare == 0
-            ? "group %s has no spare for the metadata of pool %s".formatted(group, name)
-            : "the spare of group %s has %s and the metadata of pool %s %s"
+            ? "volume group %s has no metadata spare for pool %s".formatted(group, name)
+            : "the metadata spare of volume group %s is %s, but pool %s needs %s"
                 .formatted(group, roughBytes(spare), name, roughBytes(metadata.sizeBytes())),
         List.of(
             manual(
-                "Keep %s free in the group. LVM makes a spare with the next pool or repair."
+                ("Keep %s free in the volume group. LVM creates a spare when a pool is next"
+                    + " created or repaired.")
                     .formatted(roughBytes(metadata.sizeBytes() - spare)))));
   }
 

@@ -18,7 +18,7 @@ import io.lumeo.storage.plan.Change.Maintenance;
 import java.util.List;
 import java.util.Optional;
 
-/// The checks of volumes that need what only LVM knows.
+/// LVM-specific health checks of volumes.
 record VolumeChecks(CheckedHost host, ProblemCollector problems) {
   void run() {
     for (var volume : host.inventory().volumes()) {
@@ -28,12 +28,13 @@ record VolumeChecks(CheckedHost host, ProblemCollector problems) {
     }
   }
 
-  /// Only a person can tell whether a device is gone for good.
+  /// Only an operator knows whether a device is permanently lost.
   static List<Remedy> redundancy(CheckedHost host, String name) {
     return List.of(
         host.look("lvs -o+lv_health_status,raid_mismatch_count " + quoted(name)),
         manual(
-            "Refresh it when its device is back, repair it when that is gone, or scrub it when its copies differ; see lvmraid(7)."));
+            "Refresh the volume if its device is back, repair it if the device is lost, or"
+                + " scrub it if its images differ; see lvmraid(7)."));
   }
 
   private void repairCopy(Volume volume) {
@@ -42,7 +43,7 @@ record VolumeChecks(CheckedHost host, ProblemCollector problems) {
       problems.add(
           ProblemCode.REPAIR_COPY_KEPT,
           volume,
-          "%s is the metadata that a pool had before it was repaired".formatted(name),
+          "%s holds old pool metadata from before a repair".formatted(name),
           List.of(manual("Then remove it; see lvremove(8).")));
     }
   }
@@ -60,7 +61,8 @@ record VolumeChecks(CheckedHost host, ProblemCollector problems) {
               : "%s is suspended".formatted(name),
           List.of(
               host.look("dmsetup info " + quoted(row.deviceName())),
-              manual("If what suspended it no longer runs, resume it; see dmsetup(8).")));
+              manual("If the process that suspended the volume has exited, resume it; see"
+                  + " dmsetup(8).")));
     } else if (volume.health().state() == Health.State.DEGRADED && !volume.isSnapshot()) {
       problems.add(
           ProblemCode.VOLUME_DEGRADED, volume, volume.health().reason(), redundancy(host, name));
@@ -69,7 +71,7 @@ record VolumeChecks(CheckedHost host, ProblemCollector problems) {
       problems.add(
           ProblemCode.ACTIVATION_SKIPPED,
           volume,
-          "%s is marked to be skipped when volumes are activated".formatted(name),
+          "%s has the activation skip flag set".formatted(name),
           host.maintain(volume.uuid(), Maintenance.AUTOACTIVATE));
     }
   }
@@ -80,7 +82,7 @@ record VolumeChecks(CheckedHost host, ProblemCollector problems) {
       problems.add(
           ProblemCode.SIGNATURES_AMBIGUOUS,
           volume,
-          "%s bears the signatures of several file systems".formatted(name),
+          "%s has multiple file system signatures".formatted(name),
           List.of(host.look("wipefs --no-act " + quoted("/dev/" + name))));
     }
     readOnlyMount(volume, content);
@@ -117,14 +119,14 @@ record VolumeChecks(CheckedHost host, ProblemCollector problems) {
     problems.add(
         ProblemCode.MOUNTED_READ_ONLY,
         volume,
-        "%s could be written and is mounted read-only at %s"
+        "%s is writable but mounted read-only at %s"
             .formatted(name(volume), fileSystem.mountPoint()),
         List.of(
             host.look("dmesg"),
             host.look("findmnt " + quoted(String.valueOf(fileSystem.mountPoint())))));
   }
 
-  /// An extension that ended before its file system had grown.
+  /// Detects an extension that was interrupted before the file system was grown.
   private void behind(Volume volume, Content content) {
     var fileSystem = volume.fileSystem();
     var spanned = content.sizeBytes();
@@ -143,7 +145,7 @@ record VolumeChecks(CheckedHost host, ProblemCollector problems) {
     problems.add(
         ProblemCode.FILE_SYSTEM_BEHIND,
         volume,
-        "%s has %s and its %s file system only %s"
+        "%s is %s, but its %s file system is only %s"
             .formatted(
                 name(volume),
                 roughBytes(volume.sizeBytes()),

@@ -55,6 +55,10 @@ public final class ContentInspection {
     this.progress = progress;
   }
 
+  /// Runs the requested checks.
+  ///
+  /// @throws StorageFailure if a command cannot be run, the target directory is not absolute, or
+  ///     the inspection is cancelled
   public Inspection inspect(InspectionRequest request) throws StorageFailure {
     for (var content : contents) {
       if (request.checkFileSystem()) {
@@ -70,10 +74,10 @@ public final class ContentInspection {
     }
     var inspection = new Inspection(List.copyOf(findings), List.copyOf(copied));
     if (progress.isCancelled() && inspection.verdict() == Verdict.FAILED) {
-      // Ctrl-C ends a checker too, which then seems to have found damage.
+      // Ctrl-C also kills the checker, which then appears to have found damage.
       var first = inspection.with(Verdict.FAILED).getFirst();
       throw new Cancelled(
-          "the inspection was stopped, so this is not confirmed: %s: %s"
+          "the inspection was stopped, so this failure is unconfirmed: %s: %s"
               .formatted(first.check(), first.detail()));
     }
     return inspection;
@@ -86,7 +90,7 @@ public final class ContentInspection {
       }
       return;
     }
-    step("look for files");
+    step("search for files");
     var summed = request.checksums().keySet();
     var all = Stream.of(request.sentinels(), summed, request.copyOut()).flatMap(Collection::stream);
     var files = new SnapshotFiles(mount, content, progress);
@@ -99,7 +103,7 @@ public final class ContentInspection {
     }
   }
 
-  /// The path without the number of its partition; nothing if it cannot be in this one.
+  /// Strips the partition number from a path; empty if the path cannot be in this partition.
   private static Stream<String> within(DiskContent content, String path) {
     if (!isValid(path)) {
       return Stream.empty();
@@ -124,7 +128,7 @@ public final class ContentInspection {
     findings.add(
         matches.isEmpty()
             ? notFound(check, path)
-            : new Finding(check, true, matches.getFirst().files().content().label("it is there")));
+            : new Finding(check, true, matches.getFirst().files().content().label("file exists")));
   }
 
   private void checksum(String path, String expected) {
@@ -137,11 +141,11 @@ public final class ContentInspection {
     } else if (sums.isEmpty()) {
       failed(
           check,
-          matches.getFirst().node().isRegular() ? "it cannot be read" : "it is not a regular file");
+          matches.getFirst().node().isRegular() ? "cannot read the file" : "not a regular file");
     } else if (sums.contains(wanted)) {
       findings.add(new Finding(check, true, wanted));
     } else {
-      failed(check, "it is %s and not %s".formatted(sums.getFirst(), Words.printable(expected)));
+      failed(check, "found %s, expected %s".formatted(sums.getFirst(), Words.printable(expected)));
     }
   }
 
@@ -151,13 +155,13 @@ public final class ContentInspection {
     var download = request.downloadTo();
     var target = download == null ? request.copyTo() : download;
     if (target == null || !target.isAbsolute()) {
-      throw new Refused("a directory to copy to is needed, with its whole path");
+      throw new Refused("the target directory must be given as an absolute path");
     }
     var matches = matches(path);
     if (matches.isEmpty()) {
       findings.add(notFound(check, path));
     } else if (matches.size() > 1) {
-      failed(check, "it is in several partitions; name one: " + choices(matches));
+      failed(check, "found in multiple partitions; specify one: " + choices(matches));
     } else if (download != null) {
       download(check, matches.getFirst(), download);
     } else {
@@ -179,13 +183,13 @@ public final class ContentInspection {
     var copy = target.resolve(match.node().name()).toString();
     if (!match.node().isRegular() && !match.node().isDirectory()) {
       // A copied device node would give access to a device of the host.
-      failed(check, "it is neither a regular file nor a directory");
+      failed(check, "not a regular file or directory");
     } else if (!host.run(Command.of("test", "-d", target.toString())).succeeded()) {
-      failed(check, "there is no directory %s on that host; make it first".formatted(target));
+      failed(check, "directory %s does not exist on that host; create it first".formatted(target));
     } else if (host.run(Command.of("test", "-e", copy)).succeeded()) {
       failed(
           check,
-          "%s exists already and is not overwritten; name another directory".formatted(copy));
+          "%s already exists; choose another directory".formatted(copy));
     } else {
       try {
         var result = match.files().copy(match.node(), target);
@@ -224,7 +228,7 @@ public final class ContentInspection {
 
   private Finding notFound(String check, String path) {
     if (!isValid(path)) {
-      return new Finding(check, false, "a path inside has no .. in it");
+      return new Finding(check, false, "the path must not contain '..'");
     }
     var reasons =
         closed.entrySet().stream()
@@ -235,7 +239,7 @@ public final class ContentInspection {
       return Finding.withoutSignature(check, Verdict.FAILED);
     }
     return reasons.isEmpty()
-        ? new Finding(check, false, "it is not there")
+        ? new Finding(check, false, "file not found")
         : new Finding(check, Verdict.NOT_VERIFIABLE, String.join("; ", reasons));
   }
 

@@ -13,14 +13,14 @@ import java.util.Optional;
 /// Distinguishes damage from raw data where `blkid` finds no signature, by searching for backup
 /// superblocks and partition tables.
 record DamageProbe(HostCommands host, DiskContent content, Progress progress) {
-  /// `xfs_repair` tries the usual places first. Then it reads all of the device, which for raw data
-  /// is in vain.
+  /// `xfs_repair` tries the usual locations first and then scans the entire device, which is wasted
+  /// on raw data.
   private static final Duration XFS_SEARCH = Duration.ofSeconds(30);
 
   /// Where partitioning tools put the first partition.
   private static final long FIRST_PARTITION_BYTES = 1 << 20;
 
-  /// What was destroyed; empty if nothing shows that anything was.
+  /// Returns a description of the damage; empty if there is no evidence of any.
   Optional<String> find() throws StorageFailure {
     if (content.partition() == null) {
       if (hasBackupGpt()) {
@@ -30,7 +30,7 @@ record DamageProbe(HostCommands host, DiskContent content, Progress progress) {
         return Optional.of("its partition table is destroyed; a file system begins at 1 MiB");
       }
     }
-    // It begins its passes only if it finds a backup of the superblock.
+    // `e2fsck` starts its passes only if it finds a backup superblock.
     if (output(Step.LONG, "e2fsck", "-fn").contains("Pass 1")) {
       return Optional.of("it holds an ext file system whose superblock is destroyed");
     }

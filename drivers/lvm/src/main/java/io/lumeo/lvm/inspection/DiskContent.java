@@ -17,10 +17,12 @@ import org.jspecify.annotations.Nullable;
 /// @param writeable whether the device may be written to
 public record DiskContent(
     String device, @Nullable Partition partition, String type, boolean writeable) {
-  /// What `blkid` calls a GPT of which neither copy can be read.
+  /// The `blkid` type of a GPT whose two copies are both unreadable.
   private static final String PROTECTIVE_MBR = "PMBR";
 
-  /// One for each partition of a device; without partitions, one for the whole of it.
+  /// Returns one entry per partition, or a single entry for an unpartitioned device.
+  ///
+  /// @throws StorageFailure if the device cannot be probed
   public static List<DiskContent> of(
       HostCommands host, String device, BlockProbe whole, boolean writeable) throws StorageFailure {
     if (!whole.usage().equals("partitiontable") || whole.type().equals(PROTECTIVE_MBR)) {
@@ -63,7 +65,7 @@ public record DiskContent(
   }
 
   String whyUnsupported() {
-    return "it holds %s, which Lumeo cannot look into".formatted(Words.printable(type));
+    return "it contains %s, which Lumeo cannot inspect".formatted(Words.printable(type));
   }
 
   /// The device path for a program run by [#command].
@@ -79,7 +81,7 @@ public record DiskContent(
                 device, partition.offsetBytes(), partition.sizeBytes(), writeable, program));
   }
 
-  /// Says which partition a text is about, if there are any.
+  /// Prefixes a message with the partition number, if any.
   String label(String text) {
     return partition == null ? text : "partition %d: %s".formatted(partition.number(), text);
   }

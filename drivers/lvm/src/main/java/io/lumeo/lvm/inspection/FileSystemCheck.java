@@ -31,7 +31,7 @@ record FileSystemCheck(
 
   private static final int E2FSCK_ERRORS = 15;
 
-  /// What `e2fsck` and `xfs_repair` say of a file system that newer tools have made.
+  /// The output of `e2fsck` and `xfs_repair` for a file system created by newer tools.
   private static final Pattern TOO_NEW =
       Pattern.compile("has unsupported feature|Found unsupported filesystem features");
 
@@ -61,8 +61,8 @@ record FileSystemCheck(
         : found(Verdict.NOT_VERIFIABLE, content.whyUnsupported());
   }
 
-  /// `mount` says "wrong fs type" both of damage and of a feature that the kernel lacks. The
-  /// checker tells them apart, unless there is a log that it has not read.
+  /// `mount` reports "wrong fs type" both for damage and for a feature that the kernel lacks. The
+  /// checker distinguishes them, unless the log has not been replayed.
   private Finding judgeUnmounted(NotMounted refusal, CommandResult checked) {
     if (isTooNew(checked)) {
       return tooNew();
@@ -73,7 +73,7 @@ record FileSystemCheck(
         && !complainsOfLog(checked)) {
       return found(
           Verdict.NOT_VERIFIABLE,
-          "%s finds nothing wrong, but the kernel of %s does not mount it; dmesg says why"
+          "%s found no errors, but the kernel on %s cannot mount the file system; see dmesg"
               .formatted(checker(), host.host()));
     }
     return failure;
@@ -102,11 +102,11 @@ record FileSystemCheck(
               .formatted(checker(), result.exit()));
     }
     if (result.succeeded()) {
-      return found(Verdict.PASSED, checker() + " finds nothing wrong");
+      return found(Verdict.PASSED, checker() + " found no errors");
     }
     var complaint = Words.printable(result.complaint());
     if (result.exit() == NOT_INSTALLED || result.exit() == MountSandbox.NO_LOOP_DEVICE) {
-      return found(Verdict.NOT_VERIFIABLE, "%s cannot be run: %s".formatted(checker(), complaint));
+      return found(Verdict.NOT_VERIFIABLE, "cannot run %s: %s".formatted(checker(), complaint));
     }
     if (isTooNew(result)) {
       return tooNew();
@@ -115,12 +115,12 @@ record FileSystemCheck(
       return new Finding(
           content.label("mount without the log"),
           Verdict.PASSED,
-          "its log was not replayed, as it may not be written to, so %s cannot judge it"
+          "the log was not replayed because the device is read-only, so %s is inconclusive"
               .formatted(checker()));
     }
     return found(
         Verdict.FAILED,
-        "%s ended with status %d: %s".formatted(checker(), result.exit(), complaint));
+        "%s exited with status %d: %s".formatted(checker(), result.exit(), complaint));
   }
 
   private static boolean isTooNew(CommandResult result) {
@@ -130,7 +130,7 @@ record FileSystemCheck(
   private Finding tooNew() {
     return found(
         Verdict.NOT_VERIFIABLE,
-        "it has features that %s on %s does not know; install a newer one"
+        "the file system has features that %s on %s does not support; install a newer version"
             .formatted(checker(), host.host()));
   }
 

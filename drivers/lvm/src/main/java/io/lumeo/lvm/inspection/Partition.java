@@ -16,7 +16,7 @@ record Partition(int number, long offsetBytes, long sizeBytes, String type) {
   private static final Pattern LINE =
       Pattern.compile("(\\d{1,9}) (\\d{1,16}) ([1-9]\\d{0,15}) ?(.*)");
 
-  /// They only hold other partitions, which are listed too.
+  /// Extended partitions only contain other partitions, which are listed too.
   private static final Set<String> EXTENDED = Set.of("0x5", "0xf", "0x85");
 
   private static final Set<String> EFI_SYSTEM =

@@ -54,7 +54,8 @@ public final class PrivateMount implements AutoCloseable {
 
   /// Creates a mount point on a host.
   ///
-  /// @param directory of its own; made here, and removed by [#close]
+  /// @param directory a dedicated directory; created here and removed by [#close]
+  /// @throws StorageFailure if the directory cannot be created
   public static PrivateMount open(HostCommands host, Path directory) throws StorageFailure {
     host.expectSuccess(Command.of("mkdir", "-p", "-m", "700", directory.toString()));
     return new PrivateMount(host, directory);
@@ -123,7 +124,7 @@ public final class PrivateMount implements AutoCloseable {
         result.stderr().lines().findFirst().orElse("").replace(directory + ": ", ""));
   }
 
-  /// It lacks the driver, loop devices or the right to mount.
+  /// Whether the host lacks the driver, loop devices or permission to mount.
   private static boolean isHostAtFault(CommandResult result) {
     return switch (result.exit()) {
       case MountSandbox.NO_LOOP_DEVICE -> true;

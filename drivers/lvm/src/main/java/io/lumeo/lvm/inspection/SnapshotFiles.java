@@ -36,7 +36,7 @@ final class SnapshotFiles {
   private static final int LONGEST_PATH = 4095;
   private static final int BATCH_PATHS = 200;
 
-  /// Behind `ssh` a whole command is one argument, which may have 128 KiB.
+  /// Over `ssh`, the entire command is one argument, limited to 128 KiB.
   private static final int BATCH_CHARACTERS = 16_000;
 
   private static final String ROOT = ".";
@@ -50,9 +50,9 @@ final class SnapshotFiles {
 
   /// A file of any type.
   ///
-  /// @param path from the root, through no link: `./etc/fstab`
+  /// @param path the resolved path from the root, such as `./etc/fstab`
   /// @param type the letter of `find -type`
-  /// @param target of a link
+  /// @param target the target of a symlink
   record Node(String path, String type, String target) {
     boolean isRegular() {
       return type.equals("f");
@@ -81,7 +81,7 @@ final class SnapshotFiles {
     return content;
   }
 
-  /// Reads what it takes to [#find] these paths.
+  /// Loads the entries needed to [#find] these paths.
   void load(List<String> paths) throws StorageFailure, NotMounted {
     var unknown = new LinkedHashSet<String>();
     do {
@@ -93,7 +93,7 @@ final class SnapshotFiles {
     } while (!unknown.isEmpty());
   }
 
-  /// What a path that was [loaded][#load] leads to; never a link, nor the root.
+  /// Resolves a [loaded][#load] path. The result is never a symlink or the root.
   Optional<Node> find(String path) {
     return walk(path, new LinkedHashSet<>());
   }
@@ -151,7 +151,7 @@ final class SnapshotFiles {
     }
   }
 
-  /// Sums come in file order. If one is missing, bisection finds which.
+  /// Checksums are printed in file order. If one is missing, bisection finds which.
   private void sumUp(List<String> files) throws StorageFailure, NotMounted {
     var result = run(Stream.concat(Stream.of("sha256sum", "--"), files.stream()).toList());
     var lines =
@@ -166,7 +166,7 @@ final class SnapshotFiles {
     }
   }
 
-  /// Its SHA-256 in hex; empty if it is no regular file, or could not be read.
+  /// Returns the SHA-256 in hex; empty if the file is unreadable or not a regular file.
   Optional<String> sum(Node file) {
     return Optional.ofNullable(sums.get(file.path()));
   }
@@ -176,12 +176,12 @@ final class SnapshotFiles {
     return run(List.of("cp", "-a", "--", file.path(), directory.toString()));
   }
 
-  /// Streams a regular file into a file of this process's machine.
+  /// Streams a regular file to a local file.
   ///
-  /// @return why it was not copied whole; empty if it was
+  /// @return an error message, or empty on success
   Optional<String> download(Node file, Path target) throws StorageFailure, NotMounted {
     if (!file.isRegular()) {
-      return Optional.of("it is not a regular file");
+      return Optional.of("not a regular file");
     }
     var stat = run(List.of("stat", "-c", "%s", "--", file.path()));
     var size = stat.stdout().strip();
@@ -190,17 +190,17 @@ final class SnapshotFiles {
     }
     if (Long.parseLong(size) > InspectionRequest.LARGEST_DOWNLOAD_BYTES) {
       return Optional.of(
-          "it is larger than %s".formatted(Words.bytes(InspectionRequest.LARGEST_DOWNLOAD_BYTES)));
+          "the file is larger than %s".formatted(Words.bytes(InspectionRequest.LARGEST_DOWNLOAD_BYTES)));
     }
     try (var sink = FileChannel.open(target, StandardOpenOption.WRITE)) {
       var head = List.of("head", "-c", size, "--", file.path());
       mount.read(content, progress.atMost(Step.LONG), head, sink);
-      // Neither a read error nor a full disk here leaves the right size.
+      // Both a read error and a full local disk show up as a size mismatch.
       return sink.size() == Long.parseLong(size)
           ? Optional.empty()
           : Optional.of("only %d of its %s bytes could be copied".formatted(sink.size(), size));
     } catch (IOException e) {
-      return Optional.of("%s cannot be written: %s".formatted(target, e.getMessage()));
+      return Optional.of("cannot write %s: %s".formatted(target, e.getMessage()));
     }
   }
 

@@ -75,7 +75,7 @@ public record BlockProbe(Map<String, String> values, boolean ambivalent) {
       found.putAll(parse(result.stdout()));
       var silent = silent(some, found);
       if (!silent.isEmpty()) {
-        // The first is the one at which it stopped.
+        // `blkid` stopped at the first of these.
         put(host, silent.getFirst(), result, found, warnings);
         ofEach(host, silent.subList(1, silent.size()), found, warnings);
       }
@@ -149,11 +149,15 @@ public record BlockProbe(Map<String, String> values, boolean ambivalent) {
 
   /// Probes one device. `blkid` reports a missing or unopenable device as blank, so callers must
   /// check first.
+  ///
+  /// @throws StorageFailure if `blkid` fails
   public static BlockProbe one(HostCommands host, String device) throws StorageFailure {
     return ask(host, command(List.of(device)), device);
   }
 
   /// Probes a range of one device.
+  ///
+  /// @throws StorageFailure if `blkid` fails
   public static BlockProbe ofRange(
       HostCommands host, String device, long offsetBytes, long sizeBytes) throws StorageFailure {
     var blkid = new ArrayList<>(BLKID);

@@ -12,8 +12,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Predicate;
 
-/// Caches, for a few minutes, the results of commands about what seldom changes: LVM's
-/// configuration and installed programs. Each costs as much as a full report.
+/// Caches command results that seldom change, for a few minutes: LVM's configuration and installed
+/// programs. Each costs as much as a full report.
 ///
 /// Call [#forget] before a decision that depends on them. Thread-safe.
 public final class CommandCache {
@@ -42,23 +42,27 @@ public final class CommandCache {
     this.entries = entries;
   }
 
-  /// The same cache, with misses run through `other`.
+  /// Returns a view of this cache that runs misses through `other`.
   CommandCache through(HostCommands other) {
     return new CommandCache(other, clock, entries);
   }
 
-  /// Whether it is not cached.
+  /// Whether the command has no unexpired result.
   boolean lacks(Command command) {
     var known = entries.get().get(command.toString());
     return known == null || !known.isRecent(clock.instant());
   }
 
   /// The cached or fresh result, whatever its exit status. Only successes are cached.
+  ///
+  /// @throws StorageFailure if the command cannot be run
   public CommandResult run(Command command) throws StorageFailure {
     return run(command, CommandResult::succeeded);
   }
 
-  /// The same, caching the results that `holds` accepts.
+  /// Returns the cached or fresh result, caching only results that match the predicate.
+  ///
+  /// @throws StorageFailure if the command cannot be run
   public CommandResult run(Command command, Predicate<CommandResult> holds) throws StorageFailure {
     var since = entries.get();
     var now = clock.instant();

@@ -27,12 +27,13 @@ public record ContentReader(HostCommands host) {
 
   /// Depth of a probe.
   ///
-  /// @param identity whether `blkid` is asked of what is mounted too, for its uuid
-  /// @param decisive whether a decision depends on it: then file system sizes are read and all
-  ///   signatures probed
+  /// @param identity whether to run `blkid` on mounted devices too, for their uuid
+  /// @param decisive whether to read file system sizes and probe all signatures, as planning
+  ///     requires
   private record Detail(boolean identity, boolean decisive) {}
 
-  /// Type and mounts of each volume's content; `closely`, also its size and all signatures.
+  /// Reads the type and mounts of each volume's content, and optionally its size and all
+  /// signatures.
   Map<String, Content> all(LvmReport report, boolean closely, List<String> warnings)
       throws StorageFailure {
     return read(report, _ -> true, new Detail(true, closely), warnings);
@@ -127,7 +128,7 @@ public record ContentReader(HostCommands host) {
       }
     } catch (StorageFailure.CommandFailed silent) {
       if (!detail.identity()) {
-        throw silent; // a plan must not take what is unlocked for locked
+        throw silent; // a plan must not treat an unlocked volume as locked
       }
       warnings.add(silent.getMessage());
     }
@@ -152,7 +153,7 @@ public record ContentReader(HostCommands host) {
   Content ofDevice(String device) throws StorageFailure {
     if (!host.run(Command.of("test", "-b", device).within(DEADLINE)).succeeded()) {
       throw new StorageFailure.NotFound(
-          "there is no block device %s on %s; `lsblk` lists those there are"
+          "block device %s does not exist on %s; list devices with `lsblk`"
               .formatted(device, host.host()));
     }
     var probe = BlockProbe.one(host, device);

@@ -13,17 +13,17 @@ import java.util.regex.Pattern;
 
 /// The dm-crypt mapping of an unlocked encrypted volume.
 ///
-/// @param name what it is called in `/dev/mapper`
-/// @param offsetBytes where on the volume it begins: what is before that is LUKS's header
-/// @param sizeBytes how much of the volume it shows
+/// @param name the name in `/dev/mapper`
+/// @param offsetBytes the start offset on the volume, after the LUKS header
+/// @param sizeBytes the mapped size
 /// @param asksForKey whether the key is in the kernel keyring, as with LUKS2: then `cryptsetup
-///   resize` needs the key file
-/// @param discards whether it passes discards on
+///     resize` needs the key file
+/// @param discards whether discards are passed down
 public record CryptMapping(
     String name, long offsetBytes, long sizeBytes, boolean asksForKey, boolean discards) {
   private static final Duration DEADLINE = Duration.ofSeconds(20);
 
-  /// In place of keys it writes zeros.
+  /// `dmsetup` masks keys with zeros.
   private static final Command COMMAND =
       Command.of("dmsetup", "table", "--target", "crypt").within(DEADLINE);
 
@@ -37,7 +37,7 @@ public record CryptMapping(
   private static final Pattern ANY_LINE =
       Pattern.compile("\\S+: \\d+ \\d+ crypt .*|No devices found");
 
-  /// Where on the volume it ends.
+  /// The end offset on the volume.
   public long endBytes() {
     return offsetBytes + sizeBytes;
   }
@@ -56,12 +56,12 @@ public record CryptMapping(
     return LvmNameRules.deviceName(group, volume) + "-crypt";
   }
 
-  /// Those of a host, by the number of the device that each lies on: `253:4`.
+  /// Reads a host's mappings, keyed by the number of the underlying device, such as `253:4`.
   static Map<String, CryptMapping> all(HostCommands host) throws StorageFailure {
     var output = host.expectSuccess(COMMAND);
     if (!output.lines().allMatch(line -> ANY_LINE.matcher(line).matches())) {
       throw new StorageFailure.CommandFailed(
-          "dmsetup on %s does not tell which volumes are unlocked but says: %s"
+          "cannot list unlocked volumes on %s: unexpected dmsetup output: %s"
               .formatted(host.host(), Words.printable(output.strip())));
     }
     return parse(output);

@@ -15,8 +15,11 @@ import java.util.Map;
 public record DeviceNames(HostCommands host, List<String> names) {
   private static final Duration DEADLINE = Duration.ofMinutes(1);
 
+  /// Reads the device names from LVM.
+  ///
+  /// @throws StorageFailure if `pvs` cannot be run
   public static DeviceNames read(HostCommands host) throws StorageFailure {
-    // Asked for their numbers too, LVM lists physical volumes only.
+    // If device numbers are requested too, LVM lists only physical volumes.
     var listed =
         host.run(
             Command.of(LvmCommand.of("pvs", "-a", "--noheadings", "-o", "pv_name,vg_name"))
@@ -31,7 +34,9 @@ public record DeviceNames(HostCommands host, List<String> names) {
             .toList());
   }
 
-  /// The same devices by LVM's names; by the given ones where it has none.
+  /// Translates paths to LVM's names, keeping those that LVM does not know.
+  ///
+  /// @throws StorageFailure if `stat` cannot be run
   public List<String> of(List<String> paths) throws StorageFailure {
     if (names.isEmpty() || names.containsAll(paths)) {
       return paths;
@@ -48,7 +53,7 @@ public record DeviceNames(HostCommands host, List<String> names) {
         .orElse(path);
   }
 
-  /// Device numbers by path. One that is not there is left out.
+  /// Returns device numbers by path, omitting missing devices.
   private Map<String, String> numbers(List<String> paths) throws StorageFailure {
     var command = new ArrayList<>(List.of("stat", "-L", "-c", "%t:%T %n", "--"));
     command.addAll(paths);

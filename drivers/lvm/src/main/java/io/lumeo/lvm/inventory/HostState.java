@@ -12,10 +12,10 @@ import org.jspecify.annotations.Nullable;
 
 /// The state of one host at one moment: the planner's input.
 ///
-/// @param takenAt before the first query
-/// @param report what LVM says
-/// @param status what the kernel says, by the uuid of the volume; of active volumes only
-/// @param contents the content of the volumes that were probed, by volume uuid
+/// @param takenAt the time before the first query
+/// @param report LVM's report
+/// @param status the kernel status of active volumes, by uuid
+/// @param contents the content of the volumes that were probed, by uuid
 /// @param warnings the tools' warnings, one line each
 public record HostState(
     Instant takenAt,
@@ -57,9 +57,10 @@ public record HostState(
             .isPresent();
   }
 
-  /// Whether another program, such as containerd or Docker, makes the thin devices of an active
-  /// pool. LVM then only provides the space and keeps its own transaction id at 0. A `vgcfgrestore`
-  /// can bring back that 0 too, but not the pool's device as it was before LVM's first thin volume.
+  /// Whether another program, such as containerd or Docker, creates the thin devices of an active
+  /// pool. LVM then only provides the space and keeps its own transaction id at 0. `vgcfgrestore`
+  /// can also reset the id to 0, but does not remove the device layer that LVM added with its first
+  /// thin volume.
   public boolean isUsedExternally(VolumeRow pool) {
     return status.get(pool.uuid()) instanceof TargetStatus.ThinPool running
         && !running.layered()

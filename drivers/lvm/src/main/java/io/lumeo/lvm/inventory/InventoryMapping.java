@@ -54,7 +54,7 @@ public record InventoryMapping(HostState state) {
     return new Inventory(system, state.takenAt(), pools, volumes, devices, state.warnings());
   }
 
-  /// What a user sees, and a snapshot that LVM hides because it is being merged.
+  /// Whether the volume is visible, or is a snapshot that LVM hides during a merge.
   static boolean isShown(VolumeRow volume) {
     return !volume.historical() && (!volume.hidden() || Diagnosis.isMerging(volume));
   }
@@ -83,7 +83,7 @@ public record InventoryMapping(HostState state) {
     return Math.clamp(group.freeBytes(), 0, group.sizeBytes());
   }
 
-  /// LVM writes new group metadata beside the old, so only half of the area is usable.
+  /// LVM writes new metadata next to the old, so only half of the area is usable.
   private static @Nullable Usage metadata(GroupRow group) {
     long room = group.metadataSizeBytes() / 2;
     return room == 0
@@ -91,7 +91,7 @@ public record InventoryMapping(HostState state) {
         : new Usage(room, room - Math.clamp(group.metadataFreeBytes(), 0, room));
   }
 
-  /// Not what belongs to another host, is shared with one, or has lost a device.
+  /// Whether the volume group is writable, local, unshared and has all its devices.
   public static boolean canBeChanged(GroupRow group, String systemId) {
     return group.attributes().writeable()
         && !group.exported()
@@ -233,7 +233,7 @@ public record InventoryMapping(HostState state) {
         : Volume.Kind.OTHER;
   }
 
-  /// lvs(8): what a layout without a pool, a cache or another program's target is made of.
+  /// Whether an lvs(8) layout component involves no pool, cache or third-party target.
   private static boolean isThick(String layout) {
     return layout.equals("linear")
         || layout.equals("striped")
@@ -299,7 +299,7 @@ public record InventoryMapping(HostState state) {
         }
       }
       case OTHER -> {
-        // Shown only: nobody here knows what is safe with it.
+        // Display only: no operation is known to be safe on this type.
         return can;
       }
     }

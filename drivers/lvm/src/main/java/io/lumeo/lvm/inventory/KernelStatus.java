@@ -22,10 +22,11 @@ public record KernelStatus(HostCommands host) {
 
   private static final Command NAMES = DeviceMapperUuid.listing("name");
 
-  /// The status of each active volume that has a useful one, by uuid. Device names are derived from
-  /// volume names; only if one is missing, as after a rename, are the uuids queried.
+  /// Returns the status of each active volume that has a useful one, by uuid. Device names are
+  /// derived from volume names; uuids are queried only if a name is missing, as after a rename.
   ///
-  /// @param report of this moment or an earlier one
+  /// @param report a current or earlier report
+  /// @throws StorageFailure if `dmsetup` fails
   public Map<String, TargetStatus> read(LvmReport report) throws StorageFailure {
     var names = new HashMap<String, DeviceMapperUuid>();
     var active = report.volumes().filter(VolumeRow::active).map(KernelStatus::namesOf).toList();

@@ -16,7 +16,9 @@ import org.jspecify.annotations.Nullable;
 public record LayeredMounts(HostCommands host) {
   private record Device(String path, String number, boolean mounted) {}
 
-  /// One mount point of each such file system that is writable.
+  /// Returns one mount point of each writable file system stacked on the volume.
+  ///
+  /// @throws StorageFailure if devices or mounts cannot be listed
   public List<String> above(VolumeRow volume) throws StorageFailure {
     var path = volume.path();
     if (path == null || !volume.open().isYes()) {

@@ -50,11 +50,15 @@ public final class LvmReader {
 
   /// Reads LVM's report, kernel status, mounts and each volume's content. Settings may come from
   /// the cache.
+  ///
+  /// @throws StorageFailure if the host cannot be queried
   public HostState read() throws StorageFailure {
     return read(false);
   }
 
-  /// The same in full detail, bypassing the cache.
+  /// Reads the state in full detail, bypassing the cache.
+  ///
+  /// @throws StorageFailure if the host cannot be queried
   public HostState readInDetail() throws StorageFailure {
     cache.forget();
     return read(true);
@@ -107,13 +111,17 @@ public final class LvmReader {
 
   /// Reads what planning needs: the report, the contents of these volumes only, and, if there are
   /// thin pools, the kernel status, which alone shows their health.
+  ///
+  /// @throws StorageFailure if the host cannot be queried
   public HostState read(Set<String> volumes) throws StorageFailure {
     var state =
         ahead(volumes.isEmpty() ? List.of() : List.of(MountTable.COMMAND)).readOnly(volumes);
     return state.isConsistent() ? state : readOnly(volumes);
   }
 
-  /// The same without probing any content.
+  /// Reads the state for planning, without probing any content.
+  ///
+  /// @throws StorageFailure if the host cannot be queried
   public HostState readOutline() throws StorageFailure {
     return read(Set.of());
   }
@@ -132,11 +140,15 @@ public final class LvmReader {
   }
 
   /// Rereads only LVM's report and the contents of these volumes.
+  ///
+  /// @throws StorageFailure if the host cannot be queried
   public HostState again(HostState before, Set<String> volumes) throws StorageFailure {
     return probed(before, clock.instant(), report(), volumes);
   }
 
   /// Rereads only the contents of these volumes.
+  ///
+  /// @throws StorageFailure if the volumes cannot be probed
   public HostState withContents(HostState before, Set<String> volumes) throws StorageFailure {
     return probed(before, before.takenAt(), before.report(), volumes);
   }
@@ -152,6 +164,7 @@ public final class LvmReader {
   /// for every few seconds. Group allocation is left out: it changes only with LVM's metadata.
   ///
   /// @param known an earlier state, for names and fixed sizes. Volumes created since are left out
+  /// @throws StorageFailure if `dmsetup` fails
   public List<UsageSample> usage(HostState known) throws StorageFailure {
     var statuses = new KernelStatus(host.ahead(List.of(KernelStatus.COMMAND))).read(known.report());
     return known
@@ -162,19 +175,21 @@ public final class LvmReader {
         .toList();
   }
 
-  /// Where the host names volumes for its next boot.
+  /// Returns a finder for boot-time references to volumes.
   public BootReferences bootReferences() {
     return new BootReferences(cache);
   }
 
   /// The version of the host's LVM.
+  ///
+  /// @throws StorageFailure if `lvm` cannot be run or prints no version
   public LvmVersion version() throws StorageFailure {
     // Without a device mapper it fails, but only after printing the version.
     var output = host.run(Command.of("lvm", "version").within(DEADLINE));
     return LvmVersion.parse(output.stdout())
         .orElseThrow(() ->
             new StorageFailure.CommandFailed(
-                "lvm on %s does not say its version: %s"
+                "cannot determine the LVM version on %s: %s"
                     .formatted(host.host(), output.complaint())));
   }
 
@@ -206,7 +221,7 @@ public final class LvmReader {
       throw saysNotRoot(result.stderr()) ? onlyForRoot() : host.failed(command, result);
     }
     if (result.truncated()) {
-      throw new UnreadableReport("LVM's report is cut");
+      throw new UnreadableReport("LVM's report is truncated");
     }
     var report = ReportParser.parse(result.stdout());
     var messages = new ArrayList<>(report.messages());
@@ -219,7 +234,7 @@ public final class LvmReader {
 
   private StorageFailure onlyForRoot() {
     return new StorageFailure.Denied(
-        "LVM on %s tells only root what there is; be root, or say --sudo".formatted(host.host()));
+        "LVM on %s requires root privileges; run as root or use --sudo".formatted(host.host()));
   }
 
   /// The report is still useful without kernel status.
@@ -243,7 +258,9 @@ public final class LvmReader {
     return contents.ofDevice(device);
   }
 
-  /// Whether the host has a program, which need not know the `-V` that it is asked with.
+  /// Whether a program is installed. It is run with `-V`, which it need not support.
+  ///
+  /// @throws StorageFailure if the host is unreachable or the program times out
   public boolean has(String tool) throws StorageFailure {
     try {
       return cache.run(Command.of(tool, "-V"), result -> result.exit() != COMMAND_NOT_FOUND).exit()

@@ -6,13 +6,13 @@ import java.util.Map;
 
 /// The host's LVM configuration, from `lvmconfig`.
 ///
-/// @param thinPools how it extends thin pools that have no profile of their own
-/// @param snapshots how it extends classic snapshots
-/// @param monitoring whether what is activated is registered with dmeventd
-/// @param monitorAlive whether dmeventd runs
-/// @param profiles the thin-pool rules of the profiles that volumes or groups name
-/// @param profileDirectory where profiles are kept
-/// @param systemId the host's own system id, empty when it has none
+/// @param thinPools auto-extension of thin pools without a profile
+/// @param snapshots auto-extension of classic snapshots
+/// @param monitoring whether activated volumes are registered with dmeventd
+/// @param monitorAlive whether dmeventd is running
+/// @param profiles the thin pool settings of the profiles in use
+/// @param profileDirectory the directory of profiles
+/// @param systemId the host's system id, or empty
 public record LvmSettings(
     Extension thinPools,
     Extension snapshots,
@@ -28,8 +28,8 @@ public record LvmSettings(
 
   /// LVM's autoextend threshold and step.
   ///
-  /// @param thresholdPercent the fill at which it does; 100 means never
-  /// @param stepPercent by how much of the size
+  /// @param thresholdPercent the usage that triggers an extension; 100 disables it
+  /// @param stepPercent the increment, relative to the current size
   public record Extension(int thresholdPercent, int stepPercent) {
 
     /// LVM's own defaults: off.
@@ -40,7 +40,8 @@ public record LvmSettings(
     }
   }
 
-  /// The rule that holds for a thin pool: its own profile's, else its group's, else the host's.
+  /// Returns the effective settings of a thin pool: from its profile, else its volume group's, else
+  /// the host's.
   public Extension ruleFor(VolumeRow pool, GroupRow group) {
     var profile = pool.profile().isEmpty() ? group.profile() : pool.profile();
     return profiles.getOrDefault(profile, thinPools);

@@ -3,12 +3,12 @@ package io.lumeo.lvm.inventory;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// A mounted file system. Sizes are bytes, as the file system itself says; null when it does not.
+/// A mounted file system. Sizes are null if the file system does not report them.
 ///
 /// @param device the kernel's `major:minor`
-/// @param source the device's path, as it was mounted by
-/// @param usedBytes what is in use
-/// @param availableBytes what an ordinary user may still write
+/// @param source the device path given to `mount`
+/// @param usedBytes the used space
+/// @param availableBytes the space available to unprivileged users
 record Mount(
     String target,
     String source,

@@ -111,8 +111,8 @@ final class MountTable {
     return covered;
   }
 
-  /// Where a device is mounted, the shortest path first that leads there: by its number, or for
-  /// file systems that have numbers of their own (btrfs), by its path.
+  /// Returns the mounts of a device, reachable and shortest paths first. Matches by device number,
+  /// or by path for file systems with their own numbers (btrfs).
   List<Mount> of(String device, List<String> paths) {
     var found = new LinkedHashSet<>(byDevice.getOrDefault(device, List.of()));
     paths.forEach(path -> found.addAll(bySource.getOrDefault(path, List.of())));
@@ -124,7 +124,7 @@ final class MountTable {
         .toList();
   }
 
-  /// Of a bind mount or subvolume, `findmnt` names the part: `/dev/vg/data[/part]`.
+  /// Strips the suffix that `findmnt` adds for a bind mount or subvolume: `/dev/vg/data[/part]`.
   private static String withoutRoot(String source) {
     int bracket = source.indexOf('[');
     return bracket < 0 ? source : source.substring(0, bracket);

@@ -22,7 +22,7 @@ public record SettingsReader(CommandCache cache) {
   private static final Pattern SETTING =
       Pattern.compile("(?m)^\\s*(\\w+)\\s*=\\s*\"?([^\"\\n]*)\"?$");
 
-  /// What is asked of every host with thin pools.
+  /// The query for every host with thin pools.
   static final Command SETTINGS =
       config(
           "activation/thin_pool_autoextend_threshold",
@@ -35,10 +35,10 @@ public record SettingsReader(CommandCache cache) {
   /// Tests for dmeventd where no pool is monitored.
   static final Command MONITOR = Command.of("pgrep", "-x", "dmeventd").within(DEADLINE);
 
-  /// What holds for a host.
+  /// Reads the effective settings.
   ///
-  /// @param closely whether to read everything, or only what the report's thin pools and groups
-  ///   need
+  /// @param closely whether to read all settings, or only those that the report's thin pools and
+  ///     volume groups need
   LvmSettings read(LvmReport report, boolean closely) throws StorageFailure {
     var pools = report.thinPools().toList();
     boolean monitored = pools.stream().anyMatch(VolumeRow::monitored);
@@ -52,7 +52,7 @@ public record SettingsReader(CommandCache cache) {
         extension(settings, "thin_pool"),
         extension(settings, "snapshot"),
         !settings.getOrDefault("monitoring", "1").equals("0"),
-        // A monitored pool proves that dmeventd answered during the report.
+        // A monitored pool implies that dmeventd responded during the report.
         monitored || (closely && monitorAlive()),
         byProfile,
         settings.getOrDefault("profile_dir", "/etc/lvm/profile"),
@@ -86,7 +86,7 @@ public record SettingsReader(CommandCache cache) {
             "activation/thin_pool_autoextend_threshold",
             "activation/thin_pool_autoextend_percent");
     var result = cache.run(command);
-    // A profile is a file that can be missing: LVM then goes on without, and so do we.
+    // A missing profile file is ignored, as LVM does.
     return result.succeeded() ? extension(parse(result.stdout()), "thin_pool") : Extension.OFF;
   }
 

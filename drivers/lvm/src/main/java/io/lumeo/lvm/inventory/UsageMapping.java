@@ -54,7 +54,7 @@ public final class UsageMapping {
         : null;
   }
 
-  /// A snapshot's store can be fuller than full before the kernel gives it up.
+  /// A snapshot store can report more than 100 % before the kernel invalidates it.
   private static Usage usage(long sizeBytes, long usedBytes) {
     return new Usage(sizeBytes, Math.clamp(usedBytes, 0, sizeBytes));
   }

@@ -14,11 +14,12 @@ import java.util.SortedSet;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
-/// A predicate on host state: a precondition or postcondition of a plan step. After a restart they
-/// show how far a plan got. They are stored in the journal, by their names and components.
+/// A predicate on host state: a precondition or postcondition of a plan step. After a restart,
+/// conditions show how far a plan got. The journal stores them by record and component names.
 ///
-/// `group`, `volume` and `pool` are uuids. Beside `group`, `name` finds the volume; elsewhere it is
-/// for people. Except for [Repeated], they test state only, never command output.
+/// `group`, `volume` and `pool` are uuids. Together with `group`, `name` identifies the volume;
+/// otherwise it is only for messages. Except for [Repeated], conditions test state only, never
+/// command output.
 public sealed interface Condition {
   /// Kinds of volume created.
   enum Kind {
@@ -39,7 +40,7 @@ public sealed interface Condition {
     }
   }
 
-  /// The group holds a volume of that name and kind which that plan made.
+  /// The volume group contains a volume of that name and kind, created by that plan.
   record Made(String group, String name, String run, Kind kind) implements Condition {
     /// The volume so far, of any kind: a classic snapshot starts as a plain volume, and stays one
     /// if LVM is killed then.
@@ -52,13 +53,13 @@ public sealed interface Condition {
 
   record IsPool(String group, String name) implements Condition {}
 
-  /// A volume of that name is in the group, whoever made it.
+  /// The volume group contains a volume of that name, regardless of its creator.
   record Present(String group, String name) implements Condition {}
 
-  /// No volume of that name is in the group: it may be taken.
+  /// The name is unused in the volume group.
   record NameFree(String group, String name) implements Condition {}
 
-  /// The volume has that name, whatever was done to others.
+  /// The volume with that uuid has that name.
   record Named(String volume, String name) implements Condition {}
 
   record Gone(String volume, String name) implements Condition {}
@@ -73,10 +74,10 @@ public sealed interface Condition {
 
   /// The file system fills its volume, except for a remainder too small for another block group.
   record FileSystemFills(String volume, String name) implements Condition {
-    /// What resize2fs may leave: a last group whose tables alone would need that much.
+    /// The maximum that resize2fs leaves unused: a last block group too small for its own tables.
     private static final long EXT_REMAINDER_BYTES = 8 << 20;
 
-    /// What xfs_growfs may leave: an allocation group under 64 blocks.
+    /// The maximum that xfs_growfs leaves unused: an allocation group under 64 blocks.
     private static final long XFS_REMAINDER_BYTES = 1 << 20;
 
     private static boolean fills(Content content, long volumeBytes) {
@@ -89,7 +90,7 @@ public sealed interface Condition {
   /// The dm-crypt mapping of an encrypted volume reaches the volume's end.
   record ShowsAll(String volume, String name) implements Condition {}
 
-  /// Nothing is recognized on the volume of that name, and nobody uses it.
+  /// The named volume has no signature and is not mounted.
   record Blank(String group, String name) implements Condition {}
 
   record Encrypted(String group, String name) implements Condition {}
@@ -125,7 +126,7 @@ public sealed interface Condition {
 
   record HasDevice(String group, String path) implements Condition {}
 
-  /// A physical volume has more than so many bytes.
+  /// A physical volume is larger than the given size.
   record DeviceLarger(String group, String path, long thanBytes) implements Condition {}
 
   record Discards(String pool, String name, String mode) implements Condition {}
@@ -142,7 +143,7 @@ public sealed interface Condition {
   /// No observable state: the step is done when its command succeeds, and is idempotent.
   record Repeated() implements Condition {}
 
-  /// A table, hence long.
+  /// Evaluates the condition.
   default boolean holds(HostState now) {
     var lvm = now.report();
     var content = volumeToProbe(lvm).flatMap(now::content);
@@ -192,22 +193,22 @@ public sealed interface Condition {
     };
   }
 
-  /// A clause for people, such as `vg/data is at least 1 GiB`. A table, hence long.
+  /// Returns a clause for messages, such as `vg/data is at least 1 GiB`.
   default String words() {
     return switch (this) {
-      case Made c -> "%s is there, made by this plan".formatted(c.name());
+      case Made c -> "%s was created by this plan".formatted(c.name());
       case IsPool c -> "%s is a thin pool".formatted(c.name());
-      case Present c -> "%s is there".formatted(c.name());
-      case NameFree c -> "no volume is called %s".formatted(c.name());
-      case Named c -> "%s is the volume %s".formatted(c.name(), c.volume());
-      case Removed c -> "%s is gone".formatted(c.name());
-      case Gone c -> "%s is gone".formatted(c.name());
+      case Present c -> "%s exists".formatted(c.name());
+      case NameFree c -> "no volume is named %s".formatted(c.name());
+      case Named c -> "%s has UUID %s".formatted(c.name(), c.volume());
+      case Removed c -> "%s is removed".formatted(c.name());
+      case Gone c -> "%s is removed".formatted(c.name());
       case Sized c -> "%s is at least %s".formatted(c.name(), Words.bytes(c.bytes()));
       case MetadataSized c ->
-          "the metadata of %s are at least %s".formatted(c.name(), Words.bytes(c.bytes()));
+          "the metadata of %s is at least %s".formatted(c.name(), Words.bytes(c.bytes()));
       case FileSystemFills c -> "the file system fills %s".formatted(c.name());
-      case ShowsAll c -> "all of %s is shown unlocked".formatted(c.name());
-      case Blank c -> "nothing is on %s".formatted(c.name());
+      case ShowsAll c -> "the dm-crypt mapping fills %s".formatted(c.name());
+      case Blank c -> "%s is blank".formatted(c.name());
       case Encrypted c -> "%s is encrypted".formatted(c.name());
       case Open c -> "%s is %s".formatted(c.name(), c.open() ? "unlocked" : "locked");
       case Tagged c ->
@@ -215,19 +216,19 @@ public sealed interface Condition {
               .formatted(c.name(), c.has(), c.hasNot().isEmpty() ? "" : " and not " + c.hasNot());
       case TaggedOnly c -> "%s has the tags %s and no others".formatted(c.name(), c.tags());
       case Active c -> "%s is %s".formatted(c.name(), c.active() ? "active" : "inactive");
-      case ReadOnly c -> "nobody can write to %s".formatted(c.name());
+      case ReadOnly c -> "%s is read-only".formatted(c.name());
       case NotInUse c -> "%s is not in use".formatted(c.name());
-      case Merging c -> "%s is merged, or hidden until it can be".formatted(c.name());
+      case Merging c -> "%s is merged or waiting to merge".formatted(c.name());
       case Restorable c -> "the storage of %s is healthy".formatted(c.name());
-      case HasDevice c -> "%s is in the group".formatted(c.path());
-      case DeviceLarger c -> "the group uses more of %s".formatted(c.path());
-      case Discards c -> "%s treats discards as %s".formatted(c.name(), c.mode());
+      case HasDevice c -> "%s is in the volume group".formatted(c.path());
+      case DeviceLarger c -> "physical volume %s has grown".formatted(c.path());
+      case Discards c -> "the discard mode of %s is %s".formatted(c.name(), c.mode());
       case ErrorsWhenFull c ->
-          "writes that find %s full %s"
-              .formatted(c.name(), c.enabled() ? "fail at once" : "wait for space");
-      case HasProfile c -> "%s follows the profile %s".formatted(c.name(), c.profile());
-      case Monitored c -> "dmeventd watches %s".formatted(c.name());
-      case Holds c -> "the group holds the %d volumes of the backup".formatted(c.volumes().size());
+          "when %s is full, writes %s"
+              .formatted(c.name(), c.enabled() ? "fail immediately" : "wait for space");
+      case HasProfile c -> "%s uses profile %s".formatted(c.name(), c.profile());
+      case Monitored c -> "dmeventd monitors %s".formatted(c.name());
+      case Holds c -> "the volume group contains the %d volumes of the backup".formatted(c.volumes().size());
       case Repeated _ -> "its command has succeeded";
     };
   }

@@ -34,7 +34,8 @@ record CopyPlans(PlanContext context, LvmPlanBuilder builder) {
   private static void zeroesNewBlocks(VolumeRow pool) throws Refused {
     if (!pool.segments().stream().allMatch(SegmentRow::zeroes)) {
       throw new Refused(
-          "%1$s does not zero new blocks, so a copy there would show what others have deleted; let it: lvchange --zero y %1$s"
+          ("%1$s does not zero new blocks, so a replicated snapshot could expose deleted"
+              + " data; enable zeroing: lvchange --zero y %1$s")
               .formatted(pool.fullName()));
     }
   }
@@ -58,14 +59,14 @@ record CopyPlans(PlanContext context, LvmPlanBuilder builder) {
     var copied = OwnTags.copiedIn(base.tags());
     if ((copied.isEmpty() && !base.readOnly()) || !base.poolUuid().equals(change.pool())) {
       throw new Refused(
-          "%s is no whole copy of a snapshot in that pool, so nothing can be built on it"
+          "cannot use %s as a base: it is not a complete replicated snapshot in that pool"
               .formatted(base.fullName()));
     }
     return builder
         .touching(base)
         .step(SnapshotPlans.thinSnapshot(context, base.name(), copy, true, false))
         .expect(
-            "a thin volume %s that begins as %s", context.in(copy.storedName()), base.fullName())
+            "a thin volume %s based on %s", context.in(copy.storedName()), base.fullName())
         .build();
   }
 
@@ -77,7 +78,7 @@ record CopyPlans(PlanContext context, LvmPlanBuilder builder) {
     Guards.settled(volume);
     builder.touching(volume);
     if (!OwnTags.isArriving(volume.tags())) {
-      return builder.alreadySo("%s is not about to become a copy".formatted(name));
+      return builder.alreadySo("%s is not an incoming replicated snapshot".formatted(name));
     }
     Guards.notInUse(volume);
     builder.backUp();
@@ -88,7 +89,7 @@ record CopyPlans(PlanContext context, LvmPlanBuilder builder) {
       builder.step(
           Step.on(
                   volume,
-                  "let nobody write to %s".formatted(name),
+                  "set %s read-only".formatted(name),
                   LvmCommand.of("lvchange", "--permission", "r", name),
                   new Condition.ReadOnly(volume.uuid(), name))
               .undoneBy(LvmCommand.of("lvchange", "--permission", "rw", name)));
@@ -98,6 +99,6 @@ record CopyPlans(PlanContext context, LvmPlanBuilder builder) {
       arriving.removeIf(tag -> !OwnTags.isArriving(List.of(tag)));
       builder.step(VolumePlans.tagging(volume, volume.name(), new TreeSet<>(), arriving));
     }
-    return builder.expect("%s is a snapshot, and nobody writes to it", name).build();
+    return builder.expect("%s is a read-only snapshot", name).build();
   }
 }

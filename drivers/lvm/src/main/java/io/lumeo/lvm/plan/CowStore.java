@@ -27,7 +27,7 @@ public record CowStore(long originBytes, long extentBytes, long chunkBytes) {
         snapshot.originBytes(), extentBytes, chunk == 0 ? USUAL_CHUNK_BYTES : chunk);
   }
 
-  /// The store in whole extents, never more than is of use.
+  /// Returns the store size in extents, capped at [#largestExtents].
   long extents(StoreSize size) {
     long wanted =
         switch (size) {
@@ -37,7 +37,7 @@ public record CowStore(long originBytes, long extentBytes, long chunkBytes) {
     return Math.clamp(wanted, 1, largestExtents());
   }
 
-  /// With this many extents it cannot overflow.
+  /// The size at which the store cannot overflow.
   public long largestExtents() {
     return extentsFor(originBytes);
   }

@@ -34,7 +34,7 @@ public record EncryptionPlans(PlanContext context, LvmPlanBuilder builder) {
     Names.checkKeyFile(keyFile);
     if (sizeBytes <= HEADER_BYTES) {
       throw new Refused(
-          "an encrypted volume is larger than %s, which its header takes"
+          "an encrypted volume must be larger than its %s header"
               .formatted(Words.bytes(HEADER_BYTES)));
     }
   }
@@ -57,11 +57,12 @@ public record EncryptionPlans(PlanContext context, LvmPlanBuilder builder) {
         .step(encryption)
         .step(unlocking(name, isThin, keyFile))
         .expect("%s", readAs(name))
-        .note("who loses the key loses what is on %s; keep a copy of it elsewhere", full);
+        .note("the data on %s cannot be recovered without the key; keep a backup of the key"
+            + " elsewhere", full);
   }
 
   private String readAs(String name) {
-    return "what is on %s is read and written as %s"
+    return "the decrypted content of %s is available at %s"
         .formatted(
             context.in(name), CryptMapping.path(CryptMapping.nameFor(context.groupName(), name)));
   }
@@ -79,7 +80,7 @@ public record EncryptionPlans(PlanContext context, LvmPlanBuilder builder) {
 
   /// The command that unlocks a device as `/dev/mapper/NAME`.
   ///
-  /// @param option one more, or nothing
+  /// @param option an additional option, or empty
   public static List<String> opening(String device, String keyFile, String name, String option) {
     var arguments = new ArrayList<>(List.of(TOOL, "open", "--type", "luks"));
     if (!option.isEmpty()) {
@@ -102,7 +103,7 @@ public record EncryptionPlans(PlanContext context, LvmPlanBuilder builder) {
     builder.touching(volume);
     if (unlocked != null && known.equals(Optional.of(keyFile))) {
       return builder.alreadySo(
-          "%s is unlocked already, as %s".formatted(volume.fullName(), unlocked.path()));
+          "%s is already unlocked as %s".formatted(volume.fullName(), unlocked.path()));
     }
     if (unlocked == null) {
       builder
@@ -112,7 +113,7 @@ public record EncryptionPlans(PlanContext context, LvmPlanBuilder builder) {
       var test = new ArrayList<>(List.of(TOOL, "open", "--type", "luks", "--test-passphrase"));
       test.addAll(List.of("--key-file", keyFile, context.device(volume.name())));
       builder.step(
-          Step.harmless("see whether the key opens %s".formatted(volume.fullName()), test));
+          Step.harmless("verify the key of %s".formatted(volume.fullName()), test));
     }
     return known.equals(Optional.of(keyFile)) ? builder.build() : remember(volume, keyFile, known);
   }
@@ -123,7 +124,7 @@ public record EncryptionPlans(PlanContext context, LvmPlanBuilder builder) {
     return builder
         .backUp()
         .step(VolumePlans.tagging(volume, volume.name(), add, remove))
-        .expect("a tag of %s says where its key is", volume.fullName())
+        .expect("the key file path is stored in a tag of %s", volume.fullName())
         .build();
   }
 
@@ -136,12 +137,14 @@ public record EncryptionPlans(PlanContext context, LvmPlanBuilder builder) {
         .or(() -> known)
         .orElseThrow(() ->
             new Refused(
-                "nobody has said where the key of %s is; say it this once: --key-file FILE"
+                "the key file of %s is unknown; specify it once with --key-file FILE"
                     .formatted(volume.fullName())));
   }
 
   /// The key file of a snapshot: from its own tag, else its origin's. A copy's origin is on another
   /// host, so the tag of any copy of the same volume is used.
+  ///
+  /// @throws StorageFailure.Unsupported if no key file is recorded
   public static String keyFileOf(PlanContext context, VolumeRow snapshot)
       throws StorageFailure.Unsupported {
     var origin = snapshot.originUuid();
@@ -153,7 +156,7 @@ public record EncryptionPlans(PlanContext context, LvmPlanBuilder builder) {
                 .findFirst())
         .orElseThrow(() ->
             new StorageFailure.Unsupported(
-                "%s is encrypted, and nothing can be said of what is in it before somebody says where its key is"
+                "cannot inspect %s: it is encrypted and its key file is unknown"
                     .formatted(snapshot.fullName()),
                 RemedyAction.UNLOCK_VOLUME
                     .of(
@@ -175,7 +178,7 @@ public record EncryptionPlans(PlanContext context, LvmPlanBuilder builder) {
     var unlocked = content.unlocked();
     builder.touching(volume);
     if (unlocked == null) {
-      return builder.alreadySo("%s is locked already".formatted(volume.fullName()));
+      return builder.alreadySo("%s is already locked".formatted(volume.fullName()));
     }
     if (content.mounted()) {
       throw new Busy(
@@ -198,7 +201,7 @@ public record EncryptionPlans(PlanContext context, LvmPlanBuilder builder) {
                         keyFile.get(),
                         unlocked.name(),
                         unlocked.discards() ? "--allow-discards" : "")))
-        .expect("nobody reads what is on %s without its key", volume.fullName())
+        .expect("%s is unreadable without its key", volume.fullName())
         .build();
   }
 
@@ -226,15 +229,15 @@ public record EncryptionPlans(PlanContext context, LvmPlanBuilder builder) {
       arguments.addAll(List.of("--key-file", keyFile.get()));
     } else if (unlocked.asksForKey()) {
       throw new Refused(
-          "%s is encrypted and grows only for who has its key".formatted(volume.fullName()),
+          "%s is encrypted and cannot be extended without its key".formatted(volume.fullName()),
           RemedyAction.UNLOCK_VOLUME
               .of(volume.fullName(), "FILE")
-              .withInstruction("say where that is: {command}"));
+              .withInstruction("specify the key file: {command}"));
     }
     arguments.add(unlocked.name());
     return Step.on(
         volume,
-        "let %s show all of %s".formatted(unlocked.path(), volume.fullName()),
+        "resize %s to fill %s".formatted(unlocked.path(), volume.fullName()),
         arguments,
         new Condition.ShowsAll(volume.uuid(), volume.fullName()));
   }

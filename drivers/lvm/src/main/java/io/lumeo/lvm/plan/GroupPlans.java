@@ -12,11 +12,11 @@ import io.lumeo.storage.plan.Draft;
 import java.util.ArrayList;
 import java.util.TreeSet;
 
-/// Plans for whole volume groups.
+/// Plans changes to volume groups.
 record GroupPlans(PlanContext context, LvmPlanBuilder builder) {
   Draft<Step> addDevices(AddDevices change) throws StorageFailure {
     if (!change.pool().equals(context.groupUuid())) {
-      throw new Refused("devices are added to a volume group, not to a pool inside it");
+      throw new Refused("devices can only be added to a volume group, not to a thin pool");
     }
     var missing = new ArrayList<String>();
     for (var path : change.devices()) {
@@ -27,7 +27,7 @@ record GroupPlans(PlanContext context, LvmPlanBuilder builder) {
       }
     }
     if (missing.isEmpty()) {
-      return builder.alreadySo("%s has these devices already".formatted(context.groupName()));
+      return builder.alreadySo("%s already contains these devices".formatted(context.groupName()));
     }
     builder.backUp();
     for (var path : missing) {
@@ -38,7 +38,7 @@ record GroupPlans(PlanContext context, LvmPlanBuilder builder) {
                       LvmCommand.of("vgextend", context.groupName(), path),
                       new Condition.HasDevice(context.groupUuid(), path))
                   .undoneBy(LvmCommand.of("vgreduce", context.groupName(), path)))
-          .expect("%s: %s more of it", context.groupName(), path);
+          .expect("%s: extended with %s", context.groupName(), path);
     }
     return builder.build();
   }
@@ -46,23 +46,24 @@ record GroupPlans(PlanContext context, LvmPlanBuilder builder) {
   private void checkAddable(String path) throws StorageFailure {
     for (var group : context.host().report().groups()) {
       if (group.device(path).isPresent()) {
-        throw new Refused("%s belongs to group %s already".formatted(path, group.group().name()));
+        throw new Refused("%s already belongs to volume group %s".formatted(path, group.group().name()));
       }
     }
     var unowned =
         context.host().report().freeDevices().stream().filter(d -> d.path().equals(path)).toList();
     if (unowned.stream().anyMatch(device -> !device.group().isEmpty())) {
       throw new Refused(
-          "%s belongs to a group whose metadata are not found; bring back that group's other devices"
+          ("%s belongs to a volume group whose metadata is missing; reattach that group's"
+              + " other devices")
               .formatted(path));
     }
     Guards.hasNoDuplicates(context.host(), unowned);
     if (!unowned.isEmpty()) {
-      return; // a physical volume that belongs to nobody
+      return; // an unassigned physical volume
     }
     var content = context.inputs().devices().get(path);
     if (content == null) {
-      throw new NotFound("there is no device %s on the host".formatted(path));
+      throw new NotFound("device %s does not exist on the host".formatted(path));
     }
     Guards.deviceIsBlank(path, content);
   }
@@ -71,12 +72,13 @@ record GroupPlans(PlanContext context, LvmPlanBuilder builder) {
     Names.checkFile(change.backup());
     if (context.hasThinPools()) {
       throw new Refused(
-          "%s has thin pools, whose own metadata a restore leaves as they are: LVM would say it succeeded and the pool would not start again; restore from the trash instead"
+          ("%s has thin pools, which would fail to start because a restore does not cover"
+              + " their own metadata; restore from the trash instead")
               .formatted(context.groupName()));
     }
     var text = context.inputs().backups().get(change.backup());
     if (text == null) {
-      throw new NotFound("there is no backup %s in the store".formatted(change.backup()));
+      throw new NotFound("backup %s does not exist".formatted(change.backup()));
     }
     var backup = GroupBackup.parse(text);
     check(backup, change.backup());
@@ -89,7 +91,7 @@ record GroupPlans(PlanContext context, LvmPlanBuilder builder) {
             .toList();
     return builder
         .require("no volume of %s is active", context.groupName())
-        .require("nothing has been made or extended since the backup")
+        .require("no volume has been created or extended since the backup")
         .backUp()
         .step(
             Step.of(
@@ -97,9 +99,10 @@ record GroupPlans(PlanContext context, LvmPlanBuilder builder) {
                 LvmCommand.of("vgcfgrestore", "-f", file, context.groupName()),
                 new Condition.Holds(context.groupUuid(), new TreeSet<>(backup.volumes().keySet()))))
         .expect("%s: the volumes of sequence %d", context.groupName(), backup.sequence())
-        .expect("back again, inactive: %s", lost.isEmpty() ? "none" : String.join(", ", lost))
+        .expect("restored as inactive: %s", lost.isEmpty() ? "none" : String.join(", ", lost))
         .note(
-            "what was removed is whole only if nothing has been written to its space since, and LVM did not discard it (issue_discards in lvm.conf)")
+            "a removed volume is intact only if its space has not been overwritten or"
+                + " discarded (issue_discards in lvm.conf)")
         .build();
   }
 
@@ -107,39 +110,41 @@ record GroupPlans(PlanContext context, LvmPlanBuilder builder) {
   private void check(GroupBackup backup, String name) throws Refused {
     var group = context.groupName();
     if (!backup.groupUuid().equals(context.groupUuid())) {
-      throw new Refused("%s is a backup of another group than %s".formatted(name, group));
+      throw new Refused("%s is not a backup of volume group %s".formatted(name, group));
     }
     if (backup.hasThinPools()) {
       throw new Refused(
-          "%s had thin pools when %s was made; a restore would bring back pools that cannot start"
+          "%s had thin pools when %s was created; the restored pools would fail to start"
               .formatted(group, name));
     }
     for (var volume : context.group().volumes()) {
       if (volume.active()) {
         throw new Refused(
-            "%s is active; deactivate all of %s first".formatted(volume.fullName(), group));
+            "%s is active; deactivate all volumes of %s first".formatted(volume.fullName(), group));
       }
       var then = backup.volumes().get(volume.uuid());
       if (then == null) {
         throw new Refused(
-            "%s was made after the backup, perhaps where the restored volumes lay; restoring would forget it"
+            ("%s was created after the backup and may overlap the restored volumes;"
+                + " restoring would remove it")
                 .formatted(volume.fullName()));
       }
       if (then.extents() < context.extents(volume.sizeBytes())) {
         throw new Refused(
-            "%s has been extended since the backup; restoring would cut it off"
+            "%s has been extended since the backup; restoring would truncate it"
                 .formatted(volume.fullName()));
       }
       if (!then.places().equals(ExtentMap.of(volume, context.group().devices()))) {
         throw new Refused(
-            "%s was moved since the backup, as by pvmove; restoring would show what lay there before and not what it holds"
+            ("%s was moved since the backup, for example by pvmove; restoring would map it"
+                + " to stale data")
                 .formatted(volume.fullName()));
       }
     }
     var devices = new TreeSet<String>();
     context.group().devices().forEach(device -> devices.add(device.uuid()));
     if (!devices.equals(new TreeSet<>(backup.devices()))) {
-      throw new Refused("%s has other devices now than when %s was made".formatted(group, name));
+      throw new Refused("the devices of %s have changed since %s was created".formatted(group, name));
     }
   }
 }

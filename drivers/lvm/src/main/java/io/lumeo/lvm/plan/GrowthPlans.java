@@ -40,14 +40,14 @@ record GrowthPlans(PlanContext context, LvmPlanBuilder builder) {
     Guards.staysInOnePiece(context, stored, demand);
     checkPool(stored);
     if (withFileSystem) {
-      contentGrowthSteps(volume, true); // refused before the volume is touched, not after
+      contentGrowthSteps(volume, true); // validates before the volume is changed
     }
     extendTo(volume, now + demand.extents(), change.sizeBytes(), demand);
     if (withFileSystem) {
       contentGrowthSteps(volume, true).forEach(builder::step);
-      builder.expect("the file system fills it");
+      builder.expect("the file system fills the volume");
     } else {
-      builder.note("what lies on the volume is left as it is");
+      builder.note("the volume's content is not resized");
     }
     return builder.build();
   }
@@ -73,7 +73,7 @@ record GrowthPlans(PlanContext context, LvmPlanBuilder builder) {
     Guards.settled(volume);
     if (volume.isClassicSnapshot()) {
       throw new Refused(
-          "%s is a classic snapshot: it is its store that can be extended"
+          "%s is a classic snapshot; extend its store instead"
               .formatted(volume.fullName()));
     }
     return volume;
@@ -84,7 +84,7 @@ record GrowthPlans(PlanContext context, LvmPlanBuilder builder) {
     if (volume.isThin() && pool.isPresent()) {
       Guards.poolIsHealthy(context.host(), pool.get());
       builder.note(
-          "no space is taken in %s before it is written to; the pool must be watched",
+          "space in %s is allocated only on write; monitor the pool's usage",
           pool.get().fullName());
     }
   }
@@ -104,7 +104,7 @@ record GrowthPlans(PlanContext context, LvmPlanBuilder builder) {
     if (extents * context.extentBytes() != wantedBytes) {
       builder.note("rounded up to whole extents and stripes: %s", context.size(extents));
     }
-    builder.note("a volume is never made smaller again");
+    builder.note("the volume cannot be shrunk afterwards");
   }
 
   /// The `lvextend` step of a volume, a snapshot's store or a pool's data.
@@ -122,10 +122,10 @@ record GrowthPlans(PlanContext context, LvmPlanBuilder builder) {
       contentGrowthSteps(volume, false).forEach(builder::step);
       return builder
           .expect("the file system fills %s", volume.fullName())
-          .note("%s is as large already; its file system is not", volume.fullName())
+          .note("%s already has this size, but its file system does not", volume.fullName())
           .build();
     }
-    return builder.alreadySo("%s is as large already".formatted(volume.fullName()));
+    return builder.alreadySo("%s already has this size".formatted(volume.fullName()));
   }
 
   Draft<Step> growFileSystem(GrowFileSystem change) throws StorageFailure {
@@ -133,7 +133,7 @@ record GrowthPlans(PlanContext context, LvmPlanBuilder builder) {
     builder.touching(volume);
     var steps = contentGrowthSteps(volume, false);
     if (fillsIt(volume)) {
-      return builder.alreadySo("the file system fills %s already".formatted(volume.fullName()));
+      return builder.alreadySo("the file system already fills %s".formatted(volume.fullName()));
     }
     steps.forEach(builder::step);
     return builder.expect("the file system fills %s", volume.fullName()).build();
@@ -150,13 +150,13 @@ record GrowthPlans(PlanContext context, LvmPlanBuilder builder) {
   private List<Step> contentGrowthSteps(VolumeRow volume, boolean larger) throws StorageFailure {
     if (!volume.active()) {
       throw new Refused(
-          "%s is inactive, so nobody can see what lies on it; activate it, or grow the volume only"
+          "%s is inactive, so its content cannot be probed; activate it, or grow the volume only"
               .formatted(volume.fullName()));
     }
     var content = context.content(volume);
     if (content.isLocked()) {
       throw new Refused(
-          "%s is encrypted and locked, so nobody can see what lies on it"
+          "%s is encrypted and locked, so its content cannot be probed"
               .formatted(volume.fullName()),
           RemedyAction.UNLOCK_VOLUME
               .of(volume.fullName())
@@ -164,12 +164,13 @@ record GrowthPlans(PlanContext context, LvmPlanBuilder builder) {
     }
     if (content.ambivalent() || !isGrowable(content.type())) {
       throw new Refused(
-          "%s holds %s, which Lumeo does not grow; ask for the volume only, and grow the rest with its own tools"
+          ("%s contains %s, which Lumeo cannot grow; extend the volume only, and grow its"
+              + " content manually")
               .formatted(volume.fullName(), describe(content)));
     }
     if (volume.readOnly() || content.mountedReadOnly()) {
       throw new Refused(
-          "the file system on %s is read-only now; make it writeable first"
+          "the file system on %s is read-only; make it writable first"
               .formatted(volume.fullName()));
     }
     var steps = new ArrayList<Step>();
@@ -192,9 +193,9 @@ record GrowthPlans(PlanContext context, LvmPlanBuilder builder) {
 
   private static String describe(Content content) {
     if (content.ambivalent()) {
-      return "signatures of several types";
+      return "multiple signatures";
     }
-    return content.type().isEmpty() ? "nothing that is recognized" : "a " + content.type();
+    return content.type().isEmpty() ? "unrecognized data" : "a " + content.type();
   }
 
   /// XFS grows only while mounted, and is named by its mount point: by its device, newer versions
@@ -203,7 +204,7 @@ record GrowthPlans(PlanContext context, LvmPlanBuilder builder) {
     Guards.hasTool(context.inputs(), "xfs_growfs", "xfsprogs");
     if (!content.mounted()) {
       throw new Refused(
-          "%s holds an XFS that is not mounted, and XFS grows only while mounted; mount it first"
+          "the XFS on %s can only grow while mounted; mount it first"
               .formatted(volume.fullName()));
     }
     return List.of(fileSystemStep(volume, List.of("xfs_growfs", content.mountPoints().getFirst())));
@@ -226,7 +227,7 @@ record GrowthPlans(PlanContext context, LvmPlanBuilder builder) {
             .acceptingExits(0, 1)
             .within(Step.LONG);
     if (unlocked != null) {
-      return List.of(check, growth); // the volume is in use by that; e2fsck sees if the device is
+      return List.of(check, growth); // the mapping keeps the volume open; e2fsck checks the mapped device
     }
     Guards.notInUse(volume);
     return List.of(
@@ -236,7 +237,7 @@ record GrowthPlans(PlanContext context, LvmPlanBuilder builder) {
   private static Step fileSystemStep(VolumeRow volume, List<String> arguments) {
     return Step.on(
             volume,
-            "let the file system fill %s".formatted(volume.fullName()),
+            "grow the file system on %s".formatted(volume.fullName()),
             arguments,
             new Condition.FileSystemFills(volume.uuid(), volume.fullName()))
         .within(Step.LONG);
@@ -250,26 +251,27 @@ record GrowthPlans(PlanContext context, LvmPlanBuilder builder) {
     var content = context.content(volume);
     if (!content.mounted()) {
       throw new Refused(
-          "%s is not mounted, and only a mounted file system can be trimmed"
+          "cannot trim %s: it is not mounted"
               .formatted(volume.fullName()));
     }
     if (content.mountedReadOnly()) {
       throw new Refused(
-          "%s is mounted read-only, and such a file system cannot be trimmed"
+          "cannot trim %s: it is mounted read-only"
               .formatted(volume.fullName()));
     }
     var unlocked = content.unlocked();
     if (unlocked != null && !unlocked.discards()) {
       throw new Refused(
-          "%s was unlocked without discards, so a trim would free nothing; let it have them: cryptsetup refresh --allow-discards %s"
+          ("%s was unlocked without discards, so a trim would free nothing; enable them:"
+              + " cryptsetup refresh --allow-discards %s")
               .formatted(volume.fullName(), unlocked.name()));
     }
     var pool = context.group().volume(volume.pool());
     if (pool.isPresent()) {
       takesDiscards(pool.get());
       builder
-          .expect("%s: what only freed files held comes back", pool.get().fullName())
-          .note("only whole chunks come back, and none that a snapshot still holds");
+          .expect("%s: the space of deleted files is reclaimed", pool.get().fullName())
+          .note("only full chunks that no snapshot references are reclaimed");
     }
     var point = content.mountPoints().getFirst();
     return builder

@@ -22,18 +22,19 @@ import java.util.List;
 import java.util.OptionalLong;
 import java.util.regex.Pattern;
 
-/// Safety checks for plans. Each refuses, in one sentence, something known to lose data or to make
-/// LVM fail halfway.
+/// Safety checks for plans. Each rejects a change that is known to lose data or to fail halfway in
+/// LVM.
 public final class Guards {
-  /// lvmthin(7): what a pool's metadata can be at most, 15.8125 GiB.
+  /// The maximum pool metadata size from lvmthin(7): 15.8125 GiB.
   public static final long LARGEST_METADATA_BYTES = 16_978_542_592L;
 
   static final long SMALLEST_METADATA_BYTES = 2L << 20;
 
-  /// LVM keeps so much metadata free before it makes another thin volume, or a quarter if less.
+  /// The free metadata that LVM requires for a new thin volume, or a quarter of the total if that
+  /// is less.
   private static final long METADATA_HEADROOM_BYTES = 4L << 20;
 
-  /// What can be extended by adding extents at its end, with its devices counted.
+  /// Segment types that grow by appending extents on a known number of devices.
   private static final Pattern EXTENDABLE =
       Pattern.compile("linear|striped|mirror|thin|raid(?:[014]|[56](?:_.*)?|10(?:_near)?)");
 
@@ -46,29 +47,30 @@ public final class Guards {
     var name = row.name();
     if (host.report().groups().stream().filter(g -> g.group().name().equals(name)).count() > 1) {
       throw new Refused(
-          "two groups are called %s, and LVM's commands cannot tell them apart; rename one: vgrename %s NEWNAME"
+          ("two volume groups are named %s, and LVM cannot distinguish them; rename one:"
+              + " vgrename %s NEWNAME")
               .formatted(name, row.uuid()));
     }
     if (row.exported()) {
-      throw new Refused("group %s is exported; vgimport it first".formatted(name));
+      throw new Refused("volume group %s is exported; run vgimport first".formatted(name));
     }
     if (row.partial()) {
       throw new Refused(
-          "group %s lacks %d of its devices; bring them back before anything in it is changed"
+          "volume group %s is missing %d of its devices; reattach them first"
               .formatted(name, Math.max(1, row.missingDevices())));
     }
     if (row.shared()) {
       throw new Refused(
-          "group %s is shared with other hosts through lvmlockd; change it there".formatted(name));
+          "volume group %s is shared with other hosts through lvmlockd; change it there".formatted(name));
     }
     if (Diagnosis.isForeign(row, host.settings().systemId())) {
       throw new Refused(
-          "group %s belongs to host %s; change it there"
+          "volume group %s belongs to host %s; change it there"
               .formatted(name, Words.printable(row.systemId())));
     }
     hasNoDuplicates(host, group.devices());
     if (!row.attributes().writeable()) {
-      throw new Refused("group %s is read-only; vgchange -p rw it first".formatted(name));
+      throw new Refused("volume group %s is read-only; run vgchange -p rw first".formatted(name));
     }
   }
 
@@ -85,11 +87,13 @@ public final class Guards {
     }
   }
 
-  /// `vgimportclone` gives a copied group and its devices new uuids, and its volumes none.
+  /// `vgimportclone` assigns new uuids to a cloned volume group and its devices, but not to its
+  /// volumes.
   static void isOnce(String uuid, List<LvmReport.Group> groups) throws Refused {
     if (groups.size() > 1) {
       throw new Refused(
-          "%s and %s are copies of one group, so that %s is in both and nobody can tell which is meant; deactivate the one that is not used here and vgexport it"
+          ("%s and %s are clones of one volume group, so %s is ambiguous; deactivate and"
+              + " vgexport the unused one")
               .formatted(
                   groups.get(0).group().name(),
                   groups.get(1).group().name(),
@@ -100,7 +104,7 @@ public final class Guards {
   static void groupNameIsUsable(String name) throws Refused {
     if (!name.matches("[a-zA-Z0-9+_.][a-zA-Z0-9+_.-]*")) {
       throw new Refused(
-          "group '%s' has a name that LVM itself would not take".formatted(Words.printable(name)));
+          "invalid volume group name '%s'".formatted(Words.printable(name)));
     }
   }
 
@@ -109,20 +113,21 @@ public final class Guards {
     var device = context.group().device(path);
     if (device.isEmpty()) {
       throw new Refused(
-          "%s is not a device of group %s; add it first".formatted(path, context.groupName()));
+          "%s is not a device of volume group %s; add it first".formatted(path, context.groupName()));
     }
     if (!device.get().allocatable()) {
       throw new Refused(
-          "%s takes no new extents: it is missing or closed to allocation".formatted(path));
+          "cannot allocate extents on %s: it is missing or not allocatable".formatted(path));
     }
   }
 
-  /// LVM would give out extents that lie beyond the end of the device.
+  /// LVM would allocate extents beyond the end of the device.
   static void hasNoShrunkDevice(LvmReport.Group group) throws Refused {
     for (var device : group.devices()) {
       if (device.allocatable() && device.freeBytes() > 0 && device.unusedBytes() < 0) {
         throw new Refused(
-            "%s has shrunk, and group %s counts space that is not there; give the device its size back"
+            ("%s has shrunk, so volume group %s counts space that does not exist; restore"
+                + " the device's original size")
                 .formatted(device.path(), group.group().name()));
       }
     }
@@ -131,10 +136,10 @@ public final class Guards {
   static void deviceIsBlank(String path, Content content) throws Refused {
     if (content.ambivalent() || !content.type().isEmpty()) {
       throw new Refused(
-          "%s holds %s; wipe it yourself (wipefs -a) if nothing on it is wanted"
+          "%s contains %s; if its data is not needed, erase it with wipefs -a"
               .formatted(
                   path,
-                  content.ambivalent() ? "signatures of several types" : "a " + content.type()));
+                  content.ambivalent() ? "multiple signatures" : "a " + content.type()));
     }
     if (content.mounted()) {
       throw new Refused("%s is mounted; unmount it first".formatted(path));
@@ -143,10 +148,13 @@ public final class Guards {
 
   // --- volumes
 
+  /// Checks that a volume can be changed directly.
+  ///
+  /// @throws Refused if it is hidden or private
   public static void visible(VolumeRow volume) throws Refused {
     if (volume.hidden() || volume.role().contains("private")) {
       throw new Refused(
-          "%s is a part of another volume or is being merged; it is not changed by itself"
+          "cannot change %s: it is part of another volume or is being merged"
               .formatted(volume.fullName()));
     }
   }
@@ -154,28 +162,29 @@ public final class Guards {
   static void settled(VolumeRow volume) throws Refused {
     if (volume.converting()) {
       throw new Refused(
-          "%s is being converted; wait until lvs shows it is not".formatted(volume.fullName()));
+          "%s is being converted; wait until lvs shows that the conversion has finished".formatted(volume.fullName()));
     }
     if (hasMerge(volume)) {
       throw new Refused(
-          "%s has a merge to come or going on".formatted(volume.fullName()),
+          "%s has a pending or running merge".formatted(volume.fullName()),
           RemedyAction.ACTIVATE_VOLUME
               .of(volume.fullName())
-              .withInstruction("to let it end, unmount it and run: {command}"));
+              .withInstruction("to complete the merge, unmount it and run: {command}"));
     }
     if (volume.mergeFailed()) {
       throw new Refused(
-          "a merge into %s has failed; look at the kernel's log before anything else is done to it"
+          "a merge into %s has failed; check the kernel log before changing it"
               .formatted(volume.fullName()));
     }
     if (volume.suspended().isYes()) {
       throw new Refused(
-          "%s is suspended, so whatever touches it waits; dmsetup resume it when it is known why"
+          "%s is suspended and all access blocks; find the cause, then run dmsetup resume"
               .formatted(volume.fullName()));
     }
   }
 
-  /// Whether a snapshot is being merged into it, or will be. Of thin volumes only the letter tells.
+  /// Whether a merge into the volume is pending or running. For thin volumes, only `lv_attr` shows
+  /// this.
   static boolean hasMerge(VolumeRow volume) {
     return volume.merging() || volume.attributes().isMergingOrigin();
   }
@@ -189,36 +198,43 @@ public final class Guards {
               ? RemedyAction.LOCK_VOLUME
                   .of(volume.fullName())
                   .withInstruction("unmount it and lock it: {command}")
-              : Remedy.manual("unmount it and close what has it open"));
+              : Remedy.manual("unmount it and stop the processes that have it open"));
     }
   }
 
-  /// A delta omits data outside the pool. An external origin shows through the holes of a volume
-  /// and of all snapshots descended from it.
+  /// Checks that a volume can be replicated. A delta omits data outside the pool, but an external
+  /// origin shows through the holes of a volume and of all its snapshots.
+  ///
+  /// @throws Refused if it is hidden or a pool
+  /// @throws Unsupported if it is not thin or has an external origin
   public static void canBeCopied(PlanContext context, VolumeRow volume)
       throws Refused, Unsupported {
     visible(volume);
     isNotAPool(volume);
     if (!volume.isThin()) {
       throw new Unsupported(
-          "%s is not thin, and only of thin snapshots is it known what has changed; copy its files instead"
+          ("%s is not thin, and changes are tracked only for thin snapshots; copy its files"
+              + " instead")
               .formatted(volume.fullName()));
     }
     var origin = context.group().volume(volume.origin());
     while (origin.isPresent()) {
       if (!origin.get().poolUuid().equals(volume.poolUuid())) {
         throw new Unsupported(
-            "%s shows what lies on %s outside its pool, which is not carried; copy that first"
+            "%s depends on external origin %s, which is not transferred; copy that first"
                 .formatted(volume.fullName(), origin.get().fullName()));
       }
       origin = context.group().volume(origin.get().origin());
     }
   }
 
+  /// Checks that a volume is not a thin pool.
+  ///
+  /// @throws Refused if it is one
   public static void isNotAPool(VolumeRow volume) throws Refused {
     if (volume.isThinPool()) {
       throw new Refused(
-          "%s is a thin pool with other volumes inside; it is not handled as a volume"
+          "%s is a thin pool, not a volume"
               .formatted(volume.fullName()));
     }
   }
@@ -232,7 +248,7 @@ public final class Guards {
   static void madeByLumeo(VolumeRow volume) throws Refused {
     if (!volume.tags().contains(OwnTags.MANAGED)) {
       throw new Refused(
-          "%s was not made by Lumeo (it has no tag %s), and Lumeo removes only what it made"
+          "cannot remove %s: it was not created by Lumeo (no tag %s)"
               .formatted(volume.fullName(), OwnTags.MANAGED));
     }
   }
@@ -241,7 +257,7 @@ public final class Guards {
     var snapshots = context.classicSnapshotsOf(volume);
     if (!snapshots.isEmpty() || volume.hasClassicSnapshots()) {
       throw new Refused(
-          "%s has classic snapshots, which would go with it; remove them first"
+          "%s has classic snapshots, which would be removed with it; remove them first"
               .formatted(volume.fullName()));
     }
   }
@@ -252,12 +268,14 @@ public final class Guards {
         volume.hasClassicSnapshots() || !context.classicSnapshotsOf(volume).isEmpty();
     if (hasSnapshots && volume.active()) {
       throw new Refused(
-          "%s has classic snapshots and is active, and LVM extends such a volume only while it is inactive; remove the snapshots or deactivate it"
+          ("cannot extend %s while it is active and has classic snapshots; remove the"
+              + " snapshots or deactivate it")
               .formatted(volume.fullName()));
     }
   }
 
-  /// A volume with the allocation policy `contiguous` gets only what is free right behind it.
+  /// A volume with the allocation policy `contiguous` can only use the free extents directly after
+  /// it.
   static void staysInOnePiece(PlanContext context, VolumeRow volume, SpaceDemand demand)
       throws OutOfSpace {
     boolean isContiguous = volume.attributes().isContiguous(context.group().group().attributes());
@@ -265,7 +283,8 @@ public final class Guards {
     if (behind.isPresent() && demand.taken() > behind.getAsLong()) {
       long free = behind.getAsLong();
       throw new OutOfSpace(
-          "%s is to lie in one piece, and behind it %s are free of the %s it would take; let it lie anywhere: lvchange --alloc normal %s"
+          ("%s must be contiguous, but only %s of the required %s is free after it; change"
+              + " the policy: lvchange --alloc normal %s")
               .formatted(
                   volume.fullName(),
                   context.size(free),
@@ -275,12 +294,12 @@ public final class Guards {
     }
   }
 
-  /// What was rounded up to whole extents before may be asked for again.
+  /// Compares in extents, so that a size that was rounded up can be requested again.
   static void isGrowth(PlanContext context, String name, long nowBytes, long wantedBytes)
       throws Refused {
     if (context.extents(wantedBytes) < context.extents(nowBytes)) {
       throw new Refused(
-          "%s is %s and would become smaller; Lumeo never makes anything smaller, as that cuts off data"
+          "%s is %s and cannot be shrunk, because that would lose data"
               .formatted(name, Words.bytes(nowBytes)));
     }
   }
@@ -288,17 +307,20 @@ public final class Guards {
   static void isExtendable(String name, SegmentRow last) throws Unsupported {
     if (!EXTENDABLE.matcher(last.type()).matches()) {
       throw new Unsupported(
-          "%s is of type %s, whose extension Lumeo does not plan; use lvextend"
+          "%s has type %s, which Lumeo cannot extend; use lvextend"
               .formatted(name, Words.printable(last.type())));
     }
   }
 
   // --- snapshots
 
+  /// Checks that a snapshot is valid.
+  ///
+  /// @throws Refused if it has overflowed
   public static void snapshotIsValid(VolumeRow snapshot) throws Refused {
     if (snapshot.snapshotInvalid()) {
       throw new Refused(
-          "snapshot %s has overflowed and its content is lost; remove it, nothing brings it back"
+          "snapshot %s has overflowed and its content is permanently lost; remove it"
               .formatted(snapshot.fullName()));
     }
   }
@@ -306,7 +328,8 @@ public final class Guards {
   static void thinTakesNoStore(VolumeRow origin) throws Refused {
     if (origin.isThin()) {
       throw new Refused(
-          "%s is thin, and a snapshot with a store of its own would be a classic one on top: slow, and lost when the store overflows; leave the store's size out"
+          ("%s is thin, and a store size would create a slow classic snapshot that can"
+              + " overflow; omit the store size")
               .formatted(origin.fullName()));
     }
   }
@@ -314,7 +337,7 @@ public final class Guards {
   static void originOfClassic(VolumeRow origin) throws Refused {
     if (origin.isClassicSnapshot()) {
       throw new Refused(
-          "%s is a classic snapshot, and LVM makes no snapshots of those"
+          "%s is a classic snapshot, which LVM cannot snapshot"
               .formatted(origin.fullName()));
     }
     if (origin.layout().contains("cache") && origin.layout().contains("pool")) {
@@ -325,17 +348,20 @@ public final class Guards {
   static void isNotCachedThin(PlanContext context, VolumeRow origin) throws Unsupported {
     if (origin.isCached() && context.group().behindCache(origin).isThin()) {
       throw new Unsupported(
-          "%1$s is a thin volume with a cache of its own, and LVM takes no thin snapshots of those; cache its pool instead, after: lvconvert --uncache %1$s"
+          ("%1$s is a cached thin volume, which does not support thin snapshots; cache its"
+              + " pool instead, after running: lvconvert --uncache %1$s")
               .formatted(origin.fullName()));
     }
   }
 
-  /// An older LVM fails half way, says that the cache needs a repair, and leaves the store behind.
+  /// Older LVM versions fail halfway, report that the cache needs repair, and leave the store
+  /// behind.
   static void cacheTakesSnapshots(PlanContext context, VolumeRow origin) throws Unsupported {
     var version = context.inputs().version();
     if (context.group().hasCacheVolume(origin) && version != null && !version.isAtLeast(2, 3, 24)) {
       throw new Unsupported(
-          "%s is cached with --cachevol, and LVM %s fails at snapshots of such a volume; cache it with --cachepool, or upgrade LVM to 2.03.24"
+          ("%s is cached with --cachevol, which LVM %s cannot snapshot; cache it with"
+              + " --cachepool, or upgrade LVM to 2.03.24")
               .formatted(origin.fullName(), version));
     }
   }
@@ -349,7 +375,7 @@ public final class Guards {
         || !snapshot.originUuid().equals(volume.uuid())
         || OwnTags.isArriving(snapshot.tags())) {
       throw new Refused(
-          "%s is not known to be a snapshot of %s; make a clone of it instead"
+          "%s is not known to be a snapshot of %s; clone it instead"
               .formatted(snapshot.fullName(), volume.fullName()));
     }
   }
@@ -388,13 +414,17 @@ public final class Guards {
     }
   }
 
+  /// Checks that a thin pool accepts changes.
+  ///
+  /// @throws Refused if it has failed, needs a check, is read-only or has a transaction id mismatch
   public static void poolIsHealthy(HostState host, VolumeRow pool) throws Refused {
     poolTakesMetadata(host, pool);
     var kernel = host.status().get(pool.uuid());
     if (pool.healthStatus().equals("metadata_read_only")
         || (kernel instanceof ThinPool running && running.mode() == ThinPool.Mode.READ_ONLY)) {
       throw new Refused(
-          "the metadata of %s are read-only, as they are full or could not be written; extend them, or deactivate the pool and plan their repair"
+          ("the metadata of %s is read-only because it is full or could not be written;"
+              + " extend it, or deactivate and repair the pool")
               .formatted(pool.fullName()));
     }
     if (kernel instanceof ThinPool running && !host.isUsedExternally(pool)) {
@@ -409,24 +439,25 @@ public final class Guards {
       var noted = segment.transactionId();
       if (noted.isPresent() && noted.getAsLong() != running.transactionId()) {
         throw new Refused(
-            "%s has transaction id %d and LVM's metadata say %d, so LVM would change nothing in it; look again, and if it stays so bring back the metadata that belong to the pool: vgcfgrestore --list %s"
+            ("%s has transaction id %d, but LVM expects %d and will reject changes; if this"
+                + " persists, restore the matching metadata: vgcfgrestore --list %s")
                 .formatted(
                     pool.fullName(), running.transactionId(), noted.getAsLong(), pool.group()));
       }
     }
   }
 
-  /// Allows read-only metadata, since extending them may be the cure.
+  /// Allows read-only metadata, since extending it may be the fix.
   static void poolTakesMetadata(HostState host, VolumeRow pool) throws Refused {
     var kernel = host.status().get(pool.uuid());
     if (host.needsCheck(pool)) {
       throw new Refused(
-          "the metadata of %s must be checked before anything is changed; deactivate it, then plan its repair"
+          "the metadata of %s must be checked before any change; deactivate and repair the pool"
               .formatted(pool.fullName()));
     }
     if (kernel instanceof TargetStatus.Failed || pool.healthStatus().equals("failed")) {
       throw new Refused(
-          "%s has failed; deactivate it, then plan the repair of its metadata"
+          "%s has failed; deactivate it and repair its metadata"
               .formatted(pool.fullName()));
     }
   }
@@ -436,7 +467,7 @@ public final class Guards {
       boolean inside = volume.pool().equals(pool.name()) || volume.uuid().equals(pool.uuid());
       if (inside && volume.active()) {
         throw new Refused(
-            "%s is active, and metadata are repaired only while nothing of the pool is; unmount and deactivate it"
+            "cannot repair the pool while %s is active; unmount and deactivate it"
                 .formatted(volume.fullName()));
       }
     }
@@ -448,7 +479,8 @@ public final class Guards {
     for (var volume : context.group().volumes()) {
       if (volume.name().matches(Pattern.quote(pool.name()) + "_meta[0-9]+")) {
         throw new Refused(
-            "%s was repaired before, and %s holds what its metadata were then; look at both with thin_dump before anything is repaired again"
+            ("%s was repaired before, and %s holds its old metadata; compare both with"
+                + " thin_dump before repairing again")
                 .formatted(pool.fullName(), volume.fullName()));
       }
     }
@@ -469,11 +501,12 @@ public final class Guards {
     double metadata = pool.metadataPercent().orElse(0);
     if (pool.healthStatus().equals("out_of_data") || data >= 100) {
       throw new OutOfSpace(
-          "the data of %s are full; extend them first".formatted(pool.fullName()), 1);
+          "%s is out of data space; extend the pool first".formatted(pool.fullName()), 1);
     }
     if (data > threshold) {
       throw new OutOfSpace(
-          "the data of %s are %.1f %% full and LVM makes no new thin volume above its threshold of %d %%; extend the pool first"
+          ("%s is %.1f %% full, above LVM's threshold of %d %% for new thin volumes; extend"
+              + " the pool first")
               .formatted(pool.fullName(), data, threshold),
           1);
     }
@@ -481,13 +514,13 @@ public final class Guards {
     double wanted = Math.min(pool.metadataBytes() / 4.0, METADATA_HEADROOM_BYTES);
     if (metadata > threshold || (pool.metadataPercent().isPresent() && free < wanted)) {
       throw new OutOfSpace(
-          "the metadata of %s are %.1f %% full and LVM makes no new thin volume then; extend them first"
+          "the metadata of %s is %.1f %% full, too full for a new thin volume; extend it first"
               .formatted(pool.fullName(), metadata),
           1);
     }
   }
 
-  /// The same for the pool of a volume, if it is thin.
+  /// Applies [#poolAdmits] to the pool of a volume, if it is thin.
   static void poolAdmitsSnapshotOf(PlanContext context, VolumeRow volume)
       throws Refused, OutOfSpace {
     var pool = context.group().volume(volume.pool());
@@ -499,7 +532,7 @@ public final class Guards {
   static void metadataSize(long bytes) throws Refused {
     if (bytes < SMALLEST_METADATA_BYTES || bytes > LARGEST_METADATA_BYTES) {
       throw new Refused(
-          "a pool's metadata can be %s to %s, not %s"
+          "the pool metadata size must be between %s and %s, not %s"
               .formatted(
                   Words.bytes(SMALLEST_METADATA_BYTES),
                   Words.bytes(LARGEST_METADATA_BYTES),
@@ -510,7 +543,7 @@ public final class Guards {
   static void chunkSize(long bytes) throws Refused {
     if (bytes < 64 << 10 || bytes > 1 << 30 || bytes % (64 << 10) != 0) {
       throw new Refused(
-          "a chunk is a multiple of 64 KiB, up to 1 GiB, not %s".formatted(Words.bytes(bytes)));
+          "the chunk size must be a multiple of 64 KiB up to 1 GiB, not %s".formatted(Words.bytes(bytes)));
     }
   }
 
@@ -519,7 +552,7 @@ public final class Guards {
   static void hasTool(PlanInputs inputs, String tool, String from) throws Unsupported {
     if (inputs.missingTools().contains(tool)) {
       throw new Unsupported(
-          "the host has no %s, and nothing is done without it; install %s first"
+          "%s is not installed on the host; install %s first"
               .formatted(tool, from));
     }
   }

@@ -18,6 +18,9 @@ public final class InspectionPlans {
     return NAME + id.brief();
   }
 
+  /// Plans a temporary clone of a thin snapshot.
+  ///
+  /// @throws StorageFailure if the pool cannot accept another volume
   public static Draft<Step> cloneOf(String system, PlanContext context, VolumeRow snapshot)
       throws StorageFailure {
     var name = cloneName(context.id());
@@ -30,7 +33,7 @@ public final class InspectionPlans {
     return builder
         .backUp()
         .step(SnapshotPlans.thinSnapshot(context, snapshot.name(), naming, true, false))
-        .expect("a clone of %s to look into", snapshot.fullName())
+        .expect("a temporary clone of %s for inspection", snapshot.fullName())
         .build();
   }
 }

@@ -30,12 +30,12 @@ public final class LvmNameRules {
           "_vorigin",
           "_wcorig");
 
-  /// The longest [#deviceName]: the kernel's 127 characters, less room for what LVM appends, such
+  /// The maximum length of a [#deviceName]: the kernel's 127 characters, minus LVM's suffixes such
   /// as `_tdata_rimage_12-real`.
   static final int LONGEST_DEVICE_NAME = 127 - 22;
 
-  /// The same for a snapshot or a thin clone, which has no parts. The most that is appended to its
-  /// name is `-crypt`.
+  /// The maximum for a snapshot or thin clone, which has no sub-volumes. Its longest suffix is
+  /// `-crypt`.
   static final int LONGEST_SNAPSHOT_DEVICE_NAME = 127 - 6;
 
   /// Proxmox VE takes every thin volume named `vm-ID-…` for a disk of that guest, and may delete it
@@ -52,14 +52,15 @@ public final class LvmNameRules {
 
   private LvmNameRules() {}
 
-  /// How Lumeo names snapshots in the group of that name.
+  /// Returns the snapshot naming rules for a volume group.
   public static SnapshotNames snapshotNames(String group) {
     int length = deviceName(group, "").length() - 1;
     int limit = length <= LONGEST_USUAL_GROUP ? LONGEST_DEVICE_NAME : LONGEST_SNAPSHOT_DEVICE_NAME;
     var noRoom =
         length <= LONGEST_GROUP
             ? null
-            : "the group's name leaves no room for the names of snapshots, as it takes %d characters (dashes count twice) of at most %d"
+            : ("the volume group name is too long for snapshot names: %d characters"
+                + " (dashes count twice), maximum %d")
                 .formatted(length, LONGEST_GROUP);
     return new SnapshotNames(limit - length - 1, true, AVOIDED_PREFIXES, RESERVED_PARTS, noRoom);
   }

@@ -20,7 +20,7 @@ import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/// The planning primitives of LVM, in one volume group.
+/// Builds a plan of LVM steps for one volume group.
 public final class LvmPlanBuilder extends PlanBuilder<Step, LvmPlanBuilder> {
   private final String system;
   private final PlanContext context;
@@ -57,7 +57,7 @@ public final class LvmPlanBuilder extends PlanBuilder<Step, LvmPlanBuilder> {
     return context.in(name);
   }
 
-  /// A volume that may get hidden parts must leave room for their suffixes.
+  /// The name of a volume that may get hidden sub-volumes must allow for their suffixes.
   @Override
   protected void checkName(String name, @Nullable String renamed) throws StorageFailure {
     var volume = renamed == null ? null : context.volume(renamed);
@@ -115,7 +115,7 @@ public final class LvmPlanBuilder extends PlanBuilder<Step, LvmPlanBuilder> {
       step(VolumePlans.activation(volume, name));
     }
     if (change instanceof Change.Rename) {
-      note("whatever names %s, such as fstab, must be changed too", context.device(volume.name()));
+      note("references to %s, such as in fstab, must be updated", context.device(volume.name()));
     }
   }
 
@@ -127,7 +127,7 @@ public final class LvmPlanBuilder extends PlanBuilder<Step, LvmPlanBuilder> {
     step(VolumePlans.tagging(volume, volume.name(), added, update.removedTags()));
     step(VolumePlans.renaming(context, volume, update.storedName()));
     if (volume.isClassicSnapshot()) {
-      note("a classic snapshot goes on taking what its origin overwrites, and can overflow");
+      note("a classic snapshot keeps filling as its origin changes, and can overflow");
     } else if (volume.active()) {
       step(VolumePlans.deactivation(volume, update.storedName()));
     }
@@ -141,7 +141,7 @@ public final class LvmPlanBuilder extends PlanBuilder<Step, LvmPlanBuilder> {
           "%s was made writable in the trash and may hold new data".formatted(volume.fullName()),
           RemedyAction.RESTORE_FROM_TRASH
               .of(volume.fullName())
-              .withInstruction("take it out: {command}"));
+              .withInstruction("restore it: {command}"));
     }
     Guards.poolAllowsDeletionOf(context, volume);
     return removal(volume);
@@ -152,11 +152,12 @@ public final class LvmPlanBuilder extends PlanBuilder<Step, LvmPlanBuilder> {
     return touching(volume)
         .backUp()
         .step(VolumePlans.removing(volume))
-        .expect("%s is gone, and %s of it", volume.fullName(), Words.bytes(volume.sizeBytes()))
+        .expect("%s (%s) is removed", volume.fullName(), Words.bytes(volume.sizeBytes()))
         .note(
             volume.isThin()
-                ? "nothing brings a thin volume back"
-                : "a backup of the group's metadata brings it back until its space is used again, if LVM does not discard what it removes (issue_discards in lvm.conf)");
+                ? "a removed thin volume cannot be recovered"
+                : "the volume can be recovered from a metadata backup until its space is"
+                    + " reused, unless LVM discards it (issue_discards in lvm.conf)");
   }
 
   LvmPlanBuilder touching(VolumeRow volume) {
@@ -184,7 +185,7 @@ public final class LvmPlanBuilder extends PlanBuilder<Step, LvmPlanBuilder> {
     return defersBackup
         ? step(
             Step.harmless(
-                "renew LVM's backup of " + context.groupName(),
+                "update LVM's backup of " + context.groupName(),
                 LvmCommand.of("vgcfgbackup", context.groupName())))
         : this;
   }
@@ -195,7 +196,7 @@ public final class LvmPlanBuilder extends PlanBuilder<Step, LvmPlanBuilder> {
     var directory = context.rules().backupDirectory().toString();
     var file = directory + "/" + backupName().fileName();
     return step(Step.harmless(
-            "make the directory for backups", List.of("mkdir", "-p", "-m", "700", directory)))
+            "create the backup directory", List.of("mkdir", "-p", "-m", "700", directory)))
         .step(Step.backUp(context.groupName(), file));
   }
 
@@ -204,7 +205,7 @@ public final class LvmPlanBuilder extends PlanBuilder<Step, LvmPlanBuilder> {
         context.groupName(), context.group().group().sequence(), change.kind(), context.id());
   }
 
-  /// An empty plan: the state is as wanted.
+  /// Returns an empty plan, for a state that already matches the request.
   Draft<Step> alreadySo(String why) {
     return new LvmPlanBuilder(system, context, change).note("%s", why).build();
   }

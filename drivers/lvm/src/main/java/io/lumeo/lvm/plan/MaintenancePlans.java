@@ -24,7 +24,7 @@ record MaintenancePlans(PlanContext context, LvmPlanBuilder builder) {
   private Draft<Step> backUp() {
     var group = context.groupName();
     return builder
-        .step(step("renew LVM's backup of " + group, "vgcfgbackup", group))
+        .step(step("update LVM's backup of " + group, "vgcfgbackup", group))
         .expect("LVM's backup of %s is at sequence %d", group, context.group().group().sequence())
         .build();
   }
@@ -34,7 +34,8 @@ record MaintenancePlans(PlanContext context, LvmPlanBuilder builder) {
     for (var warning : LvmWarning.in(context.host().report().messages())) {
       if (warning.kind() == LvmWarning.Kind.OUTDATED) {
         throw new Refused(
-            "%s was taken out of its group while it was away, and writing metadata anew may wipe its label; copy off what is needed of it, and detach it"
+            ("%s was removed from its volume group while missing, and rewriting metadata"
+                + " may wipe its label; copy any needed data from it, then detach it")
                 .formatted(warning.subject()));
       }
     }
@@ -42,7 +43,7 @@ record MaintenancePlans(PlanContext context, LvmPlanBuilder builder) {
         .backUp()
         .step(
             step(
-                "write the metadata of %s anew".formatted(group),
+                "rewrite the metadata of %s".formatted(group),
                 "vgck",
                 "--updatemetadata",
                 group))
@@ -50,24 +51,24 @@ record MaintenancePlans(PlanContext context, LvmPlanBuilder builder) {
         .build();
   }
 
-  /// Only what has grown: `pvresize` would as well accept that a device has shrunk by mistake.
+  /// Resizes only devices that have grown: `pvresize` would also accept an accidental shrink.
   private Draft<Step> resize() {
     var grown =
         context.group().devices().stream()
             .filter(device -> device.unusedBytes() >= context.extentBytes())
             .toList();
     if (grown.isEmpty()) {
-      return builder.alreadySo("%s uses all of its devices already".formatted(context.groupName()));
+      return builder.alreadySo("%s already uses the full size of its devices".formatted(context.groupName()));
     }
     builder.backUp();
     for (var device : grown) {
-      // Its exit status tells of every group of the host, so the size says whether it has worked.
+      // The exit status covers every volume group of the host, so success is judged by the size.
       var larger =
           new Condition.DeviceLarger(context.groupUuid(), device.path(), device.sizeBytes());
       builder
           .step(
               Step.of(
-                  "use all of " + device.path(), LvmCommand.of("pvresize", device.path()), larger))
+                  "resize physical volume " + device.path(), LvmCommand.of("pvresize", device.path()), larger))
           .expect(
               "%s: up to %s more on %s",
               context.groupName(), Words.bytes(device.unusedBytes()), device.path());
@@ -79,13 +80,14 @@ record MaintenancePlans(PlanContext context, LvmPlanBuilder builder) {
     var name = volume.fullName();
     if (!volume.active() || !(volume.isThinPool() || volume.isClassicSnapshot())) {
       throw new Refused(
-          "%s is no active thin pool or classic snapshot, so there is nothing to watch"
+          "cannot monitor %s: it is not an active thin pool or classic snapshot"
               .formatted(name));
     }
     Guards.snapshotIsValid(volume);
     if (!context.host().settings().monitoring()) {
       throw new Refused(
-          "LVM is told to watch nothing on this host; set activation/monitoring to 1 in lvm.conf first");
+          "LVM monitoring is disabled on this host; set activation/monitoring to 1 in"
+              + " lvm.conf first");
     }
     var watched = new Condition.Monitored(volume.uuid(), name);
     builder.touching(volume);
@@ -95,10 +97,10 @@ record MaintenancePlans(PlanContext context, LvmPlanBuilder builder) {
     return builder
         .step(
             Step.of(
-                "let dmeventd watch " + name,
+                "enable dmeventd monitoring of " + name,
                 LvmCommand.of("lvchange", "--monitor", "y", name),
                 watched))
-        .expect("dmeventd watches %s", name)
+        .expect("dmeventd monitors %s", name)
         .build();
   }
 
@@ -108,18 +110,19 @@ record MaintenancePlans(PlanContext context, LvmPlanBuilder builder) {
     Guards.settled(volume);
     builder.touching(volume);
     if (!volume.skipsActivation()) {
-      return builder.alreadySo("%s is not skipped".formatted(name));
+      return builder.alreadySo("%s does not have the activation skip flag".formatted(name));
     }
     if (!volume.originUuid().isEmpty()) {
       builder.note(
-          "it began as a copy: unless its file system has a UUID of its own, it may be mounted in its origin's place at boot");
+          "the volume is a clone: unless its file system has a unique UUID, it may be"
+              + " mounted instead of its origin at boot");
     }
     return builder
         .backUp()
         .step(
-            step("stop skipping " + name, "lvchange", "-kn", name)
+            step("clear the activation skip flag of " + name, "lvchange", "-kn", name)
                 .requiring(new Condition.Named(volume.uuid(), volume.name())))
-        .expect("%s is activated with its group from now on", name)
+        .expect("%s is activated with its volume group from now on", name)
         .build();
   }
 

@@ -4,18 +4,17 @@ import io.lumeo.common.text.Words;
 import io.lumeo.storage.StorageFailure.Refused;
 import java.util.regex.Pattern;
 
-/// Validates volume names, tags and paths, after lvm(8) and its sources. It refuses what LVM would
-/// refuse, or would take for an option or another group's volume.
+/// Validates volume names, tags and paths according to lvm(8) and its sources. Rejects values that
+/// LVM would reject, or would parse as an option or as another group's volume.
 public final class Names {
   private static final Pattern FORM = Pattern.compile("[a-zA-Z0-9+_.][a-zA-Z0-9+_.-]*");
 
-  /// The form of a device path.
   private static final Pattern DEVICE = Pattern.compile("/dev/[A-Za-z0-9+_.:@/-]+");
 
   private static final int LONGEST_TAG = 1024;
   private static final int LONGEST_KEY_PATH = 1000;
 
-  /// lvm(8): the characters of a tag; a leading `@` would be taken away.
+  /// The characters of a tag, from lvm(8). LVM would strip a leading `@`.
   private static final Pattern TAG = Pattern.compile("[A-Za-z0-9_+./=!:#&-]+");
 
   private Names() {}
@@ -23,70 +22,76 @@ public final class Names {
   static void checkTag(String tag) throws Refused {
     if (tag.length() > LONGEST_TAG || !TAG.matcher(tag).matches()) {
       throw new Refused(
-          "'%s' cannot be a tag: LVM takes letters, digits and _+.-/=!:#&, at most %d of them"
+          "invalid tag '%s': expected at most %d letters, digits or _+.-/=!:#&"
               .formatted(Words.printable(tag), LONGEST_TAG));
     }
   }
 
-  /// Checks the name of a new volume in that group.
+  /// Validates the name of a new volume.
   ///
-  /// @param longest what its device's name may take: one of the limits of [LvmNameRules]
+  /// @param longest the maximum device name length, from [LvmNameRules]
   static void checkVolume(String group, String name, int longest) throws Refused {
     if (name.isEmpty()) {
-      throw new Refused("a volume needs a name");
+      throw new Refused("the volume name must not be empty");
     }
     if (!FORM.matcher(name).matches() || name.equals(".") || name.equals("..")) {
       throw new Refused(
-          "'%s' cannot be a volume's name: LVM takes letters, digits and +_.- and no - in front"
+          "invalid volume name '%s': expected letters, digits or +_.- with no leading -"
               .formatted(Words.printable(name)));
     }
     for (var beginning : LvmNameRules.RESERVED_BEGINNINGS) {
       if (name.startsWith(beginning)) {
         throw new Refused(
-            "'%s' cannot be a volume's name: LVM keeps names that begin with %s for itself"
+            "invalid volume name '%s': LVM reserves names that begin with %s"
                 .formatted(Words.printable(name), beginning));
       }
     }
     for (var part : LvmNameRules.RESERVED_PARTS) {
       if (name.contains(part)) {
         throw new Refused(
-            "'%s' cannot be a volume's name: LVM keeps names with %s in them for itself"
+            "invalid volume name '%s': LVM reserves names that contain %s"
                 .formatted(Words.printable(name), part));
       }
     }
     int length = LvmNameRules.deviceName(group, name).length();
     if (length > longest) {
       throw new Refused(
-          "'%s' is too long a name: with its group it takes %d characters in the kernel, of %d"
+          "volume name '%s' is too long: its device name would have %d characters, maximum %d"
               .formatted(Words.printable(name), length, longest));
     }
   }
 
   /// Checks the path of a device.
+  ///
+  /// @throws Refused if it is not a normalized path under `/dev`
   public static void checkDevice(String path) throws Refused {
     if (!DEVICE.matcher(path).matches() || path.contains("/../") || path.contains("//")) {
       throw new Refused(
-          "'%s' is not the path of a device; name it as /dev/…".formatted(Words.printable(path)));
+          "invalid device path '%s': expected /dev/…".formatted(Words.printable(path)));
     }
   }
 
   /// Checks the path of a key file, which is stored in a tag.
+  ///
+  /// @throws Refused if it is relative, too long or not valid in a tag
   public static void checkKeyFile(String path) throws Refused {
     if (!path.startsWith("/")
         || !TAG.matcher(path).matches()
         || path.length() > LONGEST_KEY_PATH
         || path.contains("/../")) {
       throw new Refused(
-          "'%s' cannot be where a key is: name the file with its whole path, of letters, digits and _+.-/=!:#&"
+          "invalid key file '%s': expected an absolute path of letters, digits or _+.-/=!:#&"
               .formatted(Words.printable(path)));
     }
   }
 
   /// Checks the file name of a backup or profile.
+  ///
+  /// @throws Refused if it is not a plain file name
   public static void checkFile(String name) throws Refused {
     if (!FORM.matcher(name).matches() || name.startsWith(".")) {
       throw new Refused(
-          "'%s' is not the name of a file in the store".formatted(Words.printable(name)));
+          "invalid file name '%s'".formatted(Words.printable(name)));
     }
   }
 }

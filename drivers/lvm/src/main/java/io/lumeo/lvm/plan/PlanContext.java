@@ -30,16 +30,19 @@ public record PlanContext(
     return group.group().extentBytes();
   }
 
-  /// How many whole extents hold so many bytes.
+  /// Converts bytes to extents, rounding up.
   long extents(long bytes) {
     return Math.ceilDiv(bytes, extentBytes());
   }
 
-  /// The size of so many extents, for people.
+  /// Formats a number of extents as a size.
   String size(long extents) {
     return Words.bytes(extents * extentBytes());
   }
 
+  /// Returns a volume of the volume group.
+  ///
+  /// @throws NotFound if none has that uuid
   public VolumeRow volume(String uuid) throws NotFound {
     return group.volumes().stream()
         .filter(volume -> volume.uuid().equals(uuid))
@@ -49,14 +52,14 @@ public record PlanContext(
 
   public static NotFound noVolume(String uuid) {
     return new NotFound(
-        "there is no volume %s any more; look at the host again".formatted(Words.printable(uuid)));
+        "volume %s no longer exists; rescan the host".formatted(Words.printable(uuid)));
   }
 
-  /// What was found on a volume that had to be probed.
+  /// Returns the probed content of a volume.
   HostState.Content content(VolumeRow volume) throws NotFound {
     return host.content(volume.uuid())
         .orElseThrow(
-            () -> new NotFound("what lies on %s could not be seen".formatted(volume.fullName())));
+            () -> new NotFound("cannot probe the content of %s".formatted(volume.fullName())));
   }
 
   /// The condition that this plan has created a volume.
@@ -64,7 +67,7 @@ public record PlanContext(
     return new Condition.Made(groupUuid(), name, id.text(), kind);
   }
 
-  /// The name with the group's: `vg/name`.
+  /// Qualifies a name with the volume group: `vg/name`.
   String in(String name) {
     return groupName() + "/" + name;
   }
@@ -88,12 +91,12 @@ public record PlanContext(
     return extents(group.spareBytes());
   }
 
-  /// Checks that these devices, or any, have so many free extents outside the reserve.
+  /// Checks for enough free extents outside the reserve, on the given devices or, if empty, on any.
   void checkRoom(long extents, Collection<String> devices) throws OutOfSpace, Refused {
     checkRoom(extents, devices, reserveExtents());
   }
 
-  /// The same, where the reserve may be used.
+  /// Checks for enough free extents, including the reserve.
   void checkRoomWithReserve(long extents) throws OutOfSpace, Refused {
     checkRoom(extents, List.of(), 0);
   }
@@ -108,11 +111,11 @@ public record PlanContext(
     long groupFree = Math.min(free, freeExtents(List.of()) - reserve);
     if (extents > groupFree) {
       throw new OutOfSpace(
-          "%s has %s free%s and this needs %s; %s more is needed, add a device to the group"
+          "%s has %s free%s, but %s is needed; add a device of at least %s to the volume group"
               .formatted(
                   groupName(),
                   size(free),
-                  reserve == 0 ? "" : ", of which %s stay in reserve".formatted(size(reserve)),
+                  reserve == 0 ? "" : " (%s of it reserved)".formatted(size(reserve)),
                   size(extents),
                   size(extents - groupFree)),
           (extents - groupFree) * extentBytes());
@@ -153,7 +156,7 @@ public record PlanContext(
         - end.end();
   }
 
-  /// The number of allocatable devices with so much free.
+  /// The number of allocatable devices with at least this many free extents.
   long devicesWithRoom(long extents) {
     return group.devices().stream()
         .filter(DeviceRow::allocatable)

@@ -10,13 +10,13 @@ import org.jspecify.annotations.Nullable;
 /// Extra inputs of a plan besides LVM's state, looked up for one change.
 ///
 /// @param devices the content of the devices that the change names, by path
-/// @param missingTools those of the programs it would run that the host does not have
+/// @param missingTools required programs that are not installed
 /// @param backups the text of the backups that the change names, by name
-/// @param version of the host's LVM; null where the change does not depend on it
-/// @param bootReference how the host finds the origin of a classic snapshot at boot, if that is by
-///   its UUID or label
+/// @param version the host's LVM version; null if irrelevant to the change
+/// @param bootReference the boot-time UUID or label reference to the origin of a classic snapshot,
+///     if any
 /// @param layeredMounts the mount points to freeze for a snapshot: see
-///   [io.lumeo.lvm.inventory.LayeredMounts]
+///     [io.lumeo.lvm.inventory.LayeredMounts]
 public record PlanInputs(
     Map<String, Content> devices,
     Set<String> missingTools,

@@ -16,9 +16,13 @@ import java.util.Set;
 /// Turns a change into a plan, as a pure function of host state. The same state, change and plan id
 /// give the same steps, so a plan is validated before its first step by replanning.
 ///
-/// Who plans what: [SnapshotPlans], [CopyPlans], [RollBackPlans], [VolumePlans], [EncryptionPlans],
+/// It delegates to [SnapshotPlans], [CopyPlans], [RollBackPlans], [VolumePlans], [EncryptionPlans],
 /// [GrowthPlans], [PoolPlans], [GroupPlans], [MaintenancePlans], [TrashPlanner].
 public record Planner(String system, DriverRules rules) {
+  /// Plans a change.
+  ///
+  /// @throws StorageFailure if the change is unsafe or unsupported, its target does not exist, or
+  ///     space is insufficient
   public Draft<Step> plan(HostState host, PlanInputs inputs, Change change, PlanId id)
       throws StorageFailure {
     var context = context(host, inputs, change.subject(), id);
@@ -44,7 +48,8 @@ public record Planner(String system, DriverRules rules) {
       case Change.CreateVolume c when c.setsQuota() -> throw noQuotas();
       case Change.CreateVolume c when c.externalOrigin() != null ->
           throw new Unsupported(
-              "LVM takes no file as an external origin; make the volume and copy the file into it");
+              "LVM cannot use a file as an external origin; create the volume and copy the"
+                  + " file into it");
       case Change.CreateVolume c -> volumes.create(c);
       case Change.BeginCopy c -> copies.begin(c);
       case Change.SealCopy c -> copies.seal(c.volume(), false);
@@ -73,21 +78,22 @@ public record Planner(String system, DriverRules rules) {
       case Change.Delete c -> trash.delete(c).build();
       case Change.CreateSnapshots _ ->
           throw new Unsupported(
-              "LVM cannot take several snapshots at one instant; take them one by one");
+              "LVM cannot take multiple snapshots atomically; take them one by one");
       case Change.SetQuota _ -> throw noQuotas();
       case Change.ShrinkVolume _ ->
           throw new Unsupported(
               "Lumeo does not shrink LVM volumes, as that destroys a file system that was not shrunk first; use lvreduce --resizefs");
       case Change.SetPoolOptions _ ->
           throw new Unsupported(
-              "an LVM pool does not take these options; set its discards, what it does when full and its automatic extension one by one");
+              "LVM pools do not support these options; set discards, the behavior when"
+                  + " full and auto-extension individually");
       case Change.SendPoolMessage _ ->
           throw new Unsupported(
-              "a message would change the pool without LVM knowing; use the commands for volumes and snapshots");
+              "pool messages would bypass LVM; use the volume and snapshot commands");
     };
   }
 
-  /// The context of the group that has or holds that uuid.
+  /// Returns the context of the volume group that is or contains the object with this uuid.
   ///
   /// @throws StorageFailure if there is none, or it may not be changed
   public PlanContext context(HostState host, PlanInputs inputs, String uuid, PlanId id)
@@ -100,12 +106,12 @@ public record Planner(String system, DriverRules rules) {
 
   private static Unsupported noQuotas() {
     return new Unsupported(
-        "LVM has no quotas: a volume may take as much as its size; choose the size accordingly");
+        "LVM has no quotas; use the volume's size to limit its usage");
   }
 
-  /// The group that has that uuid, or holds what has it.
+  /// Returns the volume group that is or contains the object with this uuid.
   ///
-  /// @throws StorageFailure.Refused if several do: nobody can tell which is meant
+  /// @throws StorageFailure.Refused if several match
   public static Optional<LvmReport.Group> group(HostState host, String uuid) throws StorageFailure {
     var groups =
         host.report().groups().stream()

@@ -40,14 +40,14 @@ record PoolPlans(PlanContext context, LvmPlanBuilder builder) {
   /// LVM's suffix for a pool's metadata from before a repair.
   static final String OLD_METADATA = "_meta0";
 
-  /// As text, metadata take several times their size.
+  /// A text dump is several times larger than the metadata.
   private static final long LARGEST_DUMPED_BYTES = 256L << 20;
 
   Draft<Step> create(CreateThinPool change) throws StorageFailure {
     builder.reserveName(change.name());
 
     if (change.dataBytes() <= 0) {
-      throw new Refused("a pool is larger than nothing");
+      throw new Refused("the pool size must be positive");
     }
     long chunk = chunkBytes(change);
     Guards.chunkSize(chunk);
@@ -74,13 +74,13 @@ record PoolPlans(PlanContext context, LvmPlanBuilder builder) {
             context.size(metadata),
             Words.bytes(chunk))
         .expect(
-            "%s: %d extents taken, %d of them for the spare of the metadata",
+            "%s: %d extents taken, %d of them for the metadata spare",
             context.groupName(), data + metadata + spare, spare)
-        .note("the size of chunks is for life")
+        .note("the chunk size cannot be changed later")
         .build();
   }
 
-  /// As LVM does it: the smallest chunks whose metadata stay below its usual limit.
+  /// Like LVM, chooses the smallest chunk size that keeps the metadata below the default limit.
   private static long chunkBytes(CreateThinPool change) {
     if (change.chunkBytes() != null) {
       return change.chunkBytes();
@@ -113,7 +113,7 @@ record PoolPlans(PlanContext context, LvmPlanBuilder builder) {
     arguments.addAll(SnapshotPlans.tagsOf(context, builder.newTags(change.tags())));
     arguments.add(context.groupName());
     arguments.addAll(change.dataDevices());
-    var title = "make the thin pool %s".formatted(context.in(change.name()));
+    var title = "create thin pool %s".formatted(context.in(change.name()));
     builder.step(VolumePlans.creation(context, title, change.name(), Kind.POOL, arguments));
   }
 
@@ -121,8 +121,8 @@ record PoolPlans(PlanContext context, LvmPlanBuilder builder) {
     return profile == null ? List.of() : List.of("--metadataprofile", profile);
   }
 
-  /// LVM takes one list of devices for a pool. To have data and metadata on devices of their own,
-  /// both are made as volumes first and then made into a pool.
+  /// LVM accepts only one device list per pool. To place data and metadata on separate devices,
+  /// both are created as volumes and then converted.
   private void fromParts(CreateThinPool change, long data, long metadata, long chunk)
       throws StorageFailure {
     var metadataName = "lumeo-meta-" + context.id().brief();
@@ -140,7 +140,7 @@ record PoolPlans(PlanContext context, LvmPlanBuilder builder) {
     builder
         .step(
             Step.of(
-                    "make them the pool %s".formatted(pool),
+                    "convert the volumes to thin pool %s".formatted(pool),
                     LvmCommand.of("lvconvert", arguments),
                     new Condition.IsPool(context.groupUuid(), change.name()))
                 .requiring(
@@ -171,7 +171,7 @@ record PoolPlans(PlanContext context, LvmPlanBuilder builder) {
     long now = context.extents(pool.sizeBytes());
     long wanted = context.extents(change.sizeBytes());
     if (wanted == now) {
-      return builder.alreadySo("the data of %s are as large already".formatted(pool.fullName()));
+      return builder.alreadySo("the data of %s already has this size".formatted(pool.fullName()));
     }
     var demand = SpaceDemand.of(part(pool, "data_lv", "_tdata"), wanted - now);
     demand.checkRoom(context);
@@ -180,7 +180,7 @@ record PoolPlans(PlanContext context, LvmPlanBuilder builder) {
     if (followed > 0) {
       context.checkRoomWithReserve(demand.taken() + followed);
       builder.expect(
-          "%s: %d extents more for its metadata and their spare, which LVM extends with it",
+          "%s: %d more extents for the metadata and its spare, which LVM also extends",
           context.groupName(), followed);
     }
     var title = "extend the data of %s to %s".formatted(pool.fullName(), context.size(extents));
@@ -191,7 +191,7 @@ record PoolPlans(PlanContext context, LvmPlanBuilder builder) {
             "%s: data %s → %s",
             pool.fullName(), Words.bytes(pool.sizeBytes()), context.size(extents))
         .expect("%s: %d extents taken", context.groupName(), demand.taken())
-        .note("a pool is never made smaller again")
+        .note("the pool cannot be shrunk afterwards")
         .build();
   }
 
@@ -246,7 +246,7 @@ record PoolPlans(PlanContext context, LvmPlanBuilder builder) {
     long wanted = context.extents(change.sizeBytes());
     if (wanted == now) {
       return builder.alreadySo(
-          "the metadata of %s are as large already".formatted(pool.fullName()));
+          "the metadata of %s already has this size".formatted(pool.fullName()));
     }
     var demand = SpaceDemand.of(part(pool, "metadata_lv", "_tmeta"), wanted - now);
     long extents = now + demand.extents();
@@ -265,9 +265,9 @@ record PoolPlans(PlanContext context, LvmPlanBuilder builder) {
             "%s: metadata %s → %s",
             pool.fullName(), Words.bytes(pool.metadataBytes()), context.size(extents))
         .expect(
-            "%s: up to %d extents taken, %d of them for the spare of the metadata",
+            "%s: up to %d extents taken, %d of them for the metadata spare",
             context.groupName(), demand.taken() + spare, spare)
-        .note("the index of the new space takes a little of it at once")
+        .note("a small part of the new space is used immediately for its index")
         .build();
   }
 
@@ -277,7 +277,8 @@ record PoolPlans(PlanContext context, LvmPlanBuilder builder) {
     Guards.wasNotRepaired(context, pool);
     if (context.spareExtents() < context.extents(pool.metadataBytes())) {
       throw new Refused(
-          "%s has no spare as large as the metadata of %s to repair them into; keep that much free in the group and let LVM make one: lvconvert --repair %s"
+          ("%s has no spare large enough to repair the metadata of %s; free enough space in"
+              + " the volume group and run: lvconvert --repair %s")
               .formatted(context.groupName(), pool.fullName(), pool.fullName()));
     }
     var old = pool.name() + OLD_METADATA;
@@ -286,7 +287,7 @@ record PoolPlans(PlanContext context, LvmPlanBuilder builder) {
     if (pool.metadataBytes() <= LARGEST_DUMPED_BYTES) {
       dumpMetadata(pool);
     } else {
-      builder.note("its metadata are too large to be kept as text beside the backup of the group");
+      builder.note("the pool metadata is too large to be dumped with the volume group backup");
     }
     return builder
         .step(
@@ -301,18 +302,18 @@ record PoolPlans(PlanContext context, LvmPlanBuilder builder) {
                 .within(Step.LONG))
         .step(
             Step.of(
-                "tag the metadata as they were before",
+                "tag the old metadata",
                 LvmCommand.of("lvchange", VolumePlans.tagOptions(tags, List.of(), context.in(old))),
                 context.made(old, Kind.THICK)))
-        .expect("%s has metadata that were rebuilt from what could be read", pool.fullName())
-        .expect("what they were before is kept in %s", context.in(old))
+        .expect("the metadata of %s is rebuilt from its readable parts", pool.fullName())
+        .expect("the old metadata is kept in %s", context.in(old))
         .note("activate the pool and check every file system in it before anything is written")
-        .note("what could not be read is lost: compare thin_dump of %s", context.in(old))
+        .note("unreadable mappings are lost; compare with thin_dump of %s", context.in(old))
         .build();
   }
 
-  /// Dumps a pool's readable metadata beside the group's backup, safe from faults of the group. LVM
-  /// allows this only while the pool is inactive.
+  /// Dumps a pool's readable metadata to the backup directory, safe from faults of the volume
+  /// group. LVM allows this only while the pool is inactive.
   private void dumpMetadata(VolumeRow pool) {
     var metadata = part(pool, "metadata_lv", "_tmeta");
     var name = metadata.fullName();
@@ -322,44 +323,45 @@ record PoolPlans(PlanContext context, LvmPlanBuilder builder) {
     builder
         .step(
             Step.of(
-                    "let %s be read".formatted(name),
+                    "activate %s for reading".formatted(name),
                     LvmCommand.of("lvchange", "-y", "-ay", name),
                     new Condition.Active(metadata.uuid(), name, true))
                 .undoneBy(deactivate))
         .step(
             Step.harmless(
-                    "write down what %s holds, as far as it can be read".formatted(name),
+                    "dump the readable content of %s".formatted(name),
                     List.of("thin_dump", "--repair", "-o", file, metadata.deviceMapperPath()))
                 .acceptingExits(0, 1)
                 .within(Step.LONG))
         .step(
-            Step.harmless("pack that", List.of("gzip", "-f", file))
+            Step.harmless("compress the dump", List.of("gzip", "-f", file))
                 .acceptingExits(0, 1)
                 .within(Step.LONG))
         .step(
             Step.of(
-                    "let go of %s".formatted(name),
+                    "deactivate %s".formatted(name),
                     deactivate,
                     new Condition.Active(metadata.uuid(), name, false))
                 .leavingNothing())
-        .expect("what could be read of the metadata is kept in %s.gz", file);
+        .expect("the readable metadata is saved in %s.gz", file);
   }
 
   Draft<Step> setDiscards(SetDiscards change) throws StorageFailure {
     var pool = pool(change.pool());
     if (!DISCARDS.contains(change.mode())) {
       throw new Refused(
-          "'%s' is no way to treat discards; choose ignore, nopassdown or passdown"
+          "invalid discard mode '%s': expected ignore, nopassdown or passdown"
               .formatted(Words.printable(change.mode())));
     }
     builder.touching(pool);
     var now = pool.discards();
     if (now.equals(change.mode())) {
-      return builder.alreadySo("%s does so already".formatted(pool.fullName()));
+      return builder.alreadySo("%s already has this setting".formatted(pool.fullName()));
     }
     if (pool.active() && (now.equals("ignore") || change.mode().equals("ignore"))) {
       throw new Refused(
-          "%s is active, and LVM turns discards on or off only while a pool is inactive; deactivate its volumes and it first"
+          ("cannot turn discards on or off while %s is active; deactivate the pool and its"
+              + " volumes first")
               .formatted(pool.fullName()));
     }
     return builder
@@ -367,7 +369,7 @@ record PoolPlans(PlanContext context, LvmPlanBuilder builder) {
         .step(
             Step.on(
                     pool,
-                    "let %s treat discards as %s".formatted(pool.fullName(), change.mode()),
+                    "set the discard mode of %s to %s".formatted(pool.fullName(), change.mode()),
                     LvmCommand.of("lvchange", "--discards", change.mode(), pool.fullName()),
                     new Condition.Discards(pool.uuid(), pool.fullName(), change.mode()))
                 .undoneBy(LvmCommand.of("lvchange", "--discards", now, pool.fullName())))
@@ -380,7 +382,7 @@ record PoolPlans(PlanContext context, LvmPlanBuilder builder) {
     var name = pool.fullName();
     builder.touching(pool);
     if (pool.errorsWhenFull() == change.enabled()) {
-      return builder.alreadySo("%s does so already".formatted(name));
+      return builder.alreadySo("%s already has this setting".formatted(name));
     }
     Guards.poolIsHealthy(context.host(), pool);
     var done = new Condition.ErrorsWhenFull(pool.uuid(), name, change.enabled());
@@ -389,7 +391,7 @@ record PoolPlans(PlanContext context, LvmPlanBuilder builder) {
         .step(
             Step.on(
                     pool,
-                    "set what %s does when it is full".formatted(name),
+                    "set the behavior of %s when full".formatted(name),
                     errorWhenFull(name, change.enabled()),
                     done)
                 .undoneBy(errorWhenFull(name, !change.enabled())))
@@ -407,7 +409,8 @@ record PoolPlans(PlanContext context, LvmPlanBuilder builder) {
     checkRule(rule);
     if (rule != null && !context.host().settings().monitoring()) {
       throw new Refused(
-          "LVM is told to watch nothing on this host (activation/monitoring=0), so it would never extend %s; set it to 1 in lvm.conf first"
+          ("LVM monitoring is disabled on this host, so %s would never be extended; set"
+              + " activation/monitoring to 1 in lvm.conf first")
               .formatted(pool.fullName()));
     }
     builder.touching(pool).backUp();
@@ -417,34 +420,34 @@ record PoolPlans(PlanContext context, LvmPlanBuilder builder) {
     builder
         .step(
             Step.harmless(
-                "make the directory for profiles", List.of("mkdir", "-p", "-m", "755", directory)))
+                "create the profile directory", List.of("mkdir", "-p", "-m", "755", directory)))
         .step(writeProfile(directory, profile, rule))
         .step(
             Step.on(
                     pool,
-                    "let %s follow the profile %s".formatted(pool.fullName(), profile),
+                    "set the profile of %s to %s".formatted(pool.fullName(), profile),
                     LvmCommand.of("lvchange", "--metadataprofile", profile, pool.fullName()),
                     new Condition.HasProfile(pool.uuid(), pool.fullName(), profile))
                 .undoneBy(formerProfile(pool)));
     if (rule == null) {
-      return builder.expect("LVM does not extend %s by itself", pool.fullName()).build();
+      return builder.expect("LVM does not auto-extend %s", pool.fullName()).build();
     }
     builder.step(
         Step.of(
-                "let dmeventd watch %s".formatted(pool.fullName()),
+                "enable dmeventd monitoring of %s".formatted(pool.fullName()),
                 LvmCommand.of("lvchange", "--monitor", "y", pool.fullName()),
                 new Condition.Monitored(pool.uuid(), pool.fullName()))
             .requiring(new Condition.Active(pool.uuid(), pool.fullName(), true)));
     if (rule.maximumBytes() != null) {
       builder.note(
-          "LVM knows no maximum: that %s stays below %s is watched, not enforced",
+          "LVM cannot enforce a maximum size for %s; the limit of %s is only monitored",
           pool.fullName(), Words.bytes(rule.maximumBytes()));
     }
     return builder
         .expect(
             "LVM extends %s by %d %% when it is %d %% full",
             pool.fullName(), rule.stepPercent(), rule.thresholdPercent())
-        .note("above %d %% LVM makes no new thin volume or snapshot in it", rule.thresholdPercent())
+        .note("above %d %% usage, LVM rejects new thin volumes and snapshots", rule.thresholdPercent())
         .build();
   }
 
@@ -455,7 +458,8 @@ record PoolPlans(PlanContext context, LvmPlanBuilder builder) {
             || rule.stepPercent() < 1
             || rule.stepPercent() > 1000)) {
       throw new Refused(
-          "LVM extends at 50 to 99 %% by 1 to 1000 %%, not at %d %% by %d %%"
+          ("the auto-extend threshold must be 50 to 99 %% and the step 1 to 1000 %%, not %d"
+              + " %% and %d %%")
               .formatted(rule.thresholdPercent(), rule.stepPercent()));
     }
   }

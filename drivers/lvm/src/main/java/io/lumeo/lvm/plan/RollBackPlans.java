@@ -35,7 +35,7 @@ public record RollBackPlans(PlanContext context, LvmPlanBuilder builder) {
     Guards.isSnapshotOf(snapshot, volume);
     if (volume.isThinSnapshot() && volume.readOnly()) {
       throw new Refused(
-          "%s is a read-only snapshot, and its content must not change; make a clone of it instead"
+          "cannot roll back %s: it is a read-only snapshot; clone it instead"
               .formatted(volume.fullName()));
     }
     checkNoLeftoverReplacement(volume);
@@ -63,7 +63,7 @@ public record RollBackPlans(PlanContext context, LvmPlanBuilder builder) {
         builder.step(VolumePlans.removing(snapshot));
       }
     }
-    return builder.expect("%s is what %s is now", volume.fullName(), snapshot.fullName()).build();
+    return builder.expect("%s has the content of %s", volume.fullName(), snapshot.fullName()).build();
   }
 
   private static boolean isMerged(VolumeRow volume, VolumeRow snapshot, RollBack change) {
@@ -105,21 +105,23 @@ public record RollBackPlans(PlanContext context, LvmPlanBuilder builder) {
       Guards.poolAdmitsSnapshotOf(context, volume);
       builder.frozenStep(SnapshotPlans.thinSnapshot(context, volume.name(), naming, false, true));
     } else {
-      // What the merge overwrites is what the merging snapshot holds, so as much room is enough.
+      // The merge overwrites only the chunks that the snapshot holds, so a store of equal size
+      // suffices.
       long extents = context.extents(snapshot.sizeBytes());
       context.checkRoom(extents, List.of());
       SnapshotPlans.warnOfBoot(context, builder, volume);
       builder.frozenStep(SnapshotPlans.classicSnapshot(context, volume, naming, extents, false));
     }
     builder.expect(
-        "%s keeps what %s holds now", context.in(naming.storedName()), volume.fullName());
+        "%s preserves the current content of %s", context.in(naming.storedName()), volume.fullName());
   }
 
   /// Renames the snapshot for the merge, and puts a snapshot of it in its place.
   private String keep(VolumeRow snapshot) throws StorageFailure {
     if (!snapshot.isThin()) {
       throw new Refused(
-          "a classic snapshot such as %s is used up by the merge and LVM cannot copy it first; roll back without keeping it, or copy it yourself"
+          ("cannot keep classic snapshot %s because the merge consumes it; roll back"
+              + " without keeping it, or copy it manually first")
               .formatted(snapshot.fullName()));
     }
     var merging = MERGING_NAME + context.id().brief();
@@ -134,7 +136,7 @@ public record RollBackPlans(PlanContext context, LvmPlanBuilder builder) {
                     new Condition.Named(snapshot.uuid(), merging))
                 .undoneBy(LvmCommand.of("lvrename", context.groupName(), merging, snapshot.name())))
         .step(replacement(snapshot, merging, snapshot.name(), snapshot.active()))
-        .expect("%s is kept, as a snapshot of itself", snapshot.fullName());
+        .expect("%s is kept as an identical new snapshot", snapshot.fullName());
     return merging;
   }
 
@@ -151,10 +153,10 @@ public record RollBackPlans(PlanContext context, LvmPlanBuilder builder) {
             .within(Step.LONG));
     if (volume.open().isYes()) {
       builder.note(
-          "%s is in use, so nothing changes in it yet: %s",
+          "%s is in use, so the rollback is deferred: %s",
           volume.fullName(), completion(volume.fullName()));
     }
-    builder.note("a merge cannot be stopped or taken back; other snapshots of the volume stay");
+    builder.note("a merge cannot be stopped or undone; other snapshots of the volume are kept");
   }
 
   /// The removal of the old volume is the commit point. Until then the replacement is inactive, so
@@ -195,7 +197,7 @@ public record RollBackPlans(PlanContext context, LvmPlanBuilder builder) {
       builder.step(
           Step.on(
               volume,
-              "stop skipping " + name,
+              "clear the activation skip flag of " + name,
               LvmCommand.of("lvchange", "-kn", name),
               new Condition.Repeated()));
     }
@@ -238,7 +240,7 @@ public record RollBackPlans(PlanContext context, LvmPlanBuilder builder) {
     return tags;
   }
 
-  /// How to complete a deferred merge.
+  /// Returns instructions for completing a deferred merge.
   public static String completion(String volume) {
     return "the merge into %s waits until %s is not in use: unmount it, then run: %s"
         .formatted(volume, volume, RemedyAction.ACTIVATE_VOLUME.of(volume).command());

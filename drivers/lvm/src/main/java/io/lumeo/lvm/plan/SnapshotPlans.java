@@ -23,7 +23,7 @@ import java.util.stream.Stream;
 /// They freeze only [io.lumeo.lvm.inventory.LayeredMounts]. LVM freezes a file system directly on
 /// the origin, where an earlier manual freeze makes the snapshot fail half-built.
 record SnapshotPlans(PlanContext context, LvmPlanBuilder builder) {
-  /// More classic snapshots than that make each write of their origin a slow one.
+  /// Beyond this number, classic snapshots noticeably slow down writes to their origin.
   private static final int MANY_CLASSIC_SNAPSHOTS = 2;
 
   Draft<Step> create(CreateSnapshot change) throws StorageFailure {
@@ -34,7 +34,7 @@ record SnapshotPlans(PlanContext context, LvmPlanBuilder builder) {
     }
     if (!origin.isThin()) {
       throw new Refused(
-          "%s is not thin, so its snapshot needs a store; give its size"
+          "%s is not thin, so its snapshot needs a store; specify the store size"
               .formatted(origin.fullName()));
     }
     return thin(origin, naming, change.active(), change.readOnly(), "snapshot").build();
@@ -58,14 +58,14 @@ record SnapshotPlans(PlanContext context, LvmPlanBuilder builder) {
         .backUp()
         .frozenStep(thinSnapshot(context, source.name(), naming, active, readOnly))
         .expect("a thin %s %s of %s", kind, context.in(naming.storedName()), source.fullName())
-        .expect("no data space is taken until one of the two is written to")
+        .expect("no data space is used until either volume is written to")
         .note(
             active
-                ? "active at once, but not after a reboot"
+                ? "active now, but not after a reboot"
                 : "left inactive: activate it to read it");
   }
 
-  /// The step that makes a thin snapshot of the volume that is called `sourceName` by then.
+  /// The step that creates a thin snapshot. `sourceName` is the source's name when the step runs.
   static Step thinSnapshot(
       PlanContext context, String sourceName, Naming naming, boolean active, boolean readOnly) {
     var name = naming.storedName();
@@ -100,7 +100,8 @@ record SnapshotPlans(PlanContext context, LvmPlanBuilder builder) {
     var snapshots = context.classicSnapshotsOf(origin);
     if (snapshots.size() >= MANY_CLASSIC_SNAPSHOTS) {
       builder.note(
-          "%s has %d classic snapshots already; every first write is copied once for each",
+          "%s already has %d classic snapshots; each one adds a copy to the first write of"
+              + " a block",
           origin.fullName(), snapshots.size());
     }
     if (!change.active()) {
@@ -111,7 +112,7 @@ record SnapshotPlans(PlanContext context, LvmPlanBuilder builder) {
       builder.note("the store holds all of the origin, so it cannot overflow");
     }
     return builder
-        .require("%s is free for the store of %s", context.groupName(), context.size(extents))
+        .require("%s has %s free for the store", context.groupName(), context.size(extents))
         .backUp()
         .frozenStep(classicSnapshot(context, origin, naming, extents, change.readOnly()))
         .expect("a classic snapshot %s of %s", context.in(naming.storedName()), origin.fullName())
@@ -130,12 +131,13 @@ record SnapshotPlans(PlanContext context, LvmPlanBuilder builder) {
     var reference = context.inputs().bootReference();
     if (reference != null) {
       builder.note(
-          "%s will match the snapshot too, which may be used in place of %s at boot; write %s there",
+          "%s will also match the snapshot, which may be used instead of %s at boot;"
+              + " replace it with %s",
           reference, origin.fullName(), context.device(origin.name()));
     }
   }
 
-  /// The step that makes a classic snapshot.
+  /// The step that creates a classic snapshot.
   static Step classicSnapshot(
       PlanContext context, VolumeRow origin, Naming naming, long extents, boolean readOnly) {
     var name = naming.storedName();
@@ -168,12 +170,13 @@ record SnapshotPlans(PlanContext context, LvmPlanBuilder builder) {
     var naming = builder.newClone(change);
     if (!source.isThin()) {
       throw new Unsupported(
-          "%s is not thin, so a clone would be a full copy, which Lumeo does not plan; copy it to a new volume"
+          "cannot clone %s: it is not thin; copy it to a new volume instead"
               .formatted(source.fullName()));
     }
     return thin(source, naming, change.active(), false, "clone")
         .note(
-            "a file system on it has the UUID of its source; to have it at boot, give it a new UUID, then: %s",
+            "the clone has its source's file system UUID; to activate it at boot, give it"
+                + " a new UUID, then run: %s",
             RemedyAction.MAINTAIN_LVM.of("autoactivate", context.in(change.name())).command())
         .build();
   }
@@ -195,7 +198,7 @@ record SnapshotPlans(PlanContext context, LvmPlanBuilder builder) {
     builder.touching(snapshot);
     if (extents <= now) {
       return builder.alreadySo(
-          "the store of %s is as large as that, or as it can be".formatted(snapshot.fullName()));
+          "the store of %s already has this size or its maximum size".formatted(snapshot.fullName()));
     }
     context.checkRoom(extents - now, List.of());
     var title =
@@ -206,7 +209,7 @@ record SnapshotPlans(PlanContext context, LvmPlanBuilder builder) {
         .expect(
             "%s: %d extents (%s) taken",
             context.groupName(), extents - now, context.size(extents - now))
-        .note("a store is never made smaller again")
+        .note("the store cannot be shrunk afterwards")
         .build();
   }
 }

@@ -7,14 +7,14 @@ import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.OutOfSpace;
 import java.util.List;
 
-/// The extents that growing a volume takes from its group, given its layout.
+/// The extents needed to grow a volume, given its layout.
 ///
-/// @param extents how many more extents the volume gets, rounded to its stripes
-/// @param taken how many extents that takes in all, copies included
-/// @param devices on how many devices at once
+/// @param extents the additional logical extents, rounded up to full stripes
+/// @param taken the physical extents, including redundancy
+/// @param devices the number of devices that they must span
 public record SpaceDemand(long extents, long taken, long devices) {
 
-  /// For `more` extents at the end of a volume.
+  /// Computes the requirement for appending `more` extents to a volume.
   static SpaceDemand of(VolumeRow volume, long more) throws StorageFailure {
     if (volume.segments().isEmpty()) {
       return new SpaceDemand(more, more, 1);
@@ -76,7 +76,7 @@ public record SpaceDemand(long extents, long taken, long devices) {
     long each = devices == 0 ? 0 : Math.ceilDiv(taken, devices);
     if (devices > 1 && context.devicesWithRoom(each) < devices) {
       throw new OutOfSpace(
-          "the volume lies on %d devices at once, and %s has not so many with %s free on each"
+          "the volume spans %d devices, but %s does not have that many with %s free on each"
               .formatted(devices, context.groupName(), context.size(each)),
           each * context.extentBytes());
     }

@@ -9,16 +9,16 @@ import java.util.Optional;
 
 /// One plan step: a command, its conditions and its undo.
 ///
-/// @param title what it does, for people: `extend vg/data to 1 GiB`
+/// @param title a description such as `extend vg/data to 1 GiB`
 /// @param arguments the exact argument vector
-/// @param input what the command reads; empty for nothing
-/// @param undo the argument vector that takes it back, run only while `done` holds; empty when
-///   nothing takes it back
-/// @param requires its preconditions
-/// @param done its postcondition. This decides success, not the exit status
-/// @param harmless whether it needs no undo: a backup, a check
-/// @param goodExits which exit statuses are a success
-/// @param deadline how long the command may take
+/// @param input the standard input, or empty
+/// @param undo the command that reverts the step, run only while the postcondition holds; empty if
+///     irreversible
+/// @param requires the conditions checked before the step runs
+/// @param done the condition that decides success, rather than the exit status
+/// @param harmless whether the step needs no undo, like a backup or check
+/// @param goodExits the exit statuses that mean success
+/// @param deadline the command's timeout
 public record Step(
     String title,
     List<String> arguments,
@@ -58,7 +58,7 @@ public record Step(
     return of(title, arguments, new Condition.Repeated()).leavingNothing();
   }
 
-  /// Keeps a group's metadata in a file.
+  /// A step that saves a volume group's metadata to a file.
   static Step backUp(String groupName, String file) {
     return harmless(
         "back up the metadata of %s".formatted(groupName),
@@ -82,7 +82,7 @@ public record Step(
         title, arguments, input, newUndo, requires, done, harmless, goodExits, deadline);
   }
 
-  /// The same step, observable but needing no undo.
+  /// Returns a copy that needs no undo.
   Step leavingNothing() {
     return new Step(title, arguments, input, undo, requires, done, true, goodExits, deadline);
   }
@@ -130,7 +130,7 @@ public record Step(
         && !(done instanceof Condition.Sized || done instanceof Condition.MetadataSized);
   }
 
-  /// Its public form.
+  /// Converts the step to its public form.
   Plan.Step shown() {
     return new Plan.Step(title, arguments, undo);
   }

@@ -20,7 +20,7 @@ record VolumePlans(PlanContext context, LvmPlanBuilder builder) {
   Draft<Step> create(CreateVolume change) throws StorageFailure {
     var tags = builder.newVolume(change.name(), change.tags()).tags();
     if (change.sizeBytes() <= 0) {
-      throw new Refused("a volume is larger than nothing");
+      throw new Refused("the volume size must be positive");
     }
     if (change.keyFile() != null) {
       EncryptionPlans.check(context, change.sizeBytes(), change.keyFile());
@@ -39,7 +39,7 @@ record VolumePlans(PlanContext context, LvmPlanBuilder builder) {
   private Draft<Step> thick(CreateVolume change, long extents, Set<String> tags)
       throws StorageFailure {
     context.checkRoom(extents, List.of());
-    // -y: old signatures in the space it happens to get are nobody's and are wiped.
+    // -y wipes stale signatures in the allocated space without prompting.
     var arguments =
         new ArrayList<>(List.of("-y", "-Wy", "-l", Long.toString(extents), "-n", change.name()));
     arguments.addAll(SnapshotPlans.tagsOf(context, tags));
@@ -64,7 +64,7 @@ record VolumePlans(PlanContext context, LvmPlanBuilder builder) {
         .expect(
             "a thin volume %s of %s in %s",
             context.in(change.name()), context.size(extents), pool.fullName())
-        .note("it takes space when it is written to; the pool must be watched")
+        .note("space is allocated on write; monitor the pool's usage")
         .build();
   }
 
@@ -87,7 +87,7 @@ record VolumePlans(PlanContext context, LvmPlanBuilder builder) {
   static Step creation(
       PlanContext context, String name, Condition.Kind kind, List<String> arguments) {
     return creation(
-        context, "make the volume %s".formatted(context.in(name)), name, kind, arguments);
+        context, "create volume %s".formatted(context.in(name)), name, kind, arguments);
   }
 
   Draft<Step> activate(Activate change) throws StorageFailure {
@@ -99,7 +99,7 @@ record VolumePlans(PlanContext context, LvmPlanBuilder builder) {
     }
     if (volume.active() == change.active()) {
       return builder.alreadySo(
-          "%s is %s already".formatted(volume.fullName(), change.active() ? "active" : "inactive"));
+          "%s is already %s".formatted(volume.fullName(), change.active() ? "active" : "inactive"));
     }
     if (Guards.hasMerge(volume)) {
       builder.backUp(); // deactivation can complete the merge
@@ -117,13 +117,13 @@ record VolumePlans(PlanContext context, LvmPlanBuilder builder) {
             .findFirst()
             .orElseThrow(() ->
                 new Refused(
-                    "a merge into %s is going on; wait until it has ended"
+                    "a merge into %s is in progress; wait for it to finish"
                         .formatted(volume.fullName())));
     Guards.poolAllowsDeletionOf(context, volume);
     if (!snapshot.mergeFailed()) {
       Guards.snapshotIsValid(snapshot);
     }
-    builder.backUp().expect("%s is what %s was", volume.fullName(), snapshot.fullName());
+    builder.backUp().expect("%s has the content of %s", volume.fullName(), snapshot.fullName());
     if (volume.active()) {
       builder.step(snapshot.isThin() ? thinMerge(volume, snapshot) : beginMerge(volume));
     } else {
@@ -146,7 +146,7 @@ record VolumePlans(PlanContext context, LvmPlanBuilder builder) {
     return LvmCommand.of("lvchange", "--refresh", volume.fullName());
   }
 
-  /// What a classic snapshot holds is copied back, which goes on when this command has ended.
+  /// Starts merging a classic snapshot. The merge continues after the command exits.
   private static Step beginMerge(VolumeRow volume) {
     return Step.of(
             "begin the merge into %s".formatted(volume.fullName()),
@@ -166,7 +166,7 @@ record VolumePlans(PlanContext context, LvmPlanBuilder builder) {
         .within(Step.LONG);
   }
 
-  /// Without `-K` LVM says it succeeded and leaves what is to be skipped inactive.
+  /// Without `-K`, LVM reports success but leaves a volume with the skip flag inactive.
   static Step activation(VolumeRow volume, String name) {
     var full = volume.group() + "/" + name;
     return Step.of(
@@ -191,14 +191,14 @@ record VolumePlans(PlanContext context, LvmPlanBuilder builder) {
   private Draft<Step> deactivate(VolumeRow volume) throws StorageFailure {
     if (volume.isClassicSnapshot()) {
       throw new Refused(
-          "%s is a classic snapshot, and deactivating it would take its origin down too"
+          "%s is a classic snapshot, and deactivating it would also deactivate its origin"
               .formatted(volume.fullName()));
     }
     Guards.isNotAPool(volume);
     Guards.notInUse(volume);
     for (var snapshot : context.classicSnapshotsOf(volume)) {
       Guards.notInUse(snapshot);
-      builder.note("its snapshot %s becomes inactive with it", snapshot.fullName());
+      builder.note("its snapshot %s is also deactivated", snapshot.fullName());
     }
     return builder.step(deactivation(volume, volume.name())).build();
   }
@@ -214,7 +214,7 @@ record VolumePlans(PlanContext context, LvmPlanBuilder builder) {
         .undoneBy(LvmCommand.of("lvrename", context.groupName(), newName, volume.name()));
   }
 
-  /// Changes tags of the volume that is called `name` by then.
+  /// The step that changes tags. `name` is the volume's name when the step runs.
   static Step tagging(
       VolumeRow volume, String name, SortedSet<String> add, SortedSet<String> remove) {
     var full = volume.group() + "/" + name;
@@ -237,7 +237,7 @@ record VolumePlans(PlanContext context, LvmPlanBuilder builder) {
 
   static Step removing(VolumeRow volume) {
     return Step.of(
-            "remove %s for good".formatted(volume.fullName()),
+            "permanently remove %s".formatted(volume.fullName()),
             LvmCommand.of("lvremove", "-y", volume.fullName()),
             new Condition.Gone(volume.uuid(), volume.fullName()))
         .requiring(

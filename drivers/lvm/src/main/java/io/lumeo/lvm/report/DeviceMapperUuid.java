@@ -29,7 +29,9 @@ public record DeviceMapperUuid(String volume, String layer) {
         .within(DEADLINE);
   }
 
-  /// Runs a [#listing]: LVM's devices by their other fields, which are joined by colons.
+  /// Runs a [#listing] and returns LVM's devices, keyed by their other fields joined with colons.
+  ///
+  /// @throws StorageFailure if `dmsetup` fails
   public static Map<String, DeviceMapperUuid> list(HostCommands host, Command listing)
       throws StorageFailure {
     var devices = new HashMap<String, DeviceMapperUuid>();

@@ -24,13 +24,13 @@ public record DeviceRow(Row row) {
     return row.numberOrZero("pv_free");
   }
 
-  /// Of the device it lies on: larger than [#sizeBytes] after the device has grown.
+  /// The size of the underlying device; larger than [#sizeBytes] after the device has grown.
   public long deviceBytes() {
     return row.numberOrZero("dev_size");
   }
 
-  /// What the device has behind its last extent; negative when extents lie beyond its end, 0 when
-  /// its size is not known.
+  /// The space after the last extent; negative if extents lie beyond the device's end, 0 if its
+  /// size is unknown.
   public long unusedBytes() {
     long start = group().isEmpty() ? 0 : row.numberOrZero("pe_start");
     return deviceBytes() == 0 ? 0 : deviceBytes() - start - sizeBytes();

@@ -10,7 +10,7 @@ import java.util.TreeSet;
 public final class ExtentMap {
   private ExtentMap() {}
 
-  /// Where a volume of a group lies now.
+  /// Returns the current location of each segment of a volume.
   public static Set<String> of(VolumeRow volume, List<DeviceRow> devices) {
     var uuids = new HashMap<String, String>();
     devices.forEach(device -> uuids.put(device.path(), device.uuid()));
@@ -35,8 +35,8 @@ public final class ExtentMap {
     return deviceUuid + ":" + extent;
   }
 
-  /// @param type as LVM calls it; `linear` is what it writes as one stripe, and behind a `+` come
-  ///   features
+  /// @param type the segment type. Backups store `linear` as one stripe, and append features after
+  ///     a `+`
   static String segment(String start, String count, String type, List<String> areas) {
     var kind = type.replaceFirst("\\+.*", "").replace("linear", "striped");
     return "%s+%s %s %s".formatted(start, count, kind, String.join(" ", areas));

@@ -27,7 +27,7 @@ public record GroupBackup(
   private static final Pattern VALUE =
       Pattern.compile("\\s*([a-z_0-9]+)\\s*=\\s*\"?([^\"\\[]*?)\"?\\s*(?:#.*)?");
 
-  /// A list that goes on in the lines below.
+  /// The start of a multi-line list.
   private static final Pattern LIST = Pattern.compile("\\s*([a-z_0-9]+)\\s*=\\s*\\[\\s*");
 
   /// A logical volume in the backup.
@@ -35,6 +35,9 @@ public record GroupBackup(
   /// @param places where its extents were
   public record Volume(String name, long extents, Set<String> places) {}
 
+  /// Parses the text of a backup file.
+  ///
+  /// @throws Refused if it is not a volume group backup
   public static GroupBackup parse(String text) throws Refused {
     var values = values(text);
     var ids = new ArrayList<String>();

@@ -10,7 +10,7 @@ public record GroupRow(Row row) {
     return row.text("vg_uuid");
   }
 
-  /// Not an identity: two groups of one name are met after disks have moved.
+  /// The name, which may not be unique after disks have moved between hosts.
   public String name() {
     return row.text("vg_name");
   }

@@ -43,8 +43,7 @@ public record LvmReport(List<Group> groups, List<DeviceRow> freeDevices, List<St
           .orElse(0);
     }
 
-    /// The volume whose segments say where the data of this one lie: the hidden one behind its
-    /// cache, or itself.
+    /// Returns the volume that stores this one's data: its hidden cache origin, or itself.
     public VolumeRow behindCache(VolumeRow volume) {
       return volume.cacheOrigin().flatMap(this::volume).orElse(volume);
     }

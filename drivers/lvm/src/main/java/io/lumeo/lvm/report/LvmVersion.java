@@ -9,7 +9,7 @@ public record LvmVersion(int major, int minor, int patch) {
   private static final Pattern NUMBERS =
       Pattern.compile("LVM version:\\s*(\\d+)\\.(\\d+)\\.(\\d+)");
 
-  /// From what `lvm version` says.
+  /// Parses the output of `lvm version`.
   public static Optional<LvmVersion> parse(String output) {
     var found = NUMBERS.matcher(output);
     return found.find()

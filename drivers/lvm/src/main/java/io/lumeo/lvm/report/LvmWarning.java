@@ -5,11 +5,11 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/// A warning that LVM prints beside its report and that no field shows. For a duplicate physical
-/// volume, say, the report has only the device that LVM chose.
+/// A warning that LVM prints with its report and that no field shows. For a duplicate physical
+/// volume, for example, the report has only the device that LVM chose.
 ///
-/// @param subject what it is about, as its kind says
-/// @param detail what else its kind tells, or empty
+/// @param subject the affected object, as documented for each kind
+/// @param detail additional information, or empty
 public record LvmWarning(Kind kind, String subject, String detail) {
   /// Kinds of warning, matched by LVM's wording. The pattern's groups are subject and detail.
   public enum Kind {
@@ -29,7 +29,7 @@ public record LvmWarning(Kind kind, String subject, String detail) {
         "has unused reappeared PV (\\S+) "),
     /// A device that is back, and still marked as missing.
     RETURNED("VG \\S+ was missing PV (/\\S+) "),
-    /// A device that is back, and was taken out of its group meanwhile.
+    /// A reappeared device that was removed from its volume group while missing.
     OUTDATED("outdated PV (\\S+) seqno"),
     /// A device that belongs to a group of which no metadata are found.
     ORPHANED("PV (\\S+) is marked in use but no VG"),
@@ -37,9 +37,9 @@ public record LvmWarning(Kind kind, String subject, String detail) {
     SHRUNK("Device (\\S+) has size of \\d+ sectors which is smaller"),
     /// A name that several groups have.
     NAME_TWICE("VG name (\\S+) is used by VGs"),
-    /// A device of the devices file that is not there, by the name it had last.
+    /// A missing device of the devices file, by its last known name.
     NOT_FOUND("Devices file .*last seen on (\\S+) not found"),
-    /// The whole of a message that is not known here.
+    /// The full text of an unrecognized message.
     OTHER("(.+)");
 
     @SuppressWarnings("ImmutableEnumChecker") // Stream.toList cannot be changed
@@ -50,7 +50,7 @@ public record LvmWarning(Kind kind, String subject, String detail) {
     }
   }
 
-  /// Lines that go with one of the above, or say what the report's fields do.
+  /// Lines that accompany a known warning or repeat the report's fields.
   private static final Pattern SAID_ELSEWHERE =
       Pattern.compile(
           String.join(
@@ -66,7 +66,7 @@ public record LvmWarning(Kind kind, String subject, String detail) {
               "Couldn't find all devices for LV",
               "have changed sizes"));
 
-  /// What these messages warn of, each thing once, in their order.
+  /// Parses messages into distinct warnings, in order.
   public static List<LvmWarning> in(List<String> messages) {
     return messages.stream()
         .filter(SAID_ELSEWHERE.asPredicate().negate())

@@ -46,7 +46,7 @@ public final class ReportParser {
 
   /// Parses the output of `lvm fullreport`.
   ///
-  /// @throws UnreadableReport if there is no report in it, or it breaks off
+  /// @throws UnreadableReport if the report is missing or truncated
   public static LvmReport parse(String text) throws UnreadableReport {
     int start = start(text);
     var ahead = text.substring(0, start).lines().map(String::strip).filter(l -> !l.isEmpty());
@@ -61,7 +61,7 @@ public final class ReportParser {
     }
   }
 
-  /// Where the report begins: at the first brace that begins a line.
+  /// Finds the start of the report: the first brace that begins a line.
   private static int start(String text) throws UnreadableReport {
     for (int at = text.indexOf('{'); at >= 0; at = text.indexOf('{', at + 1)) {
       int lineStart = text.lastIndexOf('\n', at) + 1;
@@ -70,8 +70,8 @@ public final class ReportParser {
       }
     }
     throw new UnreadableReport(
-        "LVM gave no report"
-            + (text.isBlank() ? "" : " but said: " + text.strip().lines().toList().getFirst()));
+        "LVM returned no report"
+            + (text.isBlank() ? "" : "; output: " + text.strip().lines().toList().getFirst()));
   }
 
   private void readAll() throws UnreadableReport {
@@ -90,7 +90,7 @@ public final class ReportParser {
       }
     }
     if (!found || json.currentToken() != JsonToken.END_OBJECT) {
-      throw new UnreadableReport("LVM's JSON holds no report, or breaks off");
+      throw new UnreadableReport("LVM's JSON output has no report or is truncated");
     }
   }
 
@@ -127,7 +127,7 @@ public final class ReportParser {
       var text = readValue();
       if (!text.isEmpty()) {
         if (IDENTITIES.contains(name) && !UUID.matcher(text).matches()) {
-          throw new UnreadableReport("LVM's report has a %s that is none".formatted(name));
+          throw new UnreadableReport("LVM's report has an invalid %s".formatted(name));
         }
         fields.put(name, text);
       }
@@ -183,7 +183,7 @@ public final class ReportParser {
             volumes(parts.getOrDefault("lv", List.of()), parts.getOrDefault("seg", List.of()))));
   }
 
-  /// A row for each segment of a device comes when a field of segments is asked for.
+  /// LVM repeats a device's row per segment when a segment field is requested.
   private static List<DeviceRow> distinct(List<DeviceRow> devices) {
     var byUuid = new LinkedHashMap<String, DeviceRow>();
     devices.forEach(device -> byUuid.putIfAbsent(device.uuid(), device));

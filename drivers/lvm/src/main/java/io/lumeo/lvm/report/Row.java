@@ -35,12 +35,12 @@ public record Row(Map<String, String> fields) {
     }
   }
 
-  /// The number, 0 when unknown: for sizes and counts, where LVM leaves out what is none.
+  /// Returns the number, or 0 if unknown. LVM omits sizes and counts that do not apply.
   long numberOrZero(String field) {
     return number(field).orElse(0);
   }
 
-  /// A percentage, 0 to 100 and beyond: a classic snapshot can be fuller than full.
+  /// Returns a percentage, which can exceed 100 for a classic snapshot.
   OptionalDouble percent(String field) {
     var text = text(field).replace(',', '.');
     try {

@@ -34,12 +34,12 @@ public record SegmentRow(Row row) {
     return row.numberOrZero("stripes");
   }
 
-  /// Of a thin pool or a classic snapshot; 0 for others.
+  /// The chunk size of a thin pool or classic snapshot; otherwise 0.
   public long chunkBytes() {
     return row.numberOrZero("chunk_size");
   }
 
-  /// `ignore`, `nopassdown` or `passdown`; empty but for thin pools.
+  /// A thin pool's `ignore`, `nopassdown` or `passdown`; otherwise empty.
   public String discards() {
     return row.text("discards");
   }
@@ -56,7 +56,7 @@ public record SegmentRow(Row row) {
     return row.number("thin_id");
   }
 
-  /// Whether dmeventd watches it.
+  /// Whether dmeventd monitors the segment.
   boolean monitored() {
     return row.text("seg_monitor").equals("monitored");
   }
@@ -66,7 +66,7 @@ public record SegmentRow(Row row) {
     return row.list("devices");
   }
 
-  /// The same with what it has of each.
+  /// The segment's extent range on each device.
   public List<Area> areas() {
     var devices = devices();
     return devices.stream()

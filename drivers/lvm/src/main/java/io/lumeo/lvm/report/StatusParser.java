@@ -19,7 +19,8 @@ public final class StatusParser {
 
   private StatusParser() {}
 
-  /// Every device by its name; of one with several targets, the first that says more than `Other`.
+  /// Returns the status of each device by name. With several targets, the first that is not `Other`
+  /// is used.
   public static Map<String, TargetStatus> parse(String output) {
     var found = new LinkedHashMap<String, TargetStatus>();
     for (var line : output.lines().toList()) {

@@ -5,15 +5,15 @@ import java.util.Set;
 /// The parsed `dmsetup status` of one device-mapper device: its usage, read without LVM's locks.
 public sealed interface TargetStatus {
 
-  /// A thin pool that works.
+  /// A running thin pool.
   ///
-  /// @param transactionId must be what LVM's metadata say
-  /// @param metadataUsedBlocks of 4 KiB
-  /// @param dataUsedChunks of the pool's chunk size
-  /// @param metadataSnapshotHeld whether a metadata snapshot is reserved: only one can be
-  /// @param flags the words after its figures
-  /// @param layered whether its device is the hidden `-tpool` one, which LVM sets up with the first
-  ///   thin volume of its own
+  /// @param transactionId must match LVM's metadata
+  /// @param metadataUsedBlocks in units of 4 KiB
+  /// @param dataUsedChunks in units of the pool's chunk size
+  /// @param metadataSnapshotHeld whether the pool's single metadata snapshot is reserved
+  /// @param flags the remaining status tokens
+  /// @param layered whether the device is the hidden `-tpool` layer, which LVM adds with its first
+  ///     thin volume
   record ThinPool(
       long transactionId,
       long metadataUsedBlocks,
@@ -62,20 +62,20 @@ public sealed interface TargetStatus {
     }
   }
 
-  /// A thin volume that works.
+  /// A running thin volume.
   ///
-  /// @param mappedBytes what it has of its pool
+  /// @param mappedBytes the pool space that it maps
   record Thin(long mappedBytes) implements TargetStatus {}
 
-  /// A classic snapshot that works.
+  /// A valid classic snapshot.
   ///
-  /// @param usedBytes of its store, exception table included
+  /// @param usedBytes the store usage, including the exception table
   record Snapshot(long usedBytes, long storeBytes, long metadataBytes) implements TargetStatus {}
 
   /// A classic snapshot whose content is lost.
   record InvalidSnapshot(String word) implements TargetStatus {}
 
-  /// A device that the kernel has given up, with its word for it: `Fail` or `Error`.
+  /// A failed device, with the kernel's status: `Fail` or `Error`.
   record Failed(String word) implements TargetStatus {}
 
   /// A device of another kind, or one whose status has a form that is not known.

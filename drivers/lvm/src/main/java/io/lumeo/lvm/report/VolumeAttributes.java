@@ -41,7 +41,7 @@ public record VolumeAttributes(AttributeString letters) {
       var what = volume.attributes().differencesFrom(volume);
       if (!text.isEmpty() && !what.isEmpty()) {
         found.add(
-            "LVM says two things of %s: its letters %s and its fields differ about %s"
+            "LVM's report of %s is inconsistent: lv_attr %s and the named fields disagree on %s"
                 .formatted(volume.fullName(), text, String.join(", ", what)));
       }
     }

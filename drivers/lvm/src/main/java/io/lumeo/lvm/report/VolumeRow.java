@@ -56,7 +56,7 @@ public record VolumeRow(Row row, List<SegmentRow> segments, String uuid) {
     return group() + "/" + name();
   }
 
-  /// `/dev/group/name`, or null for what has none: pools and hidden volumes.
+  /// `/dev/group/name`, or null for pools and hidden volumes.
   public @Nullable String path() {
     var path = row.text("lv_path");
     return path.isEmpty() ? null : path;
@@ -79,17 +79,18 @@ public record VolumeRow(Row row, List<SegmentRow> segments, String uuid) {
     return row.numberOrZero("lv_size");
   }
 
-  /// Of a thin pool's metadata; 0 for others.
+  /// The metadata size of a thin pool; otherwise 0.
   public long metadataBytes() {
     return row.numberOrZero("lv_metadata_size");
   }
 
-  /// How it is built: `linear`, `striped`, `raid1`, `thin` and `sparse`, `thin` and `pool`, …
+  /// The `lv_layout` values: `linear`, `striped`, `raid1`, `thin` and `sparse`, `thin` and `pool`,
+  /// …
   public Set<String> layout() {
     return new TreeSet<>(row.list("lv_layout"));
   }
 
-  /// What it is for: `public` or `private`, `origin`, `snapshot`, `thinsnapshot`, …
+  /// The `lv_role` values: `public` or `private`, `origin`, `snapshot`, `thinsnapshot`, …
   public Set<String> role() {
     return new TreeSet<>(row.list("lv_role"));
   }
@@ -212,12 +213,12 @@ public record VolumeRow(Row row, List<SegmentRow> segments, String uuid) {
     return row.flag("lv_check_needed");
   }
 
-  /// `partial`, `out_of_data`, `refresh needed`, …; empty when it is well.
+  /// `partial`, `out_of_data`, `refresh needed`, …; empty if healthy.
   public String healthStatus() {
     return row.text("lv_health_status");
   }
 
-  /// Whether it is a thin pool that fails writes at once when it is full, and does not queue them.
+  /// Whether this thin pool fails writes when full instead of queuing them.
   public boolean errorsWhenFull() {
     return row.text("lv_when_full").equals("error");
   }
@@ -227,7 +228,7 @@ public record VolumeRow(Row row, List<SegmentRow> segments, String uuid) {
     return segments.isEmpty() ? "" : segments.getFirst().discards();
   }
 
-  /// Whether dmeventd was told to watch it.
+  /// Whether the volume is registered with dmeventd.
   public boolean monitored() {
     return segments.stream().anyMatch(SegmentRow::monitored);
   }

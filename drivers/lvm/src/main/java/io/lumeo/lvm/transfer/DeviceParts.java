@@ -14,10 +14,10 @@ import java.util.HexFormat;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// A temporary device-mapper device that concatenates extents of a volume, so that `dd` can
-/// transfer many small extents at once and the host needs no program of ours.
+/// A temporary device-mapper device that concatenates extents of a volume, so that one `dd` can
+/// transfer many small extents without Lumeo on the host.
 ///
-/// It is padded with zero targets, which take no space. Otherwise udev could take it for the
+/// It is padded with zero targets, which take no space. Otherwise udev could confuse it with the
 /// volume's file system and mount it by uuid.
 final class DeviceParts implements VolumeParts {
   private static final int SECTORS_BEFORE = RunDigest.BEFORE_BYTES / Units.SECTOR_BYTES;
@@ -45,9 +45,9 @@ final class DeviceParts implements VolumeParts {
     this.cleanup = cleanup;
   }
 
-  /// Makes the device.
+  /// Creates the device.
   ///
-  /// @param name unused, and recorded for cleanup in case this process is killed
+  /// @param name an unused name, recorded for cleanup in case this process is killed
   /// @param volume the device of the volume
   static void create(
       HostCommands host, String name, String volume, List<Extent> parts, boolean writable)
@@ -64,9 +64,9 @@ final class DeviceParts implements VolumeParts {
     var table = new StringBuilder("0 %d zero\n".formatted(SECTORS_BEFORE));
     long at = SECTORS_BEFORE;
     for (var part : parts) {
-      // Rounded, they would be other bytes, and the sums at both ends could still agree.
+      // Rounding would transfer the wrong bytes, yet the checksums at both ends could still match.
       if (part.offset() % Units.SECTOR_BYTES != 0 || part.lengthBytes() % Units.SECTOR_BYTES != 0) {
-        throw new IllegalArgumentException(part + " is not made of whole sectors");
+        throw new IllegalArgumentException(part + " is not sector-aligned");
       }
       long sectors = part.lengthBytes() / Units.SECTOR_BYTES;
       table.append(
@@ -106,7 +106,7 @@ final class DeviceParts implements VolumeParts {
     return reading.take(lengthBytes);
   }
 
-  /// So do sequential writes; `dd` syncs at its end.
+  /// Sequential writes share one `dd` process, which syncs before it exits.
   @Override
   public void write(long position, ByteBuffer bytes) throws StorageFailure {
     if (writing == null || writing.position() != position) {

@@ -47,7 +47,7 @@ final class DeviceStream {
     try {
       return Pipe.open();
     } catch (IOException e) {
-      throw new CommandFailed("no pipe can be made: " + e.getMessage(), e);
+      throw new CommandFailed("cannot create a pipe: " + e.getMessage(), e);
     }
   }
 
@@ -64,7 +64,7 @@ final class DeviceStream {
     return new DeviceStream(host, pipe, task, position);
   }
 
-  /// Where the next piece is.
+  /// The device offset of the next read or write.
   long position() {
     return position;
   }
@@ -82,7 +82,7 @@ final class DeviceStream {
     if (bytes.hasRemaining()) {
       await();
       throw new CommandFailed(
-          "%s gave %d bytes of a volume where %d were asked for; look at the kernel's log there"
+          "short read from a volume on %s: %d of %d bytes; check the kernel log on that host"
               .formatted(host.host(), bytes.position(), lengthBytes));
     }
     position += lengthBytes;
@@ -98,7 +98,7 @@ final class DeviceStream {
       }
     } catch (IOException e) {
       if (!Thread.currentThread().isInterrupted()) {
-        await(); // the command has ended too early, and says why
+        await(); // throws the error of a command that exited early
       }
       throw interrupted(e);
     }
@@ -106,9 +106,9 @@ final class DeviceStream {
 
   private StorageFailure interrupted(IOException e) {
     return Thread.currentThread().isInterrupted()
-        ? new Cancelled("carrying a volume of %s was interrupted".formatted(host.host()))
+        ? new Cancelled("the volume transfer on %s was interrupted".formatted(host.host()))
         : new CommandFailed(
-            "the way to a volume of %s broke: %s".formatted(host.host(), e.getMessage()), e);
+            "the volume transfer on %s failed: %s".formatted(host.host(), e.getMessage()), e);
   }
 
   /// Closes the command's input and waits until all is written.
@@ -131,7 +131,7 @@ final class DeviceStream {
     try {
       end.close();
     } catch (IOException e) {
-      throw new CommandFailed("a pipe cannot be closed: " + e.getMessage(), e);
+      throw new CommandFailed("cannot close a pipe: " + e.getMessage(), e);
     }
   }
 
@@ -146,7 +146,7 @@ final class DeviceStream {
     } catch (InterruptedException e) {
       command.cancel(true);
       Thread.currentThread().interrupt();
-      throw new Cancelled("carrying a volume of %s was interrupted".formatted(host.host()));
+      throw new Cancelled("the volume transfer on %s was interrupted".formatted(host.host()));
     }
   }
 }

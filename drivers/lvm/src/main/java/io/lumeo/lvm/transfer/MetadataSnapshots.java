@@ -18,12 +18,12 @@ import java.time.Duration;
 /// runs.
 ///
 /// A pool has only one, and it pins every metadata block that is replaced, so it is always
-/// released. If the process is killed first, a marker file in `marks` lets the next one release it.
+/// released. If the process is killed first, a marker file lets the next process release it.
 ///
-/// @param marks the directory of those marks
+/// @param marks holds the marker files
 /// @param locks allow one reader per pool, as each would release the other's snapshot
 public record MetadataSnapshots(HostCommands host, Path marks, ChangeLocks locks) {
-  /// A pool whose metadata are full stops. LVM makes no thin snapshot beyond this either.
+  /// A pool stops when its metadata is full. LVM also rejects thin snapshots above this usage.
   private static final int MOST_METADATA_PERCENT = 75;
 
   private static final Duration AT_ONCE = Duration.ofSeconds(20);
@@ -32,12 +32,12 @@ public record MetadataSnapshots(HostCommands host, Path marks, ChangeLocks locks
   /// released it. A reservation survives a reboot.
   private static final String NONE_IS_HELD = "Invalid argument";
 
-  /// What is read meanwhile.
+  /// A callback that reads pool metadata.
   @FunctionalInterface
   interface Reading<T> {
-    /// Reads them.
+    /// Reads the metadata.
     ///
-    /// @param device where they are
+    /// @param device the metadata device
     T from(String device) throws StorageFailure;
   }
 
@@ -48,6 +48,8 @@ public record MetadataSnapshots(HostCommands host, Path marks, ChangeLocks locks
 
   /// Releases reservations that killed processes left in active pools. One that cannot be released
   /// now stays marked.
+  ///
+  /// @throws StorageFailure if the host is unreachable or a marker cannot be removed
   public void releaseLeftovers(HostState state) throws StorageFailure {
     for (var pool : state.report().thinPools().toList()) {
       if (pool.active() && isMarked(pool.uuid())) {
@@ -71,10 +73,10 @@ public record MetadataSnapshots(HostCommands host, Path marks, ChangeLocks locks
     return "the metadata snapshot of " + pool.fullName();
   }
 
-  /// Reserves the metadata snapshot while `reading` runs. Under the lock, any marker is stale. Its
-  /// snapshot may be what fills the metadata, so it is released before the space check.
+  /// Reserves the metadata snapshot while the callback runs. Under the lock, any marker is stale.
+  /// Its snapshot may be filling the metadata, so it is released before the space check.
   ///
-  /// @throws StorageFailure.Refused if the pool has too little room for metadata
+  /// @throws StorageFailure.Refused if the pool has too little free metadata space
   <T> T during(HostState state, VolumeRow pool, Reading<T> reading) throws StorageFailure {
     var device = pool.deviceName();
     var mark = marks.resolve(pool.uuid());
@@ -108,7 +110,8 @@ public record MetadataSnapshots(HostCommands host, Path marks, ChangeLocks locks
     Guards.poolIsHealthy(state, pool);
     if (isTooFull(pool)) {
       throw new StorageFailure.Refused(
-          "the metadata of %s are more than %d %% full, and would fill while they are read; extend them first"
+          ("the metadata of %s is more than %d %% full and could fill up while it is read;"
+              + " extend it first")
               .formatted(pool.fullName(), MOST_METADATA_PERCENT));
     }
   }
@@ -134,7 +137,7 @@ public record MetadataSnapshots(HostCommands host, Path marks, ChangeLocks locks
       StateFiles.write(mark, "");
     } catch (IOException e) {
       throw new StorageFailure.Refused(
-          "the pool's metadata are not read, as %s cannot be written: %s"
+          "cannot read the pool metadata: cannot write %s: %s"
               .formatted(mark, e.getMessage()));
     }
   }
@@ -143,7 +146,7 @@ public record MetadataSnapshots(HostCommands host, Path marks, ChangeLocks locks
     try {
       Files.deleteIfExists(mark);
     } catch (IOException e) {
-      throw new StorageFailure.Refused("%s cannot be removed: %s".formatted(mark, e.getMessage()));
+      throw new StorageFailure.Refused("cannot remove %s: %s".formatted(mark, e.getMessage()));
     }
   }
 }

@@ -33,9 +33,15 @@ public record OpenParts(HostCommands host, Path marks, ChangeLocks locks, Activa
   /// Activates or deactivates a volume.
   @FunctionalInterface
   public interface Activation {
+    /// Sets the activation state.
+    ///
+    /// @throws StorageFailure if LVM cannot change it
     void set(Inactive volume, boolean active) throws StorageFailure;
   }
 
+  /// Opens extents of a volume as one device, activating the volume if needed.
+  ///
+  /// @throws StorageFailure if the marker, the activation or the mapping fails
   public VolumeParts open(
       PlanId id, String device, Optional<Inactive> inactive, List<Extent> parts, boolean writable)
       throws StorageFailure {
@@ -59,7 +65,7 @@ public record OpenParts(HostCommands host, Path marks, ChangeLocks locks, Activa
       }
       return new DeviceParts(host, name, Extent.sum(parts), cleanup);
     } catch (StorageFailure e) {
-      // If the clean-up fails too, that is suppressed: the marker stays for whoever comes next.
+      // A cleanup failure is suppressed; the marker stays for the next caller.
       try (cleanup) {
         throw e;
       }
@@ -122,7 +128,7 @@ public record OpenParts(HostCommands host, Path marks, ChangeLocks locks, Activa
       StateFiles.write(mark, inactive.map(it -> it.group() + " " + it.uuid()).orElse(""));
     } catch (IOException e) {
       throw new StorageFailure.Refused(
-          "no volume is opened, as %s cannot be written: %s".formatted(mark, e.getMessage()));
+          "cannot open the volume: cannot write %s: %s".formatted(mark, e.getMessage()));
     }
   }
 
@@ -137,17 +143,21 @@ public record OpenParts(HostCommands host, Path marks, ChangeLocks locks, Activa
       }
       Files.deleteIfExists(mark);
     } catch (IOException e) {
-      throw new StorageFailure.Refused("%s cannot be removed: %s".formatted(mark, e.getMessage()));
+      throw new StorageFailure.Refused("cannot remove %s: %s".formatted(mark, e.getMessage()));
     }
     locks.forget(name);
   }
 
   /// Whether there may be leftovers.
+  ///
+  /// @throws StorageFailure if the marker directory cannot be read
   public boolean isAnyMarked() throws StorageFailure {
     return !marked().isEmpty();
   }
 
   /// Removes the devices left by killed processes.
+  ///
+  /// @throws StorageFailure if the markers cannot be accessed or the host is unreachable
   public void releaseLeftovers() throws StorageFailure {
     for (var name : marked()) {
       releaseIfUnlocked(name);
@@ -172,7 +182,7 @@ public record OpenParts(HostCommands host, Path marks, ChangeLocks locks, Activa
     try (var files = Files.list(marks)) {
       return files.map(file -> file.getFileName().toString()).sorted().toList();
     } catch (IOException e) {
-      throw new StorageFailure.Refused("%s cannot be read: %s".formatted(marks, e.getMessage()));
+      throw new StorageFailure.Refused("cannot read %s: %s".formatted(marks, e.getMessage()));
     }
   }
 }

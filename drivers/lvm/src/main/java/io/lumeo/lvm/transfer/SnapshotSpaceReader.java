@@ -33,9 +33,9 @@ public record SnapshotSpaceReader(HostCommands host, MetadataSnapshots metadataS
 
   private static final Pattern SPACES = Pattern.compile("\\s+");
 
-  /// What the snapshots of a pool hold; nothing of a pool that has none, or is not active.
+  /// Returns the space held by a pool's snapshots; empty if the pool has none or is inactive.
   ///
-  /// @throws StorageFailure.Refused if the pool has too little room for metadata
+  /// @throws StorageFailure.Refused if the pool has too little free metadata space
   public List<SnapshotSpace> read(HostState state, String poolUuid) throws StorageFailure {
     for (var group : state.report().groups()) {
       for (var pool : group.volumes()) {
@@ -75,8 +75,10 @@ public record SnapshotSpaceReader(HostCommands host, MetadataSnapshots metadataS
     return spaces;
   }
 
-  /// What deleting each volume alone would free, by uuid. Each thin pool is read once; the volumes
-  /// of an inactive pool are left out.
+  /// Returns the bytes that deleting each volume alone would free, by uuid. Each thin pool is read
+  /// once; volumes of inactive pools are omitted.
+  ///
+  /// @throws StorageFailure if the metadata cannot be read or the operation is cancelled
   public Map<String, Long> exclusiveBytes(HostState state, Set<String> uuids, Progress progress)
       throws StorageFailure {
     var bytes = new HashMap<String, Long>();
@@ -162,12 +164,12 @@ public record SnapshotSpaceReader(HostCommands host, MetadataSnapshots metadataS
       return Long.parseLong(word);
     } catch (NumberFormatException e) {
       throw new StorageFailure.CommandFailed(
-          "thin_ls on %s says '%s', which is no list of volumes".formatted(host.host(), line), e);
+          "unexpected thin_ls output on %s: '%s'".formatted(host.host(), line), e);
     }
   }
 
-  /// What the first maps and the second does not, or maps to something else; empty when that would
-  /// take too long to tell.
+  /// Returns the bytes that the first device maps and does not share with the second; empty if the
+  /// comparison fails or times out.
   private Optional<Long> onlyInFirst(String metadata, long first, long second)
       throws StorageFailure {
     var command =

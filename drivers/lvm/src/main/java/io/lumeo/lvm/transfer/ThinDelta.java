@@ -20,10 +20,12 @@ import org.jspecify.annotations.Nullable;
 /// @param metadataSnapshots keeps the metadata readable
 public record ThinDelta(
     HostCommands host, MetadataSnapshots metadataSnapshots, OpenParts openParts) {
-  /// Where a thin snapshot differs from another one of its pool.
+  /// Returns the ranges in which a thin snapshot differs from another in its pool.
   ///
-  /// @param snapshot its uuid
-  /// @param base the other one's, or null for a volume that never held anything
+  /// @param snapshot the snapshot's uuid
+  /// @param base the other uuid, or null to compare with an empty volume
+  /// @throws StorageFailure if they are not thin volumes of one pool, or its metadata cannot be
+  ///     read
   public Delta between(PlanContext context, String snapshot, @Nullable String base)
       throws StorageFailure {
     var first = context.volume(snapshot);
@@ -32,7 +34,7 @@ public record ThinDelta(
     Guards.canBeCopied(context, second);
     if (!first.poolUuid().equals(second.poolUuid())) {
       throw new StorageFailure.Refused(
-          "%s and %s are not in one pool, so they have no block in common"
+          "cannot compare %s and %s: they are in different pools"
               .formatted(first.fullName(), second.fullName()));
     }
     var parser = new ThinDeltaParser(base == null ? 0 : second.sizeBytes());
@@ -58,6 +60,8 @@ public record ThinDelta(
 
   /// The ranges that a thin snapshot still maps as it did when it was created. None if the pool
   /// cannot reserve a metadata snapshot.
+  ///
+  /// @throws StorageFailure if the volume cannot be replicated or `thin_dump` fails
   public List<Extent> inherited(PlanContext context, String snapshot) throws StorageFailure {
     var volume = context.volume(snapshot);
     Guards.canBeCopied(context, volume);
@@ -84,7 +88,7 @@ public record ThinDelta(
     return Extent.tidy(parser.inherited(), volume.sizeBytes());
   }
 
-  /// The number by which the pool knows a thin volume.
+  /// Returns the thin device id, or -1 if there is none.
   public static long id(VolumeRow volume) {
     return volume.segments().stream()
         .flatMapToLong(segment -> segment.thinId().stream())
@@ -126,7 +130,7 @@ public record ThinDelta(
     var after = new KernelStatus(host).read(context.host().report()).get(pool.uuid());
     if (!Objects.equals(after, context.host().status().get(pool.uuid()))) {
       throw new StorageFailure.Moved(
-          "%s changed while its metadata were read; copy again".formatted(pool.fullName()));
+          "%s changed while its metadata was being read; copy again".formatted(pool.fullName()));
     }
   }
 }

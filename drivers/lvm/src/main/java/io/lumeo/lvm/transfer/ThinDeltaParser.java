@@ -93,13 +93,14 @@ final class ThinDeltaParser extends XmlTagChannel {
     }
   }
 
-  /// What is different in the first device.
+  /// Returns the changes of the first device.
   ///
-  /// @throws StorageFailure.CommandFailed if the output is not thin_delta's, or is incomplete
+  /// @throws StorageFailure.CommandFailed if the output is unrecognized or incomplete
   Delta delta() throws StorageFailure {
     if (!whole) {
       throw new StorageFailure.CommandFailed(
-          "thin_delta said nothing of the pool's blocks; is the version of thin-provisioning-tools 0.9 or newer?");
+          "incomplete thin_delta output; check that thin-provisioning-tools is version 0.9"
+              + " or newer");
     }
     return new Delta(List.copyOf(written), List.copyOf(emptied));
   }

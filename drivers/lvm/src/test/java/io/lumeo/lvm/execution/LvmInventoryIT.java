@@ -123,7 +123,7 @@ class LvmInventoryIT {
     var across = guest.shell("lvs --noheadings -o lv_uuid half/across").stdout().strip();
     assertThatThrownBy(() -> system.plan(new Change.Rename(across, "other")))
         .isInstanceOf(StorageFailure.Refused.class)
-        .hasMessageContaining("lacks 1 of its devices");
+        .hasMessageContaining("is missing 1 of its devices");
   }
 
   @Test

@@ -16,7 +16,7 @@ import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
-/// Names and words that carry meaning: of backups, rules and complaints.
+/// Tests backup names, driver settings and LVM error classification.
 class NamesOfPlansTest {
   private static final Instant NOW = Instant.parse("2026-03-01T12:00:00Z");
 
@@ -71,7 +71,7 @@ class NamesOfPlansTest {
         "  Cannot create new thin volume, free space in thin pool vg/p reached threshold.",
         StorageFailure.OutOfSpace.class,
         "extend the thin pool");
-    check("  Volume group \"x\" not found", StorageFailure.NotFound.class, "look at the host");
+    check("  Volume group \"x\" not found", StorageFailure.NotFound.class, "rescan the host");
     check(
         "  Snapshot origin volumes can be resized only while inactive: try lvchange -an.",
         StorageFailure.Refused.class,
@@ -82,7 +82,7 @@ class NamesOfPlansTest {
     check(
         "Do you really want to? [y/n]: [n]\n  Aborted.",
         StorageFailure.CommandFailed.class,
-        "answered no");
+        "prompt was declined");
     check(
         "  Logical Volume \"a\" already exists in volume group \"vg\"",
         StorageFailure.CommandFailed.class,
@@ -94,7 +94,7 @@ class NamesOfPlansTest {
     check(
         "  device-mapper: suspend ioctl on  (254:5) failed: Device or resource busy\n  Aborting. Manual intervention required.",
         StorageFailure.Busy.class,
-        "is frozen");
+        "is already frozen");
     check(
         "No key available with this passphrase.",
         StorageFailure.CommandFailed.class,

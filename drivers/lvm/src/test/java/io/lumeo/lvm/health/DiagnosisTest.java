@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/// What is not well is said in a sentence with what to do, and shows in what can be done.
+/// Tests health states, their remedies and their effect on capabilities.
 class DiagnosisTest {
 
   @ParameterizedTest
@@ -114,7 +114,7 @@ class DiagnosisTest {
               volume(Map.of("lv_name", "v", "lv_health_status", "partial", "lv_layout", layout)),
               null),
           State.DEGRADED,
-          "copy");
+          "redundancy");
     }
     assertSays(
         Diagnosis.ofVolume(
@@ -122,14 +122,14 @@ class DiagnosisTest {
                 Map.of("lv_name", "v", "lv_health_status", "partial", "lv_layout", "raid,raid0")),
             null),
         State.FAILED,
-        "cannot be read");
+        "is unreadable");
   }
 
   @Test
   void theKernelsWordAboutAVolumeGoesFirst() {
     var volume = volume(Map.of("lv_name", "v"));
     assertSays(
-        Diagnosis.ofVolume(volume, new TargetStatus.Failed("Fail")), State.FAILED, "given up");
+        Diagnosis.ofVolume(volume, new TargetStatus.Failed("Fail")), State.FAILED, "as failed");
     assertSays(
         Diagnosis.ofVolume(volume, new TargetStatus.InvalidSnapshot("Overflow")),
         State.INVALID,

@@ -32,7 +32,7 @@ class SuperblockIT {
     assertThat(found.get(small).span("xfs")).isEmpty();
     assertThat(found.get(xfs).span("xfs")).hasValue(512L << 20);
     assertThat(found.get(xfs).span("ext4")).isEmpty();
-    // Where nothing can be read of one, nothing is believed of the others.
+    // One unreadable device invalidates the entire batch.
     assertThat(Superblock.read(host, List.of(small, small + "-gone", xfs))).isEmpty();
   }
 

@@ -11,7 +11,7 @@ import java.time.Duration;
 import java.time.Instant;
 import org.junit.jupiter.api.Test;
 
-/// What is believed for a while is what was said after it was last forgotten, and said in earnest.
+/// Tests that only successful results obtained after the last invalidation are cached.
 class CommandCacheTest {
   private static final Command QUESTION = Command.of("lvm", "lvmconfig");
 

@@ -79,7 +79,7 @@ class RecordedHostTest {
         .hasMessageContaining("version");
   }
 
-  /// Where others than root may take LVM's locks, it says that it succeeded.
+  /// LVM reports success if non-root users may take its locks.
   @ParameterizedTest
   @CsvSource({
     "0, '{\"report\": []}', WARNING: Running as a non-root user. Functionality may be unavailable.",
@@ -93,7 +93,7 @@ class RecordedHostTest {
             _ -> new CommandResult(exit, report, "  " + complaint + "\n", Duration.ZERO, false));
     assertThatThrownBy(() -> new LvmReader(host, InstantSource.fixed(NOW)).report())
         .isInstanceOf(StorageFailure.Denied.class)
-        .hasMessageContaining("tells only root");
+        .hasMessageContaining("requires root privileges");
   }
 
   @Test
@@ -129,7 +129,7 @@ class RecordedHostTest {
     assertThatThrownBy(failing::report).hasMessageContaining("no locks");
   }
 
-  /// Whatever a host does, looking at it ends in a look or in a failure of storage's own.
+  /// A scan either succeeds or throws a storage exception.
   @SeededTest
   void anUnreliableHostIsReadOrFails(Random random) {
     var recorded = Transcript.ofLvmHost("debian13.transcript");

@@ -34,7 +34,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/// What the tools beside LVM write, and what becomes of their failures.
+/// Tests parsing and error handling for tools other than LVM.
 class ToolOutputTest {
 
   @Test
@@ -62,7 +62,7 @@ class ToolOutputTest {
     assertThat(table.of("1:1", List.of("/dev/none"))).isEmpty();
   }
 
-  /// XFS is grown by the place where it is mounted, which must not be another's by now.
+  /// XFS is grown by mount point, which must not be shadowed by another mount.
   @Test
   void aPlaceThatWasMountedOverLeadsElsewhere() throws InvalidJson {
     var table =
@@ -156,7 +156,7 @@ class ToolOutputTest {
     assertThat(asked).as("nothing is read for it where something is").hasSize(1);
   }
 
-  /// As blkid does with several devices: it ends at the first that it has no answer for.
+  /// Simulates blkid on several devices: it stops at the first without a result.
   private static CommandResult blkid(Command command, Map<String, String> types) {
     var arguments = command.arguments();
     if (command.program().equals("find")) {
@@ -169,7 +169,7 @@ class ToolOutputTest {
     return blkid(arguments.subList(arguments.indexOf("--") + 1, arguments.size()), wanted);
   }
 
-  /// As `find` runs it: what it says of each, one after the other, and no status.
+  /// Simulates blkid under `find`: concatenated output and no exit status.
   private static CommandResult blkidOfEach(List<String> devices, Map<String, String> types) {
     var answers = devices.stream().map(device -> blkid(List.of(device), types)).toList();
     return new CommandResult(
@@ -283,7 +283,7 @@ class ToolOutputTest {
         .containsOnly(entry(a, 40960L), entry(b, 81920L));
   }
 
-  /// What `find` writes of one: its name, and what `dumpe2fs` says.
+  /// The output of `find` for one device: its name and the `dumpe2fs` output.
   private static String dump(String device, int blocks) {
     return "%s\nBlock count:              %d\nBlock size:               4096\n"
         .formatted(device, blocks);
@@ -307,7 +307,7 @@ class ToolOutputTest {
         .containsEntry("fast", new Extension(70, 20))
         .containsEntry("gone", Extension.OFF);
 
-    // Asked again only when a minute is over or somebody decides by them.
+    // Queried again only after expiry, or before a decision that depends on them.
     assertThat(asked).hasSize(6);
     assertThat(reader.read(report, true).profiles()).isEqualTo(settings.profiles());
     assertThat(asked).as("what had no answer").hasSize(8).endsWith("lvm", "pgrep");
@@ -397,7 +397,7 @@ class ToolOutputTest {
   void failuresOfCommandsAreThoseOfStorage() {
     assertThatThrownBy(() -> host(_ -> failure(5, "a\nlast")).expectSuccess(Command.of("lvs")))
         .isInstanceOf(StorageFailure.CommandFailed.class)
-        .hasMessage("lvs on scripted ended with status 5: last");
+        .hasMessage("lvs on scripted exited with status 5: last");
     assertThatThrownBy(() -> throwing(new CommandFailure.TimedOut("late")).run(Command.of("lvs")))
         .isInstanceOf(StorageFailure.TimedOut.class);
     assertThatThrownBy(() -> throwing(new CommandFailure.Stuck("stuck")).run(Command.of("lvs")))

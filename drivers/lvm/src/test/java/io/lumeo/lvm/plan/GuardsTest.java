@@ -45,8 +45,8 @@ import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 
-/// Everything that is refused: each with the host on which it would go wrong, the change that asks
-/// for it and the sentence that says why. On none of them is anything changed.
+/// A table of rejected changes, each with its host state and expected message. None may modify the
+/// host.
 class GuardsTest {
   private static final Instant NOW = Instant.parse("2026-03-01T12:00:00Z");
   private static final long MIB = 1 << 20;
@@ -86,7 +86,7 @@ class GuardsTest {
     guard(
         "nothingIsEncryptedWithoutItsTool",
         Unsupported.class,
-        "the host has no cryptsetup",
+        "cryptsetup is not installed",
         h -> {
           h.missingTools.add("cryptsetup");
           return encrypted(40 * MIB, KEY);
@@ -94,7 +94,7 @@ class GuardsTest {
     guard(
         "nothingIsEncryptedWithAKeyThatIsNotThere",
         NotFound.class,
-        "there is no key in " + KEY,
+        "is missing or empty" + KEY,
         h -> {
           h.missingKeys.add(KEY);
           return encrypted(40 * MIB, KEY);
@@ -102,13 +102,13 @@ class GuardsTest {
     guard(
         "anEncryptedVolumeIsLargerThanItsHeader",
         Refused.class,
-        "larger than 16 MiB",
+        "larger than its 16 MiB header",
         h -> encrypted(16 * MIB, KEY));
     for (var path : List.of("key", "/etc/../key", "/etc/my key", "-")) {
       guard(
           "noKeyIsIn " + path,
           Refused.class,
-          "cannot be where a key is",
+          "invalid key file",
           h -> encrypted(40 * MIB, path));
     }
     guard(
@@ -119,7 +119,7 @@ class GuardsTest {
     guard(
         "nothingIsUnlockedWithAKeyThatNobodyKnowsOf",
         Refused.class,
-        "say it this once: --key-file FILE",
+        "specify it once with --key-file FILE",
         h -> new Change.Unlock(h.thick("a", 10).with("crypto_LUKS", "").uuid, null));
     guard(
         "whatIsInactiveIsNotUnlocked",
@@ -183,7 +183,7 @@ class GuardsTest {
     guard(
         "aGroupWithoutAllItsDevicesIsNotChanged",
         Refused.class,
-        "lacks 2 of its devices",
+        "is missing 2 of its devices",
         h -> {
           h.groupFields.put("vg_missing_pv_count", "2");
           return rename(h.thick("a", 1), "b");
@@ -215,7 +215,7 @@ class GuardsTest {
     guard(
         "aGroupWithAHostileNameIsNotChanged",
         Refused.class,
-        "would not take",
+        "invalid volume group name",
         h -> {
           h.groupFields.put("vg_name", "vg;rm -rf /");
           return rename(h.thick("a", 1), "b");
@@ -223,12 +223,12 @@ class GuardsTest {
     guard(
         "whatIsNotThereIsNotChanged",
         NotFound.class,
-        "no volume nothing",
+        "volume nothing no longer exists",
         h -> new Change.Trash("nothing", Duration.ZERO));
     guard(
         "aDeviceWithSomethingOnItIsNotAdded",
         Refused.class,
-        "holds a ext4",
+        "contains a ext4",
         h -> {
           var lv = h.thick("a", 1).with("ext4", "");
           return new Change.AddDevices(SimulatedHost.GROUP_UUID, List.of("/dev/vg/" + lv.name));
@@ -241,17 +241,17 @@ class GuardsTest {
     guard(
         "whatIsNoDeviceIsNotAdded",
         Refused.class,
-        "not the path of a device",
+        "invalid device path",
         h -> new Change.AddDevices(SimulatedHost.GROUP_UUID, List.of("--uuid")));
     guard(
         "devicesAreNotAddedToAPool",
         Refused.class,
-        "not to a pool inside",
+        "not to a thin pool",
         h -> new Change.AddDevices(h.pool("p", 10).uuid, List.of()));
     guard(
         "aPoolOnForeignDevicesIsNotMade",
         Refused.class,
-        "is not a device of group vg",
+        "is not a device of volume group vg",
         h -> pool("p", 100 * MIB, null, null, List.of("/dev/sdz")));
   }
 
@@ -282,7 +282,7 @@ class GuardsTest {
     guard(
         "aNameIsNotTakenTwice",
         Refused.class,
-        "there is a volume 'vg/a' already",
+        "volume 'vg/a' already exists",
         h -> {
           h.thick("a", 1);
           return new Change.CreateVolume(SimulatedHost.GROUP_UUID, "a", 4 * MIB, none());
@@ -291,7 +291,7 @@ class GuardsTest {
       guard(
           "aTagIsNot '" + bad.substring(0, Math.min(9, bad.length())) + "'",
           Refused.class,
-          "cannot be a tag",
+          "invalid tag",
           h -> new Change.SetTags(h.thick("a", 1).uuid, set(bad), none()));
     }
     for (var own :
@@ -300,12 +300,12 @@ class GuardsTest {
       guard(
           "noOneClaims " + own,
           Refused.class,
-          "Lumeo's own record",
+          "reserved by Lumeo",
           h -> new Change.SetTags(h.thick("a", 1).uuid, set(own), none()));
       guard(
           "noOneTakesAway " + own,
           Refused.class,
-          "Lumeo's own record",
+          "reserved by Lumeo",
           h -> new Change.SetTags(h.thick("a", 1).uuid, none(), set(own)));
     }
   }
@@ -314,7 +314,7 @@ class GuardsTest {
     guard(
         "aThinVolumeGetsNoClassicSnapshot",
         Refused.class,
-        "leave the store's size out",
+        "omit the store size",
         h -> {
           h.pool("p", 100);
           return snapshot(h.thin("a", "p", 10), new StoreSize.OfOrigin(20));
@@ -327,7 +327,7 @@ class GuardsTest {
     guard(
         "aClassicSnapshotGetsNoSnapshot",
         Refused.class,
-        "makes no snapshots of those",
+        "which LVM cannot snapshot",
         h -> {
           h.thick("a", 10);
           return snapshot(h.classic("s", "a", 3), new StoreSize.OfOrigin(20));
@@ -349,7 +349,7 @@ class GuardsTest {
     guard(
         "aMergingOriginGetsNoSnapshot",
         Refused.class,
-        "has a merge to come",
+        "has a pending or running merge",
         h -> {
           var lv = h.thick("a", 10);
           lv.merging = true;
@@ -358,17 +358,17 @@ class GuardsTest {
     guard(
         "aStoreThatDoesNotFitIsNotMade",
         OutOfSpace.class,
-        "stay in reserve",
+        "of it reserved",
         h -> snapshot(h.thick("a", 1900), new StoreSize.OfOrigin(50)));
     guard(
         "aThickVolumeIsNotCloned",
         Unsupported.class,
-        "full copy",
+        "it is not thin",
         h -> new Change.CreateClone(h.thick("a", 10).uuid, "c", true, none()));
     guard(
         "anOverflowedSnapshotIsNotExtended",
         Refused.class,
-        "content is lost",
+        "content is permanently lost",
         h -> {
           h.thick("a", 10);
           var lv = h.classic("s", "a", 3);
@@ -378,7 +378,7 @@ class GuardsTest {
     guard(
         "aStoreIsNotMadeSmaller",
         Refused.class,
-        "never makes anything smaller",
+        "cannot be shrunk",
         h -> {
           h.thick("a", 10);
           return new Change.ExtendSnapshotStore(h.classic("s", "a", 3).uuid, 4 * MIB);
@@ -391,7 +391,7 @@ class GuardsTest {
     guard(
         "anOverflowedSnapshotIsNotMerged",
         Refused.class,
-        "content is lost",
+        "content is permanently lost",
         h -> {
           var a = h.thick("a", 10);
           var lv = h.classic("s", "a", 3);
@@ -430,7 +430,7 @@ class GuardsTest {
     guard(
         "aClassicSnapshotIsNotKeptThroughAMerge",
         Refused.class,
-        "cannot copy it first",
+        "the merge consumes it",
         h -> {
           var a = h.thick("a", 10);
           return new Change.RollBack(a.uuid, h.classic("s", "a", 3).uuid, true, null);
@@ -448,7 +448,7 @@ class GuardsTest {
     guard(
         "aSecondMergeIsNotBegun",
         Refused.class,
-        "has a merge to come",
+        "has a pending or running merge",
         h -> {
           var a = h.thick("a", 10);
           a.merging = true;
@@ -469,7 +469,7 @@ class GuardsTest {
     guard(
         "noSnapshotInAFullPool",
         OutOfSpace.class,
-        "data of vg/p are full",
+        "vg/p is out of data space",
         h -> {
           h.pool("p", 100).data = "100.00";
           return snapshot(h.thin("a", "p", 10), null);
@@ -477,7 +477,7 @@ class GuardsTest {
     guard(
         "noSnapshotInAPoolOutOfData",
         OutOfSpace.class,
-        "data of vg/p are full",
+        "vg/p is out of data space",
         h -> {
           h.pool("p", 100).health = "out_of_data";
           return snapshot(h.thin("a", "p", 10), null);
@@ -511,7 +511,7 @@ class GuardsTest {
     guard(
         "aPoolWithReadOnlyMetadataGetsNoMoreData",
         Refused.class,
-        "are read-only",
+        "is read-only",
         h -> {
           var p = h.pool("p", 100);
           p.health = "metadata_read_only";
@@ -520,7 +520,7 @@ class GuardsTest {
     guard(
         "aPoolIsNotLeftToAnLvmThatWatchesNothing",
         Refused.class,
-        "told to watch nothing",
+        "monitoring is disabled",
         h -> {
           h.monitoring = false;
           return new Change.SetSelfExtension(
@@ -529,7 +529,7 @@ class GuardsTest {
     guard(
         "aPoolWhoseTransactionIdIsNotLvmsIsNotChanged",
         Refused.class,
-        "vg/p has transaction id 2 and LVM's metadata say 1",
+        "vg/p has transaction id 2, but LVM expects 1",
         h -> {
           var p = h.pool("p", 100);
           h.statuses =
@@ -564,7 +564,7 @@ class GuardsTest {
     guard(
         "aPoolWithoutSpareIsNotRepaired",
         Refused.class,
-        "no spare as large",
+        "no spare large enough",
         h -> {
           var p = h.pool("p", 100);
           p.active = false;
@@ -573,12 +573,12 @@ class GuardsTest {
     guard(
         "aPoolIsNotMadeSmaller",
         Refused.class,
-        "never makes anything smaller",
+        "cannot be shrunk",
         h -> new Change.ExtendPoolData(h.pool("p", 100).uuid, 4 * MIB));
     guard(
         "metadataAreNotMadeSmaller",
         Refused.class,
-        "never makes anything smaller",
+        "cannot be shrunk",
         h -> new Change.ExtendPoolMetadata(h.pool("p", 100).uuid, 4 * MIB));
     guard(
         "metadataAreNotMadeLargerThanTheyCanBe",
@@ -588,7 +588,7 @@ class GuardsTest {
     guard(
         "aPoolIsNotExtendedIntoTheReserve",
         OutOfSpace.class,
-        "stay in reserve",
+        "of it reserved",
         h -> new Change.ExtendPoolData(h.pool("p", 1850).uuid, 1950 * 4 * MIB));
     guard(
         "aVolumeIsNoPool",
@@ -603,22 +603,22 @@ class GuardsTest {
     guard(
         "metadataAreNot1MiB",
         Refused.class,
-        "2 MiB to 15.81 GiB",
+        "2 MiB and 15.81 GiB",
         h -> pool("p", 100 * MIB, MIB, null, List.of()));
     guard(
         "discardsAreNotTurnedOffInAnActivePool",
         Refused.class,
-        "only while a pool is inactive",
+        "cannot turn discards on or off",
         h -> new Change.SetDiscards(h.pool("p", 100).uuid, "ignore"));
     guard(
         "discardsAreNotTreatedAsSomethingElse",
         Refused.class,
-        "no way to treat discards",
+        "invalid discard mode",
         h -> new Change.SetDiscards(h.pool("p", 100).uuid, "--help"));
     guard(
         "aPoolDoesNotExtendItselfAt40Percent",
         Refused.class,
-        "not at 40 %",
+        "not 40 %",
         h ->
             new Change.SetSelfExtension(
                 h.pool("p", 100).uuid, new SelfExtension(40, 20, true, null)));
@@ -633,12 +633,12 @@ class GuardsTest {
     guard(
         "nothingIsMadeSmaller",
         Refused.class,
-        "never makes anything smaller",
+        "cannot be shrunk",
         h -> extend(h.thick("a", 10).with("ext4", "/a"), 4 * MIB));
     guard(
         "anActiveOriginOfAClassicSnapshotIsNotExtended",
         Refused.class,
-        "only while it is inact",
+        "while it is active",
         h -> {
           var a = h.thick("a", 10).with("ext4", "/a");
           h.classic("s", "a", 3);
@@ -648,7 +648,7 @@ class GuardsTest {
       guard(
           "whatHolds " + type + " isNotGrown",
           Refused.class,
-          "holds a " + type,
+          "contains a " + type,
           h -> extend(h.thick("a", 10).with(type, ""), 80 * MIB));
     }
     guard(
@@ -673,17 +673,17 @@ class GuardsTest {
     guard(
         "whatHoldsNothingThatIsKnownIsNotGrown",
         Refused.class,
-        "nothing that is recognized",
+        "unrecognized data",
         h -> extend(h.thick("a", 10), 80 * MIB));
     guard(
         "anUnmountedXfsIsNotGrown",
         Refused.class,
-        "XFS grows only while mounted",
+        "can only grow while mounted",
         h -> extend(h.thick("a", 10).with("xfs", ""), 80 * MIB));
     guard(
         "aFileSystemThatIsMountedReadOnlyIsNotGrown",
         Refused.class,
-        "read-only now",
+        "is read-only; make it writable",
         h -> {
           var a = h.thick("a", 10).with("ext4", "/a");
           a.mountedReadOnly = true;
@@ -692,7 +692,7 @@ class GuardsTest {
     guard(
         "whatIsInactiveIsNotGrownBlindly",
         Refused.class,
-        "nobody can see",
+        "cannot be probed",
         h -> {
           var a = h.thick("a", 10).with("ext4", "");
           a.active = false;
@@ -717,12 +717,12 @@ class GuardsTest {
     guard(
         "aVolumeThatDoesNotFitIsNotExtended",
         OutOfSpace.class,
-        "more is needed",
+        "add a device of at least",
         h -> extend(h.thick("a", 10).with("ext4", "/a"), 8000 * MIB));
     guard(
         "whatIsToLieInOnePieceIsNotExtendedOverAnother",
         OutOfSpace.class,
-        "behind it 20 MiB are free of the 40 MiB",
+        "only 20 MiB of the required 40 MiB",
         h -> {
           var a = h.thick("a", 10).with("ext4", "/a");
           a.contiguous = true;
@@ -779,7 +779,7 @@ class GuardsTest {
     guard(
         "whatLumeoDidNotMakeIsNotRemoved",
         Refused.class,
-        "was not made by Lumeo",
+        "was not created by Lumeo",
         h -> new Change.Trash(h.thick("a", 10).uuid, Duration.ofDays(1)));
     guard(
         "whatSomebodyHoldsIsNotRemoved",
@@ -817,7 +817,7 @@ class GuardsTest {
     guard(
         "anOriginIsNotRemovedUnderItsSnapshots",
         Refused.class,
-        "would go with it",
+        "would be removed with it",
         h -> {
           var a = h.thick("a", 10).tagged(OwnTags.MANAGED);
           h.classic("s", "a", 3);
@@ -843,12 +843,12 @@ class GuardsTest {
     guard(
         "nothingIsPurgedWhoseTimeNobodyKnows",
         Refused.class,
-        "nobody knows until when",
+        "the trash expiry of",
         h -> new Change.Purge(trashed(h, OwnTags.MANAGED, "lumeo.trash-until=soon").uuid));
     guard(
         "nothingIsPurgedThatSomebodyTookOutByHand",
         Refused.class,
-        "so somebody wants it",
+        "so it may still be needed",
         h -> {
           var volume = trashed(h, OwnTags.MANAGED, OwnTags.trashUntil(NOW));
           volume.name = "x"; // lvrename leaves the tags
@@ -857,7 +857,7 @@ class GuardsTest {
     guard(
         "nothingOfOthersIsDeleted",
         Refused.class,
-        "was not made by Lumeo",
+        "was not created by Lumeo",
         h -> new Change.Delete(h.thick("a", 10).uuid));
     guard(
         "whatWasRestoredIsNotDeletedFromTheTrash",
@@ -882,7 +882,7 @@ class GuardsTest {
     guard(
         "nothingOfOthersIsPurged",
         Refused.class,
-        "was not made by Lumeo",
+        "was not created by Lumeo",
         h -> new Change.Purge(trashed(h, OwnTags.trashUntil(NOW)).uuid));
     guard(
         "whatIsNotInTheTrashIsNotRestored",
@@ -892,7 +892,7 @@ class GuardsTest {
     guard(
         "nothingIsRestoredOverAnother",
         Refused.class,
-        "there is a volume 'vg/x' already",
+        "volume 'vg/x' already exists",
         h -> {
           h.thick("x", 1);
           return new Change.RestoreFromTrash(trashed(h, OwnTags.MANAGED).uuid);
@@ -900,7 +900,7 @@ class GuardsTest {
     guard(
         "aClassicSnapshotIsNotDeactivated",
         Refused.class,
-        "take its origin down",
+        "also deactivate its origin",
         h -> {
           h.thick("a", 10);
           return new Change.Activate(h.classic("s", "a", 3).uuid, false);
@@ -916,7 +916,7 @@ class GuardsTest {
     guard(
         "aGroupWithThinPoolsIsNotRestored",
         Refused.class,
-        "would not start again",
+        "would fail to start",
         h -> {
           h.pool("p", 10);
           return restore(h, "b.vg", "");
@@ -924,7 +924,7 @@ class GuardsTest {
     guard(
         "aBackupThatIsNotThereIsNotRestored",
         NotFound.class,
-        "no backup b.vg",
+        "backup b.vg does not exist",
         h -> new Change.RestoreGroupMetadata(SimulatedHost.GROUP_UUID, "b.vg"));
     guard(
         "whatIsNoBackupIsNotRestored",
@@ -934,7 +934,7 @@ class GuardsTest {
     guard(
         "aBackupElsewhereIsNotRestored",
         Refused.class,
-        "not the name of a file",
+        "invalid file name",
         h -> new Change.RestoreGroupMetadata(SimulatedHost.GROUP_UUID, "../../etc/lvm/b.vg"));
     guard(
         "aGroupWithActiveVolumesIsNotRestored",
@@ -947,7 +947,7 @@ class GuardsTest {
     guard(
         "aRestoreForgetsNoNewVolume",
         Refused.class,
-        "was made after the backup",
+        "was created after the backup",
         h -> {
           var text = h.backupText();
           h.thick("a", 10).active = false;
@@ -978,7 +978,7 @@ class GuardsTest {
     guard(
         "aBackupOfOtherDevicesIsNotRestored",
         Refused.class,
-        "has other devices",
+        "have changed since",
         h -> {
           var text = h.backupText();
           h.devices.put("/dev/sdx", 5L);
@@ -987,7 +987,7 @@ class GuardsTest {
     guard(
         "aBackupOfAnotherGroupIsNotRestored",
         Refused.class,
-        "of another group",
+        "not a backup of volume group",
         h -> restore(h, "b.vg", h.backupText().replace(SimulatedHost.GROUP_UUID, "other")));
     guard(
         "aBackupWithThinPoolsIsNotRestored",
@@ -1015,7 +1015,7 @@ class GuardsTest {
     var twins = beside(host, report -> report.replace("Volume-", "Twin-"));
     assertThatThrownBy(() -> Guards.writable(twins, twins.report().groups().getFirst()))
         .isInstanceOf(Refused.class)
-        .hasMessageContaining("two groups are called vg");
+        .hasMessageContaining("two volume groups are named vg");
   }
 
   @Test
@@ -1027,7 +1027,7 @@ class GuardsTest {
     assertThatThrownBy(() ->
             planner.plan(copies, PlanInputs.NONE, rename(a, "b"), PlanId.at(NOW, new Random(1))))
         .isInstanceOf(Refused.class)
-        .hasMessageContaining("vg and copy are copies of one group");
+        .hasMessageContaining("vg and copy are clones of one volume group");
   }
 
   /// The host with a second group, which is as the first one but for its uuid and that change.

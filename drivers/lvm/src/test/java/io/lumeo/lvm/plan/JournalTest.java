@@ -22,7 +22,7 @@ import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// The journal gives back what it was given, with every kind of condition.
+/// Tests that every kind of condition round-trips through the journal.
 class JournalTest {
   private static final Instant NOW = Instant.parse("2026-03-01T12:00:00Z");
   private static final TreeSet<String> TAGS = new TreeSet<>(Set.of("a=b", "c"));

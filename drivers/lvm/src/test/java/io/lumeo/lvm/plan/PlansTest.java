@@ -43,8 +43,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// What each change is planned as, to the letter, and that doing so makes the host what it was to
-/// be.
+/// Tests the exact commands of each plan and their effect on the host.
 class PlansTest {
   private static final Instant NOW = Instant.parse("2026-03-01T12:00:00Z");
   private static final long MIB = 1 << 20;
@@ -66,7 +65,7 @@ class PlansTest {
             new Random(42));
   }
 
-  /// The LVM commands of a plan but for the backup, without what all of them have.
+  /// Returns a plan's LVM commands, without the backup and common options.
   private static List<String> commands(Plan plan) {
     return plan.steps().stream()
         .map(step -> step.arguments())
@@ -104,7 +103,7 @@ class PlansTest {
             "lvm fullreport",
             "lvm lvmconfig",
             "dmsetup status",
-            // The plan is made; now it is made again, and applied.
+            // Applying replans first.
             "lvm fullreport",
             "dmsetup status",
             "lvm vgcfgbackup",
@@ -126,7 +125,7 @@ class PlansTest {
     assertThat(commands(plan)).containsExactly("lvextend -l 20 vg/data");
   }
 
-  /// How a person takes a snapshot, and an agent: it looks, plans by that, and applies.
+  /// Takes a snapshot as the CLI and the agent do: scan, plan from the scan, apply.
   private List<String> programsOf(Change change) throws StorageFailure {
     host.programs.clear();
     system.outline();
@@ -152,7 +151,7 @@ class PlansTest {
         volume.uuid, name, new StoreSize.OfOrigin(20), false, true, NONE);
   }
 
-  /// What the one before it saw at its end is where the next begins.
+  /// The next plan reuses the final state of the previous one.
   @Test
   void theNextSnapshotIsPlannedWithoutACommand() throws StorageFailure {
     var data = host.thick("data", 50);
@@ -184,7 +183,7 @@ class PlansTest {
     assertThat(system.apply(plan, Progress.none()).result()).isEqualTo(Result.DONE);
   }
 
-  /// Somebody extends a volume by `lvextend`, and has Lumeo grow what is in it.
+  /// A user extends a volume with `lvextend`, then has Lumeo grow its file system.
   @Test
   void thatNothingIsToBeDoneIsNotSaidByTheLastLook() throws StorageFailure {
     var data = host.thick("data", 50).with("ext4", "/mnt/data");
@@ -195,8 +194,7 @@ class PlansTest {
     assertThat(data.contentBytes).isEqualTo(60 * SimulatedHost.EXTENT);
   }
 
-  /// A backup between the look and the extension changes nothing; a file system is looked at before
-  /// it is grown, and afterwards.
+  /// A backup needs no rescan; the file system is probed before and after it is grown.
   @Test
   void anExtensionLooksAtTheFileSystemAndNoMoreAtLvmThanItMust() throws StorageFailure {
     var data = host.thick("data", 50).with("ext4", "/mnt/data");
@@ -330,7 +328,7 @@ class PlansTest {
     var luks = host.thick("luks", 10).with("crypto_LUKS", "");
     var plan = system.plan(new Change.ExtendVolume(luks.uuid, 80 * MIB, WithFileSystem.LEAVE));
     assertThat(commands(plan)).containsExactly("lvextend -l 20 vg/luks");
-    assertThat(plan.notes()).contains("what lies on the volume is left as it is");
+    assertThat(plan.notes()).contains("the volume's content is not resized");
   }
 
   @Test
@@ -422,7 +420,7 @@ class PlansTest {
         .containsExactly("lvextend -l 250 vg/pool");
     var metadata = system.plan(new Change.ExtendPoolMetadata(pool.uuid, 33 * MIB));
     assertThat(commands(metadata)).containsExactly("lvextend --poolmetadatasize 37748736b vg/pool");
-    assertThat(metadata.expected()).anyMatch(line -> line.contains("for the spare"));
+    assertThat(metadata.expected()).anyMatch(line -> line.contains("for the metadata spare"));
     assertThat(system.apply(metadata, Progress.none()).result()).isEqualTo(Result.DONE);
     assertThat(apply(new Change.ExtendPoolMetadata(pool.uuid, 33 * MIB)).result())
         .isEqualTo(Result.UNCHANGED);
@@ -438,7 +436,7 @@ class PlansTest {
     var plan = system.plan(new Change.ExtendPoolData(pool.uuid, 9L << 30));
     assertThat(plan.expected())
         .contains("vg: 2104 extents taken")
-        .contains("vg: 5 extents more for its metadata and their spare, which LVM extends with it");
+        .contains("vg: 5 more extents for the metadata and its spare, which LVM also extends");
   }
 
   @Test
@@ -452,7 +450,7 @@ class PlansTest {
             "tee /etc/lvm/profile/lumeo-70-20.profile",
             "lvchange --metadataprofile lumeo-70-20 vg/pool",
             "lvchange --monitor y vg/pool");
-    assertThat(on.notes()).anyMatch(note -> note.startsWith("LVM knows no maximum"));
+    assertThat(on.notes()).anyMatch(note -> note.startsWith("LVM cannot enforce a maximum"));
     var outcome = system.apply(on, Progress.none());
     assertThat(outcome.result()).isEqualTo(Result.DONE);
     assertThat(outcome.effects()).noneMatch(effect -> effect.contains("autoextend"));
@@ -590,7 +588,7 @@ class PlansTest {
     var old = host.thick("lumeo-trash-x", 10);
     old.tagged(OwnTags.MANAGED, OwnTags.trash("x"), OwnTags.trashUntil(NOW));
     var plan = system.plan(new Change.Purge(old.uuid));
-    // Somebody takes the tag away when the backup is made, after the guards have looked.
+    // The tag is removed during the backup, after validation.
     var racing = new RunsBefore(host, "vgcfgbackup", () -> old.tags.remove(OwnTags.MANAGED));
     var other =
         new LvmSystem(
@@ -602,7 +600,7 @@ class PlansTest {
             new Random(1));
     assertThatThrownBy(() -> other.apply(plan, Progress.none()))
         .isInstanceOf(StorageFailure.Refused.class)
-        .hasMessageContaining("it is no longer so that");
+        .hasMessageContaining("precondition no longer holds");
     assertThat(host.volumes).containsKey(old.uuid);
     assertThat(other.unfinished()).isEmpty();
   }
@@ -620,7 +618,7 @@ class PlansTest {
     assertThat(host.volumes).containsKey(old.uuid);
   }
 
-  /// An agent that looks at every volume has each open for a moment.
+  /// An agent's probe opens each volume briefly.
   @Test
   void whatIsOpenForAMomentIsWaitedFor() throws StorageFailure {
     var old = host.thick("old", 10).tagged(OwnTags.MANAGED);
@@ -645,7 +643,7 @@ class PlansTest {
         new Random(1));
   }
 
-  /// Somebody makes a thin volume after LVM has reported and before the kernel is asked.
+  /// A thin volume is created between LVM's report and the kernel query.
   @Test
   void aLookThatWasOvertakenIsTakenAgain() throws StorageFailure {
     var pool = host.pool("p", 100);
@@ -665,7 +663,7 @@ class PlansTest {
     host.files.put("/var/lib/lumeo/vgcfg/b.vg", text);
     var plan = system.plan(new Change.RestoreGroupMetadata(SimulatedHost.GROUP_UUID, "b.vg"));
     assertThat(commands(plan)).containsExactly("vgcfgrestore -f /var/lib/lumeo/vgcfg/b.vg vg");
-    assertThat(plan.expected()).contains("back again, inactive: data");
+    assertThat(plan.expected()).contains("restored as inactive: data");
   }
 
   @Test
@@ -753,9 +751,9 @@ class PlansTest {
 
     var data = host.thick("data", 10).with("ext4", "/srv");
     var growth = system.plan(extend(data, 80));
-    assertThatThrownBy(() -> system.apply(growth, new StopsBefore("let the file system")))
+    assertThatThrownBy(() -> system.apply(growth, new StopsBefore("grow the file system")))
         .isInstanceOf(StorageFailure.Cancelled.class)
-        .hasMessageContaining("cannot be taken back");
+        .hasMessageContaining("cannot be rolled back");
     assertThat(system.unfinished()).hasSize(1);
     assertThat(system.finish(system.unfinished().getFirst(), Progress.none()).result())
         .isEqualTo(Result.DONE);
@@ -772,12 +770,12 @@ class PlansTest {
     var outcome = system.undo(system.unfinished().getFirst(), Progress.none());
 
     assertThat(outcome.result()).isEqualTo(Result.UNDONE);
-    assertThat(outcome.effects()).containsExactly("it was taken back");
+    assertThat(outcome.effects()).containsExactly("the plan was rolled back");
     assertThat(old.tags).containsExactly(OwnTags.MANAGED);
     assertThat(system.unfinished()).isEmpty();
   }
 
-  /// Whoever wanted it has gone on writing since, and a merge would take that away.
+  /// The user has kept writing since, and a merge would lose those writes.
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void aRollbackThatWasCutBeforeItsCommitIsTakenBackAndNotFinished(boolean inUse)
@@ -843,7 +841,7 @@ class PlansTest {
     assertThat(system.finish(half, Progress.none()).result()).isEqualTo(Result.DONE);
     assertThatThrownBy(() -> system.undo(half, Progress.none()))
         .isInstanceOf(StorageFailure.Refused.class)
-        .hasMessageContaining("nothing to be taken back");
+        .hasMessageContaining("nothing to roll back");
   }
 
   /// Lets the process die right before that command of the change's plan.
@@ -884,7 +882,7 @@ class PlansTest {
         .isInstanceOf(StorageFailure.TimedOut.class);
     assertThatThrownBy(() -> system.apply(plan, Progress.none()))
         .isInstanceOf(StorageFailure.Unreachable.class)
-        .hasMessageContaining("hangs in its kernel");
+        .hasMessageContaining("hung in the kernel");
     system.inventory();
     assertThat(system.apply(plan, Progress.none()).result()).isEqualTo(Result.DONE);
   }

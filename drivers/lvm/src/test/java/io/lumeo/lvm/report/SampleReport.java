@@ -12,9 +12,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/// What LVM and the kernel say of a hand-made inventory with one group `vg` (uuid `G`) and one thin
-/// pool (uuid `P`), so that the doctor's tests can run LVM's checks on it. Nothing is wrong at
-/// first.
+/// Builds LVM and kernel state for an inventory with one volume group `vg` (uuid `G`) and one thin
+/// pool (uuid `P`), so that the doctor's tests can run the LVM checks. Initially healthy.
 public final class SampleReport {
   private final Map<String, Map<String, String>> fields = new HashMap<>();
   private final Map<String, HostState.Content> contents = new HashMap<>();

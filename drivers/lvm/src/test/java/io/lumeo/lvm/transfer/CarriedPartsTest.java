@@ -264,7 +264,7 @@ class CarriedPartsTest {
   void partsOfSectorsAreNotRounded() {
     for (var part : List.of(new Extent(1, 512), new Extent(512, 513))) {
       assertThatThrownBy(() -> DeviceParts.table("/dev/vg/lv", List.of(part)))
-          .hasMessageContaining("whole sectors");
+          .hasMessageContaining("sector-aligned");
     }
   }
 
@@ -285,7 +285,7 @@ class CarriedPartsTest {
       mapper.isCut = true;
       assertThatThrownBy(() -> open.read(0, (int) (3 * BLOCK)))
           .isInstanceOf(CommandFailed.class)
-          .hasMessageContaining("gave 98304 bytes of a volume where 196608");
+          .hasMessageContaining("98304 of 196608 bytes");
     }
     assertThat(monday.active).isFalse();
     assertThat(mapper.tables).isEmpty();
@@ -326,7 +326,7 @@ class CarriedPartsTest {
     assertThat(OwnTags.createdIn(copy.tags())).contains(NOW);
     assertThatThrownBy(() -> lvm.open(first, List.of(new Extent(0, BLOCK)), true))
         .isInstanceOf(Refused.class)
-        .hasMessageContaining("not written to");
+        .hasMessageContaining("cannot write to");
     assertThat(lvm.plan(new Change.CompleteCopy(first)).isEmpty()).isTrue();
 
     var second = begin("second", first);
@@ -335,7 +335,7 @@ class CarriedPartsTest {
     assertThatThrownBy(() -> begin("third", second))
         .isInstanceOf(Refused.class)
         .hasMessageContaining("incomplete copy");
-    // What is cut short for good can go at once.
+    // An abandoned partial copy can be removed immediately.
     lvm.apply(lvm.plan(new Change.Purge(second)), Progress.none());
     assertThat(host.find("second")).isEmpty();
   }
@@ -356,7 +356,7 @@ class CarriedPartsTest {
     }
   }
 
-  /// Around what is written, a new block would show what somebody else has deleted.
+  /// The unwritten part of a new block would expose deleted data.
   @Test
   void aPoolThatDoesNotZeroNewBlocksTakesNoCopies() {
     pool.zeroes = false;
@@ -365,7 +365,7 @@ class CarriedPartsTest {
         .hasMessageContaining("lvchange --zero y vg/pool");
   }
 
-  /// The device keeps a snapshot in use that nobody can see in use.
+  /// A leftover device invisibly keeps the snapshot open.
   @Test
   void whatAKilledProcessLeftIsLetGoOf() throws StorageFailure {
     var left = lvm.open(monday.uuid, List.of(new Extent(0, BLOCK)), false);
@@ -413,7 +413,7 @@ class CarriedPartsTest {
     assertThat(lvm.delta(tuesday.uuid, null).written())
         .as("all that it has")
         .startsWith(new Extent(0, 8 * BLOCK));
-    // What was there when the volume was larger once is seen again, and was not in the base.
+    // Data from before a shrink reappears, and was not in the base.
     monday.extents = 1;
     assertThat(lvm.delta(tuesday.uuid, monday.uuid).written())
         .as("what lies behind the end of the base")
@@ -424,7 +424,7 @@ class CarriedPartsTest {
         .hasMessageContaining("thin-provisioning-tools");
   }
 
-  /// Of a database a night's changes can be millions of runs.
+  /// A database's daily changes can be millions of runs.
   @Test
   void whatHasChangedInTooManyPlacesIsToldMoreRoughly() throws StorageFailure {
     long runs = ThinDeltaParser.MOST_PARTS + 9L;
@@ -454,16 +454,16 @@ class CarriedPartsTest {
     var outside = host.thin("outside", "pool", 2).of("root");
     assertThatThrownBy(() -> lvm.delta(outside.uuid, null))
         .isInstanceOf(Unsupported.class)
-        .hasMessageContaining("outside its pool");
+        .hasMessageContaining("external origin");
     host.thin("later", "pool", 2).of("outside");
     assertThatThrownBy(() -> lvm.delta(host.find("later").orElseThrow().uuid, null))
         .as("the snapshot of such a volume shows it too")
         .isInstanceOf(Unsupported.class)
-        .hasMessageContaining("what lies on vg/root outside its pool");
+        .hasMessageContaining("external origin vg/root");
     var other = host.pool("other", 10);
     var there = host.thin("there", other.name, 2);
     assertThatThrownBy(() -> lvm.delta(there.uuid, monday.uuid))
         .isInstanceOf(Refused.class)
-        .hasMessageContaining("not in one pool");
+        .hasMessageContaining("in different pools");
   }
 }
