@@ -10,7 +10,7 @@
     <relativePath>../..</relativePath>
   </parent>
   <artifactId>accounts</artifactId>
-  <description>Who may do what: users, roles, sessions and tokens.</description>
+  <description>Users, roles, sessions and tokens.</description>
   <properties>
     <coverage.minimum>0.85</coverage.minimum>
   </properties>

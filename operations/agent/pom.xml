@@ -10,7 +10,7 @@
     <relativePath>../..</relativePath>
   </parent>
   <artifactId>agent</artifactId>
-  <description>The process that does what the policies decide, audits it and watches what comes of it.</description>
+  <description>The change pipeline, and the daemon that runs policies and monitors systems.</description>
   <properties>
     <tempdir.factory>io.lumeo.testing.InMemory</tempdir.factory>
     <coverage.minimum>0.85</coverage.minimum>

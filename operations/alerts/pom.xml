@@ -10,7 +10,7 @@
     <relativePath>../..</relativePath>
   </parent>
   <artifactId>alerts</artifactId>
-  <description>What is wrong, and whom to tell: rules, their state, silences, channels, metrics.</description>
+  <description>Alert rules, silences, notification channels and metrics.</description>
   <properties>
     <tempdir.factory>io.lumeo.testing.InMemory</tempdir.factory>
     <coverage.minimum>0.85</coverage.minimum>

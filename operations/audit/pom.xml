@@ -10,7 +10,7 @@
     <relativePath>../..</relativePath>
   </parent>
   <artifactId>audit</artifactId>
-  <description>The record of every decision: a chain of hashes that shows what was changed in it.</description>
+  <description>The hash-chained audit log.</description>
   <properties>
     <tempdir.factory>io.lumeo.testing.InMemory</tempdir.factory>
     <coverage.minimum>0.85</coverage.minimum>

@@ -10,7 +10,7 @@
     <relativePath>../..</relativePath>
   </parent>
   <artifactId>configuration</artifactId>
-  <description>What operations are told: one YAML file, its schema, its mistakes, its history.</description>
+  <description>The YAML configuration: parsing, validation, schema and history.</description>
   <properties>
     <tempdir.factory>io.lumeo.testing.InMemory</tempdir.factory>
     <coverage.minimum>0.85</coverage.minimum>

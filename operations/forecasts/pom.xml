@@ -10,7 +10,7 @@
     <relativePath>../..</relativePath>
   </parent>
   <artifactId>forecasts</artifactId>
-  <description>What was measured, what it will become, when things will be full, and what is usual.</description>
+  <description>Usage history, trends and capacity forecasts.</description>
   <properties>
     <tempdir.factory>io.lumeo.testing.InMemory</tempdir.factory>
     <coverage.minimum>0.85</coverage.minimum>

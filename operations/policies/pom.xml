@@ -10,7 +10,7 @@
     <relativePath>../..</relativePath>
   </parent>
   <artifactId>policies</artifactId>
-  <description>What is to be done and when: schedules, retention, growth and admission as pure functions.</description>
+  <description>Schedules, retention, auto-extension and admission, as pure functions.</description>
   <properties>
     <tests.compiler>${second.compiler}</tests.compiler>
     <coverage.minimum>0.85</coverage.minimum>

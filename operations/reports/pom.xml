@@ -10,7 +10,7 @@
     <relativePath>../..</relativePath>
   </parent>
   <artifactId>reports</artifactId>
-  <description>Everything of every host on one page for people, as HTML and as Markdown.</description>
+  <description>Capacity and health reports in HTML and Markdown.</description>
   <properties>
     <coverage.minimum>0.85</coverage.minimum>
   </properties>

@@ -10,7 +10,7 @@
     <relativePath>../..</relativePath>
   </parent>
   <artifactId>state</artifactId>
-  <description>What operations remember: in SQLite or PostgreSQL, its migrations, one process in charge.</description>
+  <description>The state database, in SQLite or PostgreSQL.</description>
   <properties>
     <coverage.minimum>0.85</coverage.minimum>
   </properties>

@@ -10,7 +10,7 @@
     <relativePath>../..</relativePath>
   </parent>
   <artifactId>tuning</artifactId>
-  <description>Measures what storage on this machine is good for, on scratch volumes, and says what to choose.</description>
+  <description>Storage benchmarks with fio, and recommendations.</description>
   <properties>
     <tempdir.factory>io.lumeo.testing.InMemory</tempdir.factory>
     <coverage.minimum>0.85</coverage.minimum>

@@ -106,7 +106,7 @@ final class AccountStore {
     return row.wasNull() ? null : Instant.ofEpochMilli(millis);
   }
 
-  /// The user whom a provider calls by this subject.
+  /// Finds a user by OIDC provider and subject.
   Optional<User> user(String provider, String subject) {
     return find(
         AccountStore::toUser,
@@ -122,12 +122,12 @@ final class AccountStore {
         .filter(hash -> !hash.equals(NO_PASSWORD));
   }
 
-  /// False if there is one of that name.
+  /// Adds a user; returns false if the name is taken.
   boolean add(User user, String password) {
     return add(user, password, null);
   }
 
-  /// The same for an OIDC user with this subject.
+  /// Adds an OIDC user; returns false if the name is taken.
   boolean addExternal(User user, String subject) {
     return add(user, NO_PASSWORD, subject);
   }
@@ -183,7 +183,7 @@ final class AccountStore {
 
   // Sessions
 
-  /// Adds one, and forgets those that are over.
+  /// Adds a session and deletes expired ones.
   void addSession(String hash, Session session, Instant now) {
     database.write(handle -> {
       handle.execute("DELETE FROM account_session WHERE ends <= ?", now.toEpochMilli());
@@ -201,7 +201,7 @@ final class AccountStore {
   /// A stored session, with its user's current role.
   private record StoredSession(Session session, Instant seen) {}
 
-  /// A session that has not ended and was used since `idleSince`. Its use is noted.
+  /// Finds an unexpired session used since `idleSince`, and records this use.
   Optional<Session> session(String hash, Instant now, Instant idleSince) {
     var found =
         find(
@@ -224,7 +224,7 @@ final class AccountStore {
     return found.map(StoredSession::session);
   }
 
-  /// The owner came by a link, and is no user of the table.
+  /// The owner logs in with a link and has no row in the user table.
   private static StoredSession toSession(ResultSet row, StatementContext context)
       throws SQLException {
     var role = row.getString("role");
@@ -237,12 +237,12 @@ final class AccountStore {
         Instant.ofEpochMilli(row.getLong("seen")));
   }
 
-  /// A full disk must not lock out those who come to make room.
+  /// A full disk must not lock out users who need to free space.
   private void noteUse(Function<Handle, Integer> update) {
     try {
       database.write(update);
     } catch (JdbiException full) {
-      LOG.log(System.Logger.Level.DEBUG, "the time of last use is not kept", full);
+      LOG.log(System.Logger.Level.DEBUG, "cannot record the time of last use", full);
     }
   }
 
@@ -305,7 +305,7 @@ final class AccountStore {
         token.scopes().stream().map(Scope::path).collect(Collectors.joining("\n")));
   }
 
-  /// A token that has not ended. Its use is noted.
+  /// Finds an unexpired token and records this use.
   Optional<ApiToken> token(String hash, Instant now) {
     var found =
         find(

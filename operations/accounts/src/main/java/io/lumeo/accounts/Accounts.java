@@ -24,10 +24,11 @@ public final class Accounts {
   /// The user of a one-time link: the one who started the server and can read its directory.
   public static final String OWNER = "owner";
 
-  /// How long a session lasts, and how long when nothing is done with it.
+  /// The maximum lifetime of a session.
   public static final Duration SESSION = Duration.ofDays(7);
 
-  /// The same for OIDC users: short, so that losing access at the provider soon takes effect here.
+  /// The session lifetime of OIDC users: short, so that revocation at the provider soon takes
+  /// effect.
   public static final Duration EXTERNAL_SESSION = Duration.ofHours(12);
 
   static final Duration IDLE = Duration.ofHours(12);
@@ -35,7 +36,7 @@ public final class Accounts {
 
   private static final String TOKEN_PREFIX = "lumeo_";
 
-  /// Begins with a letter or digit, and can be written anywhere.
+  /// Starts with a letter or digit and needs no escaping.
   private static final Pattern NAME = Pattern.compile("[\\p{L}\\p{Nd}][\\p{L}\\p{Nd}._@-]{0,63}");
 
   /// The rate limiter's key for nameless attempts.
@@ -77,7 +78,7 @@ public final class Accounts {
   public User user(String name) throws StorageException {
     return store
         .user(name)
-        .orElseThrow(() -> new StorageException.NotFound("there is no user '%s'".formatted(name)));
+        .orElseThrow(() -> new StorageException.NotFound("user '%s' does not exist".formatted(name)));
   }
 
   /// Adds a user.
@@ -88,11 +89,11 @@ public final class Accounts {
     Passwords.check(password);
     if (name.equals(OWNER)) {
       throw new StorageException.InvalidArgument(
-          "'owner' is whoever started the server; choose another name");
+          "the name 'owner' is reserved for the user who started the server; choose another name");
     }
     var user = new User(name, role, false, null, now(), null);
     if (!store.add(user, passwords.hash(password))) {
-      throw new StorageException.AlreadyExists("there is a user '%s' already".formatted(name));
+      throw new StorageException.AlreadyExists("user '%s' already exists".formatted(name));
     }
     return user;
   }
@@ -100,14 +101,14 @@ public final class Accounts {
   private static void checkName(String name) throws StorageException {
     if (!NAME.matcher(name).matches()) {
       throw new StorageException.InvalidArgument(
-          "'%s' is not a name for an account: letters, digits and . _ @ - will do, 64 at most"
+          "invalid account name '%s': use at most 64 letters, digits and . _ @ -"
               .formatted(name));
     }
   }
 
   /// Changes a user's role, password or both. A new password ends all of the user's sessions.
   ///
-  /// @throws StorageException.Unsupported if both are its provider's to give
+  /// @throws StorageException.Unsupported if an OIDC provider manages the user
   public User changeUser(String name, @Nullable Role role, @Nullable String password)
       throws StorageException {
     var known = user(name);
@@ -126,7 +127,7 @@ public final class Accounts {
   private static void requireOwnPassword(User user) throws StorageException {
     if (user.provider() != null) {
       throw new StorageException.Unsupported(
-          "%s has no password here: %s vouches for it".formatted(user.name(), user.provider()));
+          "%s has no local password and logs in through %s".formatted(user.name(), user.provider()));
     }
   }
 
@@ -139,13 +140,15 @@ public final class Accounts {
   }
 
   /// Disables a user, ending all sessions, or enables one.
+  ///
+  /// @throws StorageException.NotFound if the user does not exist
   public User disableUser(String name, boolean isDisabled) throws StorageException {
     user(name);
     store.setDisabled(name, isDisabled);
     return user(name);
   }
 
-  /// Whether that is the user's password. Guessing is limited as it is for logging in.
+  /// Verifies a user's password, subject to the login rate limit.
   ///
   /// @param address the client's address
   public boolean isPassword(String user, String password, String address) {
@@ -169,7 +172,9 @@ public final class Accounts {
     return NAME.matcher(user).matches() ? user : NOBODY;
   }
 
-  /// Removes a user, who is logged out by it.
+  /// Removes a user and ends the user's sessions.
+  ///
+  /// @throws StorageException.NotFound if the user does not exist
   public void removeUser(String name) throws StorageException {
     user(name);
     store.removeUser(name);
@@ -193,7 +198,7 @@ public final class Accounts {
     }
     var logIn = enter(known.get(), known.get().role(), SESSION, now);
     if (logIn instanceof LogIn.Done(_, var secret) && !store.password(user).equals(hash)) {
-      logOut(secret); // it was changed meanwhile, and so ended all sessions but this one
+      logOut(secret); // a concurrent password change missed this session
       return new LogIn.Refused();
     }
     return logIn;
@@ -202,22 +207,25 @@ public final class Accounts {
   /// Only an authenticated user learns that it is disabled.
   private LogIn enter(User user, Role role, Duration lasts, Instant now) {
     return user.disabled()
-        ? new LogIn.Barred("%s is shut out of here; ask an administrator".formatted(user.name()))
+        ? new LogIn.Barred("user %s is disabled; contact an administrator".formatted(user.name()))
         : begin(user.name(), role, lasts, now);
   }
 
   /// Gets an identity from a provider.
   @FunctionalInterface
   public interface IdentityLookup {
+    /// Fetches the identity.
+    ///
+    /// @throws IOException if the provider is unavailable or rejects the login
     ExternalIdentity ask() throws IOException;
   }
 
-  /// Logs in a user authenticated by a provider. The first log-in creates the user; each updates
+  /// Logs in a user authenticated by a provider. The first login creates the user; each updates
   /// the role.
   ///
   /// @param lookup not called if the address is rate-limited
   /// @param address where the attempt comes from
-  /// @throws IOException if the provider rejects the log-in
+  /// @throws IOException if the provider rejects the login
   public LogIn logIn(IdentityLookup lookup, String address) throws IOException {
     var wait = rateLimit.begin(address, now());
     if (wait.isPositive()) {
@@ -234,7 +242,7 @@ public final class Accounts {
     if (role == null) {
       known.ifPresent(user -> store.endSessions(user.name()));
       return new LogIn.Barred(
-          "none of the groups of '%s' has a role here; ask an administrator for one"
+          "none of the groups of '%s' has a role; contact an administrator"
               .formatted(identity.name()));
     }
     if (known.isEmpty()) {
@@ -244,15 +252,15 @@ public final class Accounts {
     return enter(known.get(), role, EXTERNAL_SESSION, now());
   }
 
-  /// An existing user keeps the name; otherwise a provider that lets people choose names would
-  /// allow impersonation.
+  /// An existing user keeps the name; otherwise a provider with user-chosen names would allow
+  /// impersonation.
   private LogIn logInNewUser(ExternalIdentity identity, Role role) {
     var now = now();
     var user = new User(nameOf(identity), role, false, identity.provider(), now, null);
     return !user.name().equals(OWNER) && store.addExternal(user, identity.subject())
         ? enter(user, role, EXTERNAL_SESSION, now)
         : new LogIn.Barred(
-            "there is another user '%s' here already; ask an administrator to remove it"
+            "another user named '%s' already exists; ask an administrator to remove it"
                 .formatted(user.name()));
   }
 
@@ -262,8 +270,8 @@ public final class Accounts {
     return name.find() ? name.group() : "user-" + Sha256.hex(identity.subject()).substring(0, 8);
   }
 
-  /// A one-time code that logs in [OWNER] within ten minutes. People may have to copy it in a URL,
-  /// so it is half as long as other secrets; 128 bits cannot be guessed in that time.
+  /// Creates a one-time code that logs in [OWNER] within ten minutes. Users may have to copy it, so
+  /// it is half as long as other secrets; 128 bits cannot be guessed in that time.
   public String link() {
     var code = Secrets.next().substring(0, 32);
     store.addLink(Sha256.hex(code), now().plus(LINK));
@@ -301,7 +309,7 @@ public final class Accounts {
 
   // Tokens
 
-  /// A token that was just made.
+  /// A newly issued token.
   ///
   /// @param secret the bearer secret; returned only here
   public record Issued(ApiToken token, String secret) {}
@@ -310,11 +318,13 @@ public final class Accounts {
     return store.tokens();
   }
 
-  /// Makes a token.
+  /// Issues a token.
   ///
   /// @param scopes the resources it is limited to; empty for no limit
-  /// @param expiresAt when it ends, or null when it shall not
-  /// @param by who makes it
+  /// @param expiresAt the expiry time, or null for none
+  /// @param by the creator
+  /// @throws StorageException.InvalidArgument if the name is invalid, the expiry is in the past, or
+  ///     an administrator token has scopes
   public Issued issue(
       String name, Role role, List<Scope> scopes, @Nullable Instant expiresAt, String by)
       throws StorageException {
@@ -322,13 +332,13 @@ public final class Accounts {
     if (role == Role.ADMINISTRATOR && !scopes.isEmpty()) {
       // Any administrator right can be used to gain all the others.
       throw new StorageException.InvalidArgument(
-          "a token of an administrator cannot be for some things only; make it an operator's or a"
-              + " viewer's, or leave out the scopes");
+          "an administrator token cannot have scopes; use the operator or viewer role, or"
+              + " omit the scopes");
     }
     var now = now();
     if (expiresAt != null && !expiresAt.isAfter(now)) {
       throw new StorageException.InvalidArgument(
-          "the token would have ended at %s already; give a later time".formatted(expiresAt));
+          "the expiry time %s is in the past".formatted(expiresAt));
     }
     var secret = TOKEN_PREFIX + Secrets.next();
     var hash = Sha256.hex(secret);
@@ -347,13 +357,15 @@ public final class Accounts {
   }
 
   /// Revokes a token.
+  ///
+  /// @throws StorageException.NotFound if the token does not exist
   public void revoke(String id) throws StorageException {
     if (!store.removeToken(id)) {
-      throw new StorageException.NotFound("there is no token '%s'".formatted(id));
+      throw new StorageException.NotFound("token '%s' does not exist".formatted(id));
     }
   }
 
-  /// To the millisecond, as it is kept.
+  /// The current time, truncated to the stored precision of milliseconds.
   private Instant now() {
     return Instant.ofEpochMilli(clock.millis());
   }

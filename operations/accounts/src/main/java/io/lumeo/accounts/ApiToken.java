@@ -6,14 +6,14 @@ import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// An API token for programs. Its secret is shown once and never stored.
+/// An API token. Its secret is shown once and never stored.
 ///
 /// @param id used to revoke it
-/// @param name which program has it
-/// @param scopes the only resources it may see or change; empty for all that its role allows
+/// @param name identifies the program that uses it
+/// @param scopes the resources it may access; empty for all that its role allows
 /// @param createdBy its creator, whose removal does not revoke it; empty if unknown
-/// @param expiresAt when it ends, or null when it does not
-/// @param lastUsedAt when it was last shown, to the minute, or null
+/// @param expiresAt the expiry time, or null for none
+/// @param lastUsedAt the time of last use, to the minute, or null
 public record ApiToken(
     String id,
     String name,

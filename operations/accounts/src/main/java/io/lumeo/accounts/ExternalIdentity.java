@@ -3,10 +3,10 @@ package io.lumeo.accounts;
 import io.lumeo.http.Role;
 import org.jspecify.annotations.Nullable;
 
-/// An identity from an OpenID provider.
+/// An identity from an OpenID provider, with its local role.
 ///
-/// @param provider its address
+/// @param provider the issuer URL
 /// @param subject the provider's permanent id for the user
-/// @param name what it calls this person now
-/// @param role that the person's groups have here, or null when none has
+/// @param name the current user name at the provider
+/// @param role the role mapped from the user's groups, or null if none
 public record ExternalIdentity(String provider, String subject, String name, @Nullable Role role) {}

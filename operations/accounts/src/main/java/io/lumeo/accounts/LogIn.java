@@ -2,9 +2,9 @@ package io.lumeo.accounts;
 
 import java.time.Duration;
 
-/// The result of a log-in attempt.
+/// The result of a login attempt.
 public sealed interface LogIn {
-  /// It went well.
+  /// A successful login.
   ///
   /// @param secret the session cookie's value; returned only here
   record Done(Session session, String secret) implements LogIn {}
@@ -12,9 +12,9 @@ public sealed interface LogIn {
   /// Wrong name, password or link; which one is not disclosed.
   record Refused() implements LogIn {}
 
-  /// The user is authenticated, but not allowed in.
+  /// The user is authenticated but not authorized.
   ///
-  /// @param why in words for this person
+  /// @param why the message to show to the user
   record Barred(String why) implements LogIn {}
 
   /// There were too many attempts.

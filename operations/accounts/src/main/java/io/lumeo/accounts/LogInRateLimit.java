@@ -9,18 +9,18 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.Map;
 
-/// Rate limiter for failed log-ins, per user and per address, over a sliding window. Kept in
+/// Rate limiter for failed logins, per user and per address, over a sliding window. Kept in
 /// memory, and bounded so that an attacker cannot exhaust it.
 final class LogInRateLimit {
   static final Duration WINDOW = Duration.ofMinutes(10);
   static final int MOST_FOR_USER = 10;
 
-  /// Several people may share an address.
+  /// Several users may share an address.
   static final int MOST_FOR_ADDRESS = 50;
 
   private static final int MOST_KEPT = 10_000;
 
-  /// Recent successful log-ins, as `user … at …`. Guessing from elsewhere does not lock the user
+  /// Recent successful logins, as `user … at …`. Guessing from elsewhere does not lock the user
   /// out at these addresses.
   private final LinkedHashSet<String> known = new LinkedHashSet<>();
 
@@ -54,7 +54,7 @@ final class LogInRateLimit {
     return wait;
   }
 
-  /// The same for an attempt that names no user.
+  /// Counts an attempt that has no user name.
   synchronized Duration begin(String address, Instant now) {
     var wait = waitFor(addressKey(address), MOST_FOR_ADDRESS, now);
     if (wait.isZero()) {
@@ -113,7 +113,7 @@ final class LogInRateLimit {
             : address);
   }
 
-  /// How much it keeps.
+  /// The number of tracked keys.
   synchronized int size() {
     return failures.size();
   }

@@ -11,7 +11,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Hashes and verifies passwords with bcrypt. It needs almost no memory and runs one hash at a
-/// time, so log-in attempts can exhaust neither memory nor processors.
+/// time, so login attempts can exhaust neither memory nor processors.
 final class Passwords {
   private static final int SHORTEST = 10;
   private static final int DEFAULT_COST = 11;
@@ -19,7 +19,7 @@ final class Passwords {
   /// Bcrypt ignores the bytes beyond this.
   private static final int LONGEST_BYTES = 72;
 
-  /// How many characters a hash has after its cost: the salt and what came of it.
+  /// The length of the salt and digest that follow the cost.
   private static final int HASH_CHARACTERS = 53;
 
   private final BcryptFunction function;
@@ -50,7 +50,7 @@ final class Passwords {
     var length = password.codePointCount(0, password.length());
     if (length < SHORTEST || password.getBytes(StandardCharsets.UTF_8).length > LONGEST_BYTES) {
       throw new StorageException.InvalidArgument(
-          "a password has at least %d characters and at most %d bytes; choose another"
+          "a password must have at least %d characters and at most %d bytes"
               .formatted(SHORTEST, LONGEST_BYTES));
     }
   }

@@ -6,9 +6,9 @@ import org.jspecify.annotations.Nullable;
 
 /// A user account, authenticated by password or by an OpenID provider.
 ///
-/// @param disabled whether it is not let in for now
+/// @param disabled whether login is blocked
 /// @param provider the URL of its OpenID provider, or null for a user with a password
-/// @param lastSeenAt when it last did something, or null
+/// @param lastSeenAt the time of the last activity, or null
 public record User(
     String name,
     Role role,

@@ -7,7 +7,7 @@ import io.lumeo.testing.rig.PostgresServer;
 import java.nio.file.Path;
 import java.util.Optional;
 
-/// The same, remembered in PostgreSQL.
+/// Runs the inherited tests against PostgreSQL.
 class AccountsInPostgresIT extends AccountsTest {
   private final StateLocation place =
       new PostgresDatabase(

@@ -40,7 +40,7 @@ class AccountsTest {
   private Database database;
   private Accounts accounts;
 
-  /// Where it is remembered.
+  /// The location of the state database.
   StateLocation place() {
     return new SqliteFile(directory.resolve("state.db"));
   }
@@ -112,7 +112,7 @@ class AccountsTest {
     assertThat(accounts.users()).isEmpty();
   }
 
-  /// Whoever knows the old one may be logging in at the very moment in which it is changed.
+  /// A login with the old password may race with the change.
   @Test
   void noSessionOutlivesThePasswordByWhichItBegan() throws Exception {
     accounts.addUser("ada", Role.VIEWER, PASSWORD);
@@ -137,7 +137,7 @@ class AccountsTest {
         .isZero();
   }
 
-  /// Somebody may be removed at the very moment of logging in.
+  /// A login may race with the user's removal.
   @Test
   void aSessionOfNobodyIsNone() throws Exception {
     accounts.addUser("ada", Role.VIEWER, PASSWORD);
@@ -240,7 +240,7 @@ class AccountsTest {
     assertThatThrownBy(() -> accounts.revoke(forever.token().id()))
         .isInstanceOf(StorageException.NotFound.class);
     assertThatThrownBy(() -> accounts.issue("late", Role.VIEWER, List.of(), now, "bob"))
-        .hasMessageContaining("would have ended");
+        .hasMessageContaining("is in the past");
   }
 
   @Test
@@ -259,7 +259,7 @@ class AccountsTest {
     assertThat(accounts.issue("all", Role.OPERATOR, List.of(), null, "bob").token().scopes())
         .isEmpty();
     assertThatThrownBy(() -> accounts.issue("chief", Role.ADMINISTRATOR, scopes, null, "bob"))
-        .hasMessageContaining("leave out the scopes");
+        .hasMessageContaining("omit the scopes");
   }
 
   @ParameterizedTest

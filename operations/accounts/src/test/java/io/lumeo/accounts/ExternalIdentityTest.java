@@ -19,7 +19,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// People for whom a provider vouches, and users who are shut out.
+/// Tests OIDC users and disabled users.
 class ExternalIdentityTest {
   private static final String PROVIDER = "https://login.example.com";
   private static final String PASSWORD = "correct horse battery";
@@ -85,7 +85,7 @@ class ExternalIdentityTest {
 
     assertThat(why(logIn("7", "ada", null))).contains("none of the groups of 'ada' has a role");
     assertThat(accounts.session(secret)).isEmpty();
-    assertThat(why(logIn("8", "bob", null))).contains("ask an administrator");
+    assertThat(why(logIn("8", "bob", null))).contains("contact an administrator");
     assertThat(accounts.users()).extracting(User::name).containsExactly("ada");
   }
 
@@ -114,7 +114,7 @@ class ExternalIdentityTest {
 
     assertThatThrownBy(() -> accounts.changeUser("ada", null, PASSWORD))
         .isInstanceOf(StorageException.Unsupported.class)
-        .hasMessageContaining("no password here");
+        .hasMessageContaining("no local password");
     assertThatThrownBy(() -> accounts.changeUser("ada", Role.ADMINISTRATOR, null))
         .isInstanceOf(StorageException.Unsupported.class)
         .hasMessageContaining("its groups at " + PROVIDER);
@@ -134,8 +134,8 @@ class ExternalIdentityTest {
 
     assertThat(accounts.session(ada)).isEmpty();
     assertThat(accounts.session(bob)).isEmpty();
-    assertThat(why(logIn("7", "ada", Role.VIEWER))).contains("ada is shut out");
-    assertThat(why(accounts.logIn("bob", PASSWORD, "a"))).contains("bob is shut out");
+    assertThat(why(logIn("7", "ada", Role.VIEWER))).contains("ada is disabled");
+    assertThat(why(accounts.logIn("bob", PASSWORD, "a"))).contains("bob is disabled");
     assertThat(accounts.logIn("bob", "a guess, no more", "a")).isEqualTo(new LogIn.Refused());
     accounts.disableUser("ada", false);
     assertThat(logIn("7", "ada", Role.VIEWER)).isInstanceOf(LogIn.Done.class);

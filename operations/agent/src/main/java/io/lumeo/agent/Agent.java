@@ -90,7 +90,7 @@ public final class Agent implements AutoCloseable {
   /// Changed by the thread that runs; others may look one up.
   private final Map<String, LoopGroup> groups = Collections.synchronizedMap(new LinkedHashMap<>());
 
-  /// Each host is opened once, by the agent or by whoever needs it before the agent runs.
+  /// Each host is opened once, by the agent or by an earlier caller.
   private final Map<HostSettings, HostSetup> opened = new ConcurrentHashMap<>();
 
   /// A reload request with a waiting caller.
@@ -157,10 +157,10 @@ public final class Agent implements AutoCloseable {
             (plan, isInDoubt) -> work(plan.system()).ifPresent(work -> work.changed(isInDoubt)));
   }
 
-  /// Opens everything an agent needs. Nothing is asked of any host yet.
+  /// Opens the agent's resources without contacting any host.
   ///
-  /// @param file the configuration's main file
-  /// @throws AgentRefused if the configuration is not right, with all its mistakes
+  /// @param file the main configuration file
+  /// @throws AgentRefused if the configuration is invalid; lists all errors
   /// @throws io.lumeo.state.StateException if another agent runs on the same state
   /// @throws IOException if a file cannot be read or written
   public static Agent open(Path file, Parts parts) throws IOException {
@@ -218,13 +218,17 @@ public final class Agent implements AutoCloseable {
 
   /// Manages the hosts until stopped or interrupted. All its threads have ended when it returns.
   ///
-  /// @throws IOException if its beginning or end cannot be recorded
+  /// @throws IOException if the start or stop cannot be recorded
+  /// @throws InterruptedException if the thread is interrupted
   public void run() throws IOException, InterruptedException {
     run(Supervisor.none());
   }
 
-  /// The same, notifying the supervisor of readiness, liveness and shutdown. The agent is alive
-  /// while this thread runs, the state file is not blocked, and no loop hangs.
+  /// Runs the agent and notifies the supervisor of readiness, liveness and shutdown. The agent is
+  /// alive while this thread runs, the state file is not blocked, and no loop hangs.
+  ///
+  /// @throws IOException if the start or stop cannot be recorded
+  /// @throws InterruptedException if the thread is interrupted
   public void run(Supervisor supervisor) throws IOException, InterruptedException {
     note("agent.start", AuditResult.DONE, "%d hosts".formatted(configuration().hosts().size()));
     var jobs = new LoopGroup();
@@ -235,13 +239,13 @@ public final class Agent implements AutoCloseable {
     try {
       openHosts(configuration());
       jobs.start("duties");
-      supervisor.ready("looking after %d hosts".formatted(groups.size()));
+      supervisor.ready("managing %d hosts".formatted(groups.size()));
       while (!stopping.get()) {
         housekeep();
         feedWatchdog(supervisor, jobs);
         wakeup.await(supervisor.within(HOUSEKEEPING_EVERY));
         if (reloading.getAndSet(false) && !stopping.get()) {
-          reloadNow("agent", "it was told to reload", supervisor, jobs);
+          reloadNow("agent", "reload requested", supervisor, jobs);
         }
         for (ReloadRequest request; (request = reloadRequests.poll()) != null; ) {
           request.answer.complete(reloadNow(request.author, request.reason, supervisor, jobs));
@@ -257,7 +261,7 @@ public final class Agent implements AutoCloseable {
       all.add(jobs);
       stop(all);
       groups.clear();
-      note("agent.stop", AuditResult.DONE, "all rounds have ended");
+      note("agent.stop", AuditResult.DONE, "all work has finished");
     }
   }
 
@@ -273,7 +277,7 @@ public final class Agent implements AutoCloseable {
     } else {
       LOG.log(
           System.Logger.Level.ERROR,
-          () -> "nothing is heard of %s; the agent must be started anew".formatted(hanging));
+          () -> "no heartbeat from %s; restart the agent".formatted(hanging));
     }
   }
 
@@ -419,7 +423,7 @@ public final class Agent implements AutoCloseable {
               return next;
             };
     group.add(name, RECORD + " of snapshots", HEARTBEAT_TIMEOUT, thenPoll.apply(work::snapshot));
-    group.add(name, RECORD + " of upkeep", LONG_HEARTBEAT_TIMEOUT, thenPoll.apply(work::maintain));
+    group.add(name, RECORD + " of maintenance", LONG_HEARTBEAT_TIMEOUT, thenPoll.apply(work::maintain));
     group.add(name, RECORD + " of copies", LONG_HEARTBEAT_TIMEOUT, thenPoll.apply(work::copy));
     return group;
   }
@@ -463,7 +467,7 @@ public final class Agent implements AutoCloseable {
                 String.valueOf(problem.getMessage()),
                 parts.time().instant());
       } catch (RuntimeException stateIsFull) {
-        LOG.log(System.Logger.Level.ERROR, "the state file takes no changes", stateIsFull);
+        LOG.log(System.Logger.Level.ERROR, "cannot write to the state file", stateIsFull);
       }
     }
   }
@@ -476,10 +480,10 @@ public final class Agent implements AutoCloseable {
     wakeup.wake();
   }
 
-  /// The same for a caller who made the change and waits for the result.
+  /// Requests a reload and returns its future result.
   ///
-  /// @param author who has changed the files
-  /// @param reason why
+  /// @param author the user who changed the files
+  /// @param reason the reason for the change
   public CompletableFuture<ConfigurationSource.Change> reload(String author, String reason) {
     var request = new ReloadRequest(author, reason, new CompletableFuture<>());
     reloadRequests.add(request);
@@ -487,8 +491,8 @@ public final class Agent implements AutoCloseable {
     return request.answer();
   }
 
-  /// Polls a host on the caller's thread if it was changed since its last poll, so that whoever
-  /// made the change sees it in the next list.
+  /// Polls a host on the caller's thread if it changed since its last poll, so that the next
+  /// listing shows the change.
   public void refresh(String host) {
     var group = groups.get(host);
     if (group != null && group.work != null && group.work.refresh()) {
@@ -496,7 +500,7 @@ public final class Agent implements AutoCloseable {
     }
   }
 
-  /// Has a host polled out of turn, and returns at once.
+  /// Requests an immediate poll of a host without waiting for it.
   public void requestPoll(String host) {
     var group = groups.get(host);
     if (group != null) {
@@ -512,7 +516,7 @@ public final class Agent implements AutoCloseable {
       case ConfigurationSource.Change.Refused(var mistakes) ->
           noteReload(
               AuditResult.REFUSED,
-              "the old configuration goes on: " + lines(mistakes).replace("\n", "; "));
+              "keeping the previous configuration: " + lines(mistakes).replace("\n", "; "));
       case ConfigurationSource.Change.Applied(var version, var configuration) -> {
         known.learn(configuration);
         noteReload(
@@ -533,7 +537,7 @@ public final class Agent implements AutoCloseable {
     try {
       note("config.reload", result, reason);
     } catch (IOException notRecorded) {
-      LOG.log(System.Logger.Level.WARNING, "it was told to reload: " + reason, notRecorded);
+      LOG.log(System.Logger.Level.WARNING, "reload requested: " + reason, notRecorded);
     }
   }
 
@@ -542,7 +546,7 @@ public final class Agent implements AutoCloseable {
     return configuration.state().equals(first.state())
             && configuration.audit().equals(first.audit())
         ? ""
-        : "; where the state and the record are changes at the next start only";
+        : "; new state and audit log locations take effect after a restart";
   }
 
   private void closeHosts(Configuration configuration) {

@@ -25,7 +25,7 @@ public record AgentState(
     TimeSource time,
     Supplier<Configuration> configuration) {
 
-  /// The same for runs that a person starts: the record names them in place of the schedule.
+  /// Returns a copy for manual runs, whose audit entries name the user instead of the schedule.
   ///
   /// @param person the actor name: `uid:0`
   public AgentState askedBy(String person, boolean isDry) {

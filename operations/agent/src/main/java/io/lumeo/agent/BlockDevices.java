@@ -14,6 +14,8 @@ public record BlockDevices(Command command, Reader reader) {
   @FunctionalInterface
   public interface Reader {
     /// Maps the number of each device, such as `253:7`, to the uuid of its volume or pool.
+    ///
+    /// @throws StorageFailure if the devices cannot be listed
     Map<String, String> read(Commands commands) throws StorageFailure;
   }
 }

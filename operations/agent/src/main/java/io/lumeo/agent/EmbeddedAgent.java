@@ -29,12 +29,12 @@ public final class EmbeddedAgent implements AutoCloseable {
     this.supervisor = supervisor;
   }
 
-  /// Opens it. Nothing is asked of any host before [#begin].
+  /// Opens the agent. No host is contacted before [#begin].
   ///
-  /// @param file the configuration's main file
-  /// @param isMeant whether a SIGHUP asks for a reload; the process handles the others
-  /// @throws AgentRefused if the configuration is not right, with all its mistakes
-  /// @throws IOException if it cannot be opened, with the reason
+  /// @param file the main configuration file
+  /// @param isMeant whether a SIGHUP requests a reload; the process handles the others
+  /// @throws AgentRefused if the configuration is invalid; lists all errors
+  /// @throws IOException if the agent's files cannot be opened
   public static EmbeddedAgent open(Path file, Agent.Parts parts, BooleanSupplier isMeant)
       throws IOException {
     // Before the state shows our pid, which others send signals to: an unhandled signal would kill
@@ -71,7 +71,7 @@ public final class EmbeddedAgent implements AutoCloseable {
     } catch (IOException | RuntimeException e) {
       // The supervisor, if any, misses the heartbeat and restarts the process.
       problem = String.valueOf(e.getMessage());
-      LOG.log(System.Logger.Level.ERROR, "nobody looks after the hosts any more", e);
+      LOG.log(System.Logger.Level.ERROR, "the agent has stopped; hosts are no longer managed", e);
     }
   }
 

@@ -28,7 +28,7 @@ public record HostSetup(
     this(settings, system, commands, false, Optional.empty());
   }
 
-  /// The same host, reached through a wrapper of its system.
+  /// Returns a copy that uses a wrapper of the storage system.
   public HostSetup with(StorageSystem wrapper) {
     return new HostSetup(settings, wrapper, commands, throughHelper, blockDevices);
   }

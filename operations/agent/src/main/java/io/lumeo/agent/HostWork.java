@@ -70,7 +70,7 @@ final class HostWork {
   private long settledNanos;
   private @Nullable Inventory inventory;
 
-  /// The same, for other threads.
+  /// The latest inventory, for other threads.
   private volatile @Nullable Inventory recent;
 
   private List<UsageSample> usage = List.of();
@@ -178,7 +178,7 @@ final class HostWork {
       var began = time.nanos();
       Inventory seen;
       try {
-        // One new look serves both.
+        // One new inventory serves both.
         seen = look(isTimeToSettle() && (isInDoubt || recovery.isNeeded()));
         var isFullInventory = usage.isEmpty();
         if (isTimeToSettle() && isFullInventory && settle(seen)) {
@@ -188,8 +188,8 @@ final class HostWork {
         missed(failure.getMessage());
         return Optional.empty();
       } catch (RuntimeException | Error bug) {
-        // The log has the stack trace; people must learn that this host is unmanaged.
-        missed("%s cannot be looked at: %s".formatted(host.name(), bug));
+        // The log has the stack trace; an alert must report that this host is unmanaged.
+        missed("cannot poll %s: %s".formatted(host.name(), bug));
         throw bug;
       }
       return Optional.of(publish(seen, began));
@@ -234,7 +234,7 @@ final class HostWork {
 
   private Inventory look(boolean force) throws StorageFailure {
     var known = inventory;
-    var count = applied.get(); // before the look: what changes meanwhile is looked for again
+    var count = applied.get(); // read first, so that a concurrent change triggers another inventory
     if (force || count != appliedAtInventory || known == null || isOld(known)) {
       prefetch = monitoring.prefetch(host, true);
       known = prefetch.during(host.system()::inventory);
@@ -288,7 +288,7 @@ final class HostWork {
       LOG.log(
           System.Logger.Level.INFO,
           () ->
-              "%s is looked at every %s: %s"
+              "polling %s every %s: %s"
                   .formatted(
                       host.name(),
                       Quantity.SECONDS.text(interval.interval().toMillis() / 1000.0),

@@ -49,12 +49,12 @@ public record Installation(String id) {
     return handle.createQuery("SELECT id FROM installation").mapTo(String.class).findFirst();
   }
 
-  /// The same host as this installation sees it.
+  /// Returns the host scoped to this installation.
   public HostSetup own(HostSetup host) {
     return host.with(new InstalledSystem(host.system(), this));
   }
 
-  /// The reverse of [#own]: a system as it is for everybody.
+  /// The reverse of [#own]: returns the underlying shared system.
   public static StorageSystem without(StorageSystem system) {
     return system instanceof InstalledSystem installed ? installed.shared() : system;
   }

@@ -24,7 +24,7 @@ final class InstalledSystem extends ForwardingSystem {
   /// same time, so snapshot names could collide.
   private volatile boolean isShared;
 
-  /// @param system the same for everybody
+  /// @param system the underlying shared system
   InstalledSystem(StorageSystem system, Installation installation) {
     super(system);
     this.installation = installation;

@@ -33,6 +33,9 @@ public final class InstrumentedCommands implements Commands {
       this(plan, new CopyOnWriteArrayList<>());
     }
 
+    /// Runs `work` and captures its commands.
+    ///
+    /// @throws X if `work` throws it
     public <T, X extends Throwable> T during(ScopedValue.CallableOp<T, X> work) throws X {
       return ScopedValue.where(TRANSCRIPT, this).call(work);
     }

@@ -13,10 +13,10 @@ public interface Monitoring extends PollListener, ForecastSource, AutoCloseable 
   @Override
   default void close() {}
 
-  /// Makes the monitoring of an agent.
+  /// Creates the monitoring of an agent.
   @FunctionalInterface
   interface Factory {
-    /// Makes it.
+    /// Creates the monitoring.
     ///
     /// @throws IOException if its state cannot be read
     Monitoring create(AgentState state) throws IOException;

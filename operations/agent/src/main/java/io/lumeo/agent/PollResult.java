@@ -13,11 +13,11 @@ public sealed interface PollResult {
 
   Instant at();
 
-  /// The host answered.
+  /// A successful poll.
   ///
-  /// @param inventory the latest there is; `inventory.takenAt()` says from when
-  /// @param usage what is fuller or emptier since, in place of the inventory's figures
-  /// @param cost how long the poll took
+  /// @param inventory the latest inventory, taken at `inventory.takenAt()`
+  /// @param usage newer usage figures, which override the inventory's
+  /// @param cost the duration of the poll
   record Seen(
       HostSetup host, Instant at, Inventory inventory, List<UsageSample> usage, Duration cost)
       implements PollResult {
@@ -26,10 +26,10 @@ public sealed interface PollResult {
     }
   }
 
-  /// The host did not answer.
+  /// A failed poll.
   ///
-  /// @param reason in one sentence
-  /// @param last the latest inventory there is, or null if there never was one
+  /// @param reason one sentence
+  /// @param last the latest inventory, or null if there is none
   record Missed(HostSetup host, Instant at, String reason, @Nullable Inventory last)
       implements PollResult {}
 }

@@ -15,11 +15,11 @@ import java.util.concurrent.ConcurrentHashMap;
 ///
 /// Safe for use by several threads.
 public final class ProblemStore {
-  private static final String COMPONENT = "troubles";
+  private static final String COMPONENT = "problems";
   private static final List<String> SCRIPTS =
       List.of(
           """
-          CREATE TABLE trouble (
+          CREATE TABLE problem (
             host TEXT NOT NULL,
             code TEXT NOT NULL,
             object TEXT NOT NULL,
@@ -75,7 +75,7 @@ public final class ProblemStore {
     }
     database.write(handle ->
         handle.execute(
-            "INSERT INTO trouble VALUES (?, ?, ?, ?, ?)"
+            "INSERT INTO problem VALUES (?, ?, ?, ?, ?)"
                 + " ON CONFLICT (host, code, object) DO UPDATE SET reason = excluded.reason",
             host,
             code.name(),
@@ -92,7 +92,7 @@ public final class ProblemStore {
     }
     database.write(handle ->
         handle.execute(
-            "DELETE FROM trouble WHERE host = ? AND code = ? AND object = ?",
+            "DELETE FROM problem WHERE host = ? AND code = ? AND object = ?",
             host,
             code.name(),
             object));
@@ -110,16 +110,16 @@ public final class ProblemStore {
     }
   }
 
-  /// What is wrong on a host, the oldest first.
+  /// The open problems of a host, oldest first.
   public List<Problem> of(String host) {
     return all().stream().filter(problem -> problem.argument("host").equals(host)).toList();
   }
 
-  /// What is wrong anywhere, the oldest first.
+  /// All open problems, oldest first.
   public List<Problem> all() {
     return database.read(handle ->
         handle
-            .select("SELECT * FROM trouble ORDER BY since, host, code, object")
+            .select("SELECT * FROM problem ORDER BY since, host, code, object")
             .map((row, context) ->
                 Problem.of(
                         ProblemCode.valueOf(row.getString("code")),

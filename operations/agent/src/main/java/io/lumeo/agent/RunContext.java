@@ -22,12 +22,12 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// The context of the runs on one host: through it they change the host, record what they do, and
-/// report problems. Safe for use by several threads.
+/// The context through which runs change a host, record their actions and report problems.
+/// Thread-safe.
 ///
-/// @param clockMoved how far the wall clock has jumped lately
-/// @param inspected the uuids of the snapshots under verification, which nobody may delete
-/// @param stopping whether the process is about to end; what can wait is then left for the next
+/// @param clockMoved the size of recent wall clock jumps
+/// @param inspected the UUIDs of the snapshots under verification, which must not be deleted
+/// @param stopping whether the process is shutting down; deferrable work is then skipped
 public record RunContext(
     HostSetup host,
     AgentState state,
@@ -77,11 +77,15 @@ public record RunContext(
   }
 
   /// Changes the host; see [io.lumeo.agent.change.ChangeService#attempt].
+  ///
+  /// @throws IOException if the audit log cannot be written
   public ActionResult attempt(Intent intent, Change change, String reason) throws IOException {
     return state.changes().attempt(system(), intent, change, reason, Progress.none());
   }
 
-  /// Records that a rule forbids what a run wanted.
+  /// Records that a rule rejected an action.
+  ///
+  /// @throws IOException if the audit log cannot be written
   public ActionResult refuse(Intent intent, String reason) throws IOException {
     return state.changes().refuse(intent, reason);
   }
@@ -100,9 +104,9 @@ public record RunContext(
     state.problems().clear(name(), code, object);
   }
 
-  /// The schedule's answer for one task.
+  /// The scheduling decision for one task.
   ///
-  /// @param run what has begun and is to be done now
+  /// @param run the started run to execute now
   /// @param next when the next run is due
   public record Due(Optional<RunRecord> run, Instant next) {}
 

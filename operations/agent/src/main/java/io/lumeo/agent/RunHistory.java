@@ -135,9 +135,9 @@ public final class RunHistory {
     return newest("scheduled = ?", task, host, scheduledAt.toEpochMilli()).isPresent();
   }
 
-  /// Notes that a run begins, and that everything up to `handledUpTo` is settled by that.
+  /// Records the start of a run, and marks the schedule as handled up to `handledUpTo`.
   ///
-  /// @return false if it was begun before: then it must not be begun again
+  /// @return false if the run was already started and must not start again
   public boolean begin(
       Task task, String host, Instant scheduledAt, Instant now, Instant handledUpTo) {
     return database.write(handle -> {
@@ -154,7 +154,7 @@ public final class RunHistory {
     });
   }
 
-  /// Notes that everything up to `handledUpTo` is settled, and what of it was skipped.
+  /// Marks the schedule as handled up to `handledUpTo`, and counts the skipped runs.
   public void settle(Task task, String host, Instant handledUpTo, List<RunPlan.Skip> skips) {
     var skipped = skips.stream().mapToInt(RunPlan.Skip::count).sum();
     database.write(handle -> handled(handle, task, host, handledUpTo, skipped));

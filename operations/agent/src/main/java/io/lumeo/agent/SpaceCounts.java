@@ -16,15 +16,15 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.stream.Collectors;
 
-/// The last count of what deleting each volume of a pool would free. Counting can take minutes, so
-/// lists show this. It is a file per pool in the state directory: a list must be quick, and so
-/// opens no database.
+/// A cache of the space that deleting each volume of a pool would free. Computing it can take
+/// minutes, so listings show the cached values. It is one file per pool in the state directory, so
+/// that a listing need not open the database.
 ///
-/// @param endingBytes see [SnapshotSpace#endingBytes]; only the agent counts them, for forecasts
+/// @param endingBytes see [SnapshotSpace#endingBytes]; only the agent computes them, for forecasts
 public record SpaceCounts(Map<String, Count> byUuid, Map<String, Long> endingBytes) {
   private static final long MOST_BYTES = 64 << 20;
 
-  /// What one volume held alone, and when.
+  /// The exclusive size of a volume and when it was measured.
   public record Count(long exclusiveBytes, Instant countedAt) {}
 
   /// The counts of one moment.
@@ -59,8 +59,8 @@ public record SpaceCounts(Map<String, Count> byUuid, Map<String, Long> endingByt
     return new SpaceCounts(Map.of(), Map.of());
   }
 
-  /// What the snapshots of a system hold, by uuid, as far as the agent has counted it; and what is
-  /// in its trash, whoever has counted that.
+  /// The cached space usage by UUID, of snapshots that the agent has measured and of trashed
+  /// volumes.
   public static Map<String, SnapshotSpace> snapshots(Path state, Inventory inventory) {
     var spaces = new HashMap<String, SnapshotSpace>();
     var trash =
@@ -96,6 +96,8 @@ public record SpaceCounts(Map<String, Count> byUuid, Map<String, Long> endingByt
   }
 
   /// Replaces the stored counts of a pool.
+  ///
+  /// @throws IOException if the file cannot be written
   public void write(Path state, String pool) throws IOException {
     var next = Files.createTempFile(Files.createDirectories(state), "space-", ".new");
     try {

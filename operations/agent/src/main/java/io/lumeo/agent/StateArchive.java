@@ -138,7 +138,7 @@ public final class StateArchive {
   public record Checked(
       Path archive, Configuration configuration, List<SourceText> sources, List<String> entries) {
 
-    /// The same without its configuration: an existing one says where the rest goes.
+    /// Returns a copy without the archived configuration; `other` determines the restore locations.
     public Checked into(Configuration other) {
       return new Checked(
           archive,
@@ -148,9 +148,9 @@ public final class StateArchive {
     }
   }
 
-  /// Reads all of an archive, and changes nothing.
+  /// Verifies all checksums of an archive without changing anything.
   ///
-  /// @throws IOException if it is not whole, or not one of these, with the first reason
+  /// @throws IOException if the file is damaged or is not a state archive
   public static Checked check(Path archive) throws IOException {
     try (var zip = new ZipFile(archive.toFile())) {
       var sums = sums(archive, zip);
@@ -173,14 +173,14 @@ public final class StateArchive {
         }
         if (!HexFormat.of().formatHex(digest.digest()).equals(sum.getValue())) {
           throw new IOException(
-              "%s in %s is not what was backed up; take another archive".formatted(name, archive));
+              "checksum mismatch for %s in %s; use another archive".formatted(name, archive));
         }
       }
       return new Checked(
           archive, read(archive, sources), List.copyOf(sources), List.copyOf(sums.keySet()));
     } catch (ZipException e) {
       throw new IOException(
-          "%s is no archive of a state: %s".formatted(archive, e.getMessage()), e);
+          "%s is not a state archive: %s".formatted(archive, e.getMessage()), e);
     }
   }
 
@@ -192,7 +192,7 @@ public final class StateArchive {
       for (var line = lines.readLine(); line != null; line = lines.readLine()) {
         var parts = line.split("  ", 2);
         if (parts.length != 2 || !isOurs(parts[1])) {
-          throw new IOException("%s holds '%s', which no backup does".formatted(archive, line));
+          throw new IOException("%s contains the unexpected entry '%s'".formatted(archive, line));
         }
         sums.put(parts[1], parts[0]);
       }
@@ -211,7 +211,7 @@ public final class StateArchive {
     var entry = zip.getEntry(name);
     if (entry == null) {
       throw new IOException(
-          "%s has no %s: it is no archive of a state, or not whole".formatted(archive, name));
+          "%s has no %s: it is incomplete or not a state archive".formatted(archive, name));
     }
     return zip.getInputStream(entry);
   }
@@ -227,12 +227,13 @@ public final class StateArchive {
     };
   }
 
-  /// Restores the configuration to `main`, and the rest to where that says. Existing files are
-  /// moved aside; an existing database is saved as a file in the state directory. Nobody may use
-  /// the state meanwhile.
+  /// Restores the configuration to `main`, and the rest to the configured locations. Existing files
+  /// are moved aside; an existing database is saved as a file in the state directory. The state
+  /// must not be in use.
   ///
   /// @param secrets reads the password of a database
   /// @throws io.lumeo.state.StateException if an agent or a server runs on the state
+  /// @throws IOException if a file cannot be read or written
   public static Summary restore(Checked checked, Path main, Secrets secrets, Instant now)
       throws IOException {
     var configuration = checked.configuration();

@@ -12,7 +12,7 @@ public record Task(Kind kind, String id) {
     SNAPSHOT,
     /// Deleting what a policy no longer keeps.
     RETENTION,
-    /// Proving that a policy's snapshots can be read.
+    /// Verifying that a policy's snapshots are readable.
     VERIFICATION,
     /// Copying a policy's snapshots to another host.
     COPY,

@@ -3,7 +3,7 @@ package io.lumeo.agent;
 import io.lumeo.testing.Nightly;
 import io.lumeo.testing.rig.PostgresServer;
 
-/// The same, remembered in PostgreSQL.
+/// Runs the agent tests with the state in PostgreSQL.
 @Nightly
 class AgentInPostgresIT extends AgentTest {
   private final String address = PostgresServer.shared().newDatabase();

@@ -354,7 +354,7 @@ class AgentTest {
         .extracting(one -> one.entry().result())
         .containsExactly(AuditResult.DONE, AuditResult.REFUSED);
     assertThat(records("config.reload").getLast().entry().reason())
-        .contains("the old configuration goes on: lumeo.yaml:1:1");
+        .contains("keeping the previous configuration: lumeo.yaml:1:1");
     assertThat(agent.state().configuration().get().hosts().getFirst().name()).isEqualTo("two");
     time.pass(Duration.ofMinutes(1));
     await().until(() -> watching.looks.size() > looks);
@@ -371,7 +371,7 @@ class AgentTest {
     await().until(() -> !records("config.reload").isEmpty());
 
     assertThat(records("config.reload").getFirst().entry().reason())
-        .contains("at the next start only");
+        .contains("take effect after a restart");
   }
 
   @Test
@@ -650,7 +650,7 @@ class AgentTest {
 
     assertThat(told.ran())
         .singleElement()
-        .hasToString("systemd-notify --ready '--status=looking after 1 hosts'");
+        .hasToString("systemd-notify --ready '--status=managing 1 hosts'");
     assertThat(ended).singleElement().isInstanceOf(InterruptedException.class);
     try (var database = Database.openToRead(place())) {
       assertThat(AuditIndex.view(database).find(AuditQuery.latest(1)).getFirst().entry().verb())

@@ -18,8 +18,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// What an agent costs a host that it looks after: each command is a process there, and a round
-/// trip where it is another machine.
+/// Counts the commands that an agent runs on a host: each costs a process, and a round trip if the
+/// host is remote.
 class CommandsOfARoundTest {
   @TempDir Path directory;
   private Workplace place;

@@ -25,8 +25,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// An agent that is told something while a command of a host does not end: it gives up the command,
-/// and nothing else.
+/// An agent that is stopped or reloaded while a command hangs aborts only that command.
 class HangingRoundTest {
   @TempDir Path directory;
   private final ManualTime time = new ManualTime(Workplace.START);

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class HostWorkTest {
-  /// Notes the words of all commands.
+  /// Records the arguments of all commands.
   private record Recording(Commands real, List<String> words) implements Commands {
     @Override
     public String host() {

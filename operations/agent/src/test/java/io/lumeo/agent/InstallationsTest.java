@@ -19,8 +19,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Two installations with a policy of the same id look after one host, and neither takes what the
-/// other has made for its own.
+/// Two installations with the same policy id manage one host without claiming each other's
+/// snapshots.
 class InstallationsTest {
   @TempDir Path directory;
   private final SimulatedHost host = new SimulatedHost();

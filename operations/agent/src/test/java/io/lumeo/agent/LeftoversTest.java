@@ -16,7 +16,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// What an inspection leaves on a host is removed while the agent goes on, not at its next start.
+/// A running agent removes the leftovers of an inspection without a restart.
 class LeftoversTest {
   @TempDir Path directory;
   private Workplace place;

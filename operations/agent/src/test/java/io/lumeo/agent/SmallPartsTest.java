@@ -203,9 +203,9 @@ class SmallPartsTest {
   void anUpshotSaysWhatCameOfIt() {
     assertThat(done(Outcome.Result.DONE, List.of("a", "b")).words()).isEqualTo("a; b");
     assertThat(done(Outcome.Result.DONE, List.of()).words()).isEqualTo("done");
-    assertThat(done(Outcome.Result.UNCHANGED, List.of()).words()).isEqualTo("it was so already");
+    assertThat(done(Outcome.Result.UNCHANGED, List.of()).words()).isEqualTo("no change was needed");
     assertThat(done(Outcome.Result.DELAYED, List.of()).words()).isEqualTo("it will be done later");
-    assertThat(done(Outcome.Result.UNDONE, List.of()).words()).isEqualTo("it was taken back");
+    assertThat(done(Outcome.Result.UNDONE, List.of()).words()).isEqualTo("the plan was rolled back");
     assertThat(done(Outcome.Result.UNDONE, List.of()).isGood()).isFalse();
     assertThat(done(Outcome.Result.DELAYED, List.of()).isGood()).isTrue();
   }

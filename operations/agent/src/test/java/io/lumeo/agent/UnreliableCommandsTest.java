@@ -23,13 +23,11 @@ import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
-/// The whole way from a policy to a host's commands, while by a seed one command after the other
-/// fails, hangs, is killed, answers garbage, or the agent itself is killed at it: with the real
-/// driver, journal, record and run book, on a simulated host.
+/// Seeded fault injection on a simulated host, with the real driver, journal, audit log and run
+/// history: commands fail, hang, are killed or return garbage, or the agent is killed.
 ///
-/// Then nothing was changed that was not recorded before, no lock and no clone of an inspection is
-/// left, nobody waits for a hook, no volume is larger than its file system without somebody being
-/// told, and each run of the policies has come to an end.
+/// Afterwards every change was audited first, no lock or inspection clone remains, no hook is
+/// outstanding, every partly grown volume is reported, and every run has ended.
 @Order(1)
 @Execution(ExecutionMode.CONCURRENT)
 class UnreliableCommandsTest {

@@ -27,7 +27,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 
-/// What an agent has around it, in a directory, for tests: closed and opened again as by a restart.
+/// An agent's state in a test directory, which can be reopened to simulate a restart.
 public final class Workplace implements AutoCloseable {
   public static final long GIB = 1L << 30;
   public static final Instant START = Instant.parse("2026-03-01T12:00:00Z");

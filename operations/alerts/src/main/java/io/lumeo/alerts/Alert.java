@@ -17,15 +17,15 @@ import org.jspecify.annotations.Nullable;
 /// A [Problem] with the state that is kept between two evaluations.
 ///
 /// @param rule the name by which routes and silences match it
-/// @param problem as it was last seen; its arguments are the alert's labels
-/// @param term what its driver calls the pool that it is about, or empty: `thin pool`
-/// @param value as it was last seen
-/// @param level the index of the rule's step that is believed, -1 when none is
-/// @param risingSince since when the value asks for a graver step, or null
-/// @param fallingSince since when it asks for a milder one, or null
+/// @param problem the problem as last observed; its arguments are the alert's labels
+/// @param term the driver's term for the affected pool, such as `thin pool`, or empty
+/// @param value the last observed value
+/// @param level the index of the rule's active step, or -1
+/// @param risingSince when the value reached a more severe step, or null
+/// @param fallingSince when the value dropped to a less severe step, or null
 /// @param changedAt when `level` last changed
-/// @param firings when it began to fire, of late; many of them are flapping
-/// @param announced what people were last told and have not been told is over, or null
+/// @param firings the recent times at which it started firing, for flap detection
+/// @param announced the last notification that has not been resolved yet, or null
 public record Alert(
     String rule,
     Problem problem,
@@ -38,18 +38,18 @@ public record Alert(
     List<Instant> firings,
     @Nullable Announcement announced) {
 
-  /// What people were told.
+  /// The last notification sent for an alert.
   ///
-  /// @param level the step
-  /// @param severity of that step then
+  /// @param level the index of the step
+  /// @param severity the step's severity at that time
   public record Announcement(int level, Severity severity, Instant at) {}
 
-  /// Where an alert is in its life.
+  /// The lifecycle phase of an alert.
   public enum Phase {
-    /// Seen, and not yet for long enough to be believed.
+    /// The condition holds, but the hold time has not elapsed.
     PENDING,
     FIRING,
-    /// Well again; remembered for a while, in case it comes back.
+    /// The condition has ended; the alert is retained for flap detection.
     RESOLVED
   }
 
@@ -125,7 +125,7 @@ public record Alert(
     return place + "/" + own;
   }
 
-  /// The same for the same rule and labels, for ever: 16 hexadecimal digits.
+  /// A stable hash of the rule and labels: 16 hexadecimal digits.
   public String fingerprint() {
     return fingerprint(rule, labels());
   }
@@ -137,7 +137,7 @@ public record Alert(
     return Sha256.hex(text.toString()).substring(0, 16);
   }
 
-  /// The same with what was seen of it now.
+  /// Returns a copy updated with a new observation.
   Alert seen(Observation reading) {
     return new Alert(
         rule,
@@ -168,12 +168,12 @@ public record Alert(
     return with(level, risingSince, fallingSince, changedAt, firings, what);
   }
 
-  /// The same at a level that the value has settled at.
+  /// Returns a copy at a confirmed level.
   Alert at(int newLevel, Instant since, List<Instant> recent) {
     return with(newLevel, null, null, since, recent, announced);
   }
 
-  /// The same while it waits for a hold time, up or down.
+  /// Returns a copy that waits for a hold time to elapse.
   Alert waiting(@Nullable Instant rising, @Nullable Instant falling, List<Instant> recent) {
     return with(level, rising, falling, changedAt, recent, announced);
   }

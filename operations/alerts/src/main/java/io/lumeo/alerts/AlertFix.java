@@ -10,10 +10,9 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/// An action that mends an alert and that a program can carry out: a planned change, or the run of
-/// a policy.
+/// An automated fix for an alert: a planned change or a policy run.
 ///
-/// @param command does the same when it is pasted into a shell
+/// @param command the equivalent shell command
 /// @param change null for [Action#RUN]
 /// @param policy the id of the policy to run; null for all other actions
 public record AlertFix(
@@ -21,7 +20,7 @@ public record AlertFix(
   private static final Set<ProblemCode> FIXED_BY_A_RUN =
       Set.of(ProblemCode.POLICY_OVERDUE, ProblemCode.SNAPSHOT_RUN_FAILED);
 
-  /// The word on its button.
+  /// The kind of fix, used as its button label.
   public enum Action {
     /// A volume, with its file system.
     GROW,
@@ -62,7 +61,7 @@ public record AlertFix(
     return List.copyOf(remedies);
   }
 
-  /// Changes with the target and the size, so that nobody applies another remedy than was shown.
+  /// An id that depends on the target and size, so that only the displayed fix can be applied.
   public String id() {
     return Alert.fingerprint(command + change, Map.of());
   }

@@ -33,7 +33,7 @@ final class AlertMemory {
     this.lastNumber = outbox.isEmpty() ? 0 : outbox.lastKey();
   }
 
-  /// Whether the state file lacks something that is known here.
+  /// Whether the cache has changes that are not in the state file.
   synchronized boolean isBehind() {
     return isBehind;
   }
@@ -42,7 +42,7 @@ final class AlertMemory {
     return state;
   }
 
-  /// Keeps a new state, and puts into the outbox what it leads to.
+  /// Stores a new state and queues its notifications.
   synchronized void save(AlertState newer, List<Post> posts, Instant now) {
     state = newer;
     posts.forEach(post -> add(post, now));
@@ -68,7 +68,7 @@ final class AlertMemory {
         new Entry(lastNumber, post.receiver(), post.message(), post.body(), 0, now, now));
   }
 
-  /// The first that waits for each receiver: what comes after it waits for it.
+  /// The oldest queued entry of each receiver.
   synchronized List<Entry> heads() {
     var heads = new ArrayList<Entry>();
     var receivers = new HashSet<String>();
@@ -108,8 +108,8 @@ final class AlertMemory {
       if (!isBehind) {
         LOG.log(
             System.Logger.Level.ERROR,
-            "the state file takes no alerts; they are told from memory, and after a restart perhaps"
-                + " again",
+            "cannot write alerts to the state file; notifications are sent from memory and"
+                + " may be repeated after a restart",
             full);
       }
       isBehind = true;

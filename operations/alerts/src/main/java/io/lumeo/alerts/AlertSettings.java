@@ -7,12 +7,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 
-/// The alerting configuration: what to watch and how often to notify.
+/// The alerting configuration: rules, silences, routes and notification intervals.
 ///
-/// @param repeatAfter after how long a firing alert is told of again, at least a minute
-/// @param groupFor after a message, how long the next one waits for more to tell, at least 0;
-///   critical alerts do not wait
-/// @param shells how the tools of hosts are run, by their names; on this machine for any other
+/// @param repeatAfter the repeat interval for a firing alert, at least a minute
+/// @param groupFor the minimum interval between messages, at least 0; critical alerts do not wait
+/// @param shells the shell of each host by name; other hosts use the local shell
 public record AlertSettings(
     List<Rule> rules,
     List<Silence> silences,
@@ -31,9 +30,9 @@ public record AlertSettings(
     this(rules, silences, routes, repeatAfter, groupFor, Map.of());
   }
 
-  /// Which channels get which alerts, by name.
+  /// Maps alert rules to channel names.
   ///
-  /// @param byRule the rules that have channels of their own, which get their alerts instead
+  /// @param byRule per-rule overrides of `channels`
   public record Routes(List<String> channels, Map<String, List<String>> byRule) {
     public static final Routes NONE = new Routes(List.of(), Map.of());
 
@@ -50,12 +49,13 @@ public record AlertSettings(
     var names = new HashSet<String>();
     for (var rule : rules) {
       if (!names.add(rule.name())) {
-        throw new IllegalArgumentException("there are two rules named " + rule.name());
+        throw new IllegalArgumentException("duplicate rule name: " + rule.name());
       }
     }
     if (repeatAfter.compareTo(Duration.ofMinutes(1)) < 0 || groupFor.isNegative()) {
       throw new IllegalArgumentException(
-          "alerts repeat after a minute at the earliest (not %s) and are grouped for 0 or more (not %s)"
+          ("the repeat interval must be at least one minute (got %s) and the group interval"
+              + " must not be negative (got %s)")
               .formatted(repeatAfter, groupFor));
     }
   }
@@ -66,12 +66,12 @@ public record AlertSettings(
         Rules.defaults(), List.of(), Routes.NONE, Duration.ofHours(4), Duration.ofMinutes(1));
   }
 
-  /// The same with other rules.
+  /// Returns a copy with the given rules.
   public AlertSettings withRules(List<Rule> others) {
     return new AlertSettings(others, silences, routes, repeatAfter, groupFor, shells);
   }
 
-  /// The same with other shells.
+  /// Returns a copy with the given shells.
   public AlertSettings withShells(Map<String, HostShell> others) {
     return new AlertSettings(rules, silences, routes, repeatAfter, groupFor, others);
   }
@@ -81,7 +81,7 @@ public record AlertSettings(
     return shells.getOrDefault(alert.system(), HostShell.LOCAL);
   }
 
-  /// The same with these silences too.
+  /// Returns a copy with additional silences.
   AlertSettings withSilences(List<Silence> more) {
     var all = Stream.concat(silences.stream(), more.stream()).toList();
     return new AlertSettings(rules, all, routes, repeatAfter, groupFor, shells);

@@ -4,16 +4,16 @@ import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// The state kept between two evaluations.
+/// The alert state kept between two evaluations.
 ///
-/// @param messagedAt when people were last told something, or null
+/// @param messagedAt when the last message was sent, or null
 public record AlertState(List<Alert> alerts, @Nullable Instant messagedAt) {
 
   public AlertState {
     alerts = List.copyOf(alerts);
   }
 
-  /// Nothing was ever seen.
+  /// The initial state.
   public static AlertState empty() {
     return new AlertState(List.of(), null);
   }

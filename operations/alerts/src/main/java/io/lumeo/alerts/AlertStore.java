@@ -64,13 +64,12 @@ public final class AlertStore {
     return new AlertStore(database);
   }
 
-  /// The store in a state file that may be open for reading only, beside the process that writes
-  /// it.
+  /// Opens the store in a possibly read-only state file that another process may be writing.
   public static AlertStore view(Database database) {
     return new AlertStore(database);
   }
 
-  /// All that fires and is not silenced, gravest first.
+  /// The firing, unsilenced alerts, most severe first.
   public List<Notice> standing(AlertSettings settings, Instant now) {
     return Evaluator.standing(state(), withSilences(settings), now);
   }
@@ -85,10 +84,10 @@ public final class AlertStore {
     return settings.withSilences(silences());
   }
 
-  /// Something to be delivered.
+  /// A queued message.
   ///
-  /// @param receiver whom to
-  /// @param attempts made so far
+  /// @param receiver the channel or ping target
+  /// @param attempts the number of delivery attempts so far
   record Entry(
       long number,
       String receiver,
@@ -98,7 +97,7 @@ public final class AlertStore {
       Instant made,
       Instant due) {
 
-    /// The same with news in it.
+    /// Returns a copy with an updated body.
     Entry with(String newBody, Instant now) {
       return new Entry(number, receiver, message, newBody, attempts, now, due);
     }
@@ -124,7 +123,7 @@ public final class AlertStore {
         alerts.add(AlertJson.stored(body, Alert.class));
       } catch (InvalidJson e) {
         // Another version wrote it. If the problem lasts, the next evaluation raises it again.
-        LOG.log(Level.WARNING, "a stored alert cannot be read and is dropped: " + e.getMessage());
+        LOG.log(Level.WARNING, "dropping an unreadable stored alert: " + e.getMessage());
       }
     }
     return alerts;
@@ -138,7 +137,7 @@ public final class AlertStore {
         .map(Instant::ofEpochMilli);
   }
 
-  /// Keeps a state and all that is to be delivered, in place of what was there.
+  /// Replaces the stored state and outbox.
   void save(AlertState state, Collection<Entry> outbox) {
     database.write(handle -> {
       handle.execute("DELETE FROM alert");
@@ -161,7 +160,7 @@ public final class AlertStore {
     });
   }
 
-  /// Keeps all that is to be delivered, in place of what was there.
+  /// Replaces the stored outbox.
   void save(Collection<Entry> outbox) {
     database.write(handle -> replace(handle, outbox));
   }
@@ -182,7 +181,7 @@ public final class AlertStore {
     return outbox.size();
   }
 
-  /// All that is to be delivered, in order.
+  /// The queued messages, in order.
   List<Entry> outbox() {
     return database.read(handle ->
         handle
@@ -240,7 +239,7 @@ public final class AlertStore {
         > 0;
   }
 
-  /// Forgets those that ended long ago.
+  /// Deletes the silences that ended before `end`.
   void forgetSilencesBefore(Instant end) {
     database.write(
         handle -> handle.execute("DELETE FROM alert_silence WHERE ends < ?", end.toEpochMilli()));
@@ -268,7 +267,7 @@ public final class AlertStore {
           .map(text -> LabelMatcher.parse((String) text))
           .toList();
     } catch (InvalidJson e) {
-      throw new IllegalStateException("the state file holds a silence that cannot be read", e);
+      throw new IllegalStateException("the state file contains an unreadable silence", e);
     }
   }
 }

@@ -14,12 +14,11 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/// The text of an alert. Each part is one line, whatever the names in it contain.
+/// The text of an alert. Each part is a single line.
 ///
-/// @param title what and where
-/// @param meaning what it means, with the date of what is to come, and why it is so where that is
-///   known
-/// @param next what to do: the planned change first, then what its rule says
+/// @param title the problem and its location
+/// @param meaning the impact, with the forecast date and the cause if known
+/// @param next the next steps: the planned change first, then those of the rule
 public record AlertText(String title, String meaning, List<String> next) {
 
   public AlertText {
@@ -89,7 +88,7 @@ public record AlertText(String title, String meaning, List<String> next) {
   private static String date(Rule rule, Alert alert, Instant now) {
     var isToCome = isOnTimeLeft(rule) && alert.level() >= 0 && !hasStopped(rule, alert);
     return isToCome
-        ? " That is at %s.".formatted(now.plusSeconds((long) alert.value()).truncatedTo(MINUTES))
+        ? " Expected at %s.".formatted(now.plusSeconds((long) alert.value()).truncatedTo(MINUTES))
         : "";
   }
 
@@ -100,7 +99,7 @@ public record AlertText(String title, String meaning, List<String> next) {
   /// The detail as a sentence that follows the meaning; empty if there is no detail.
   public static String why(Problem problem) {
     var why = problem.detail();
-    return why.isEmpty() ? "" : " Why: " + why + (why.endsWith(".") ? "" : ".");
+    return why.isEmpty() ? "" : " Reason: " + why + (why.endsWith(".") ? "" : ".");
   }
 
   /// The text of an alert whose rule no longer exists.
@@ -111,7 +110,7 @@ public record AlertText(String title, String meaning, List<String> next) {
             .collect(Collectors.joining(", "));
     return new AlertText(
         "%s (%s)".formatted(alert.rule(), labels),
-        "The rule was taken out of the configuration.",
+        "The rule was removed from the configuration.",
         List.of());
   }
 }

@@ -62,9 +62,9 @@ public final class Alerting {
   private volatile Setup setup;
   private @Nullable Instant stoodAt;
 
-  /// What is configured.
+  /// The configuration of the alert service.
   ///
-  /// @param pings the address that each policy signals its life to, by policy
+  /// @param pings the heartbeat URL of each policy
   public record Setup(
       AlertSettings settings, List<Channel> channels, Map<String, SecretSource> pings) {
     Optional<Channel> channel(String name) {
@@ -85,9 +85,10 @@ public final class Alerting {
     }
   }
 
-  /// Goes on where the state file says that the last one stopped.
+  /// Creates the service and resumes from the stored state.
   ///
-  /// @param log hears of each attempt to deliver
+  /// @param log receives each delivery attempt
+  /// @throws StateException if a newer version wrote the state file
   public Alerting(Database database, Setup setup, ChannelContext context, Consumer<Delivery> log)
       throws StateException {
     this.store = AlertStore.open(database);
@@ -171,7 +172,7 @@ public final class Alerting {
     posts(new Message(id, now, notices), setup, _ -> true).forEach(post -> memory.put(post, now));
   }
 
-  /// Signals life, if the policy has an address for it.
+  /// Queues a heartbeat, if the policy has a ping URL.
   public void ping(Ping ping) {
     if (setup.pings().containsKey(ping.policy())) {
       memory.put(
@@ -235,32 +236,32 @@ public final class Alerting {
       } else {
         setup
             .channel(entry.receiver())
-            .orElseThrow(() -> DeliveryFailure.lasting("there is no such channel any more"))
+            .orElseThrow(() -> DeliveryFailure.lasting("the channel no longer exists"))
             .deliver(AlertJson.stored(entry.body(), Message.class), context);
       }
     } catch (InvalidJson e) {
       throw DeliveryFailure.lasting("the queued message cannot be read: " + e.getMessage());
     } catch (RuntimeException e) {
       // An unreadable or unsendable entry must not block the others.
-      throw DeliveryFailure.lasting("it cannot be sent: " + e.getClass().getName());
+      throw DeliveryFailure.lasting("cannot send the message: " + e.getClass().getName());
     }
   }
 
   private void sendPing(String policy, Entry entry) throws DeliveryFailure {
     var address = setup.pings().get(policy);
     if (address == null) {
-      throw DeliveryFailure.lasting("the policy has no address to ping any more");
+      throw DeliveryFailure.lasting("the policy no longer has a ping URL");
     }
     var kind = Ping.Kind.valueOf(entry.message().substring(0, entry.message().indexOf('-')));
     PINGER.ping(context.address("of policy " + policy, address), kind, entry.body());
   }
 
-  /// All that fires, is about to, or did lately.
+  /// All firing, pending and recently resolved alerts.
   public List<Alert> alerts() {
     return memory.state().alerts();
   }
 
-  /// The same with what people are to know of each, what fires first.
+  /// The alerts with their display details, firing ones first.
   public List<KnownAlert> known() {
     return Evaluator.known(memory.state(), store.withSilences(setup.settings()), clock.instant());
   }
@@ -297,7 +298,7 @@ public final class Alerting {
     var current = setup;
     counts.forEach((channel, count) -> {
       if (!current.has(channel)) {
-        return; // nobody will reach it again, nor wants to
+        return; // the channel was removed from the configuration
       }
       var labels = new HashMap<>(Map.of("channel", channel));
       observations.add(Metric.ALERT_CHANNEL_FAILING.of(labels, count.isFailing()));

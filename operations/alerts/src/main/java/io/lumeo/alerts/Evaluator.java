@@ -28,14 +28,14 @@ import org.jspecify.annotations.Nullable;
 /// Evaluates alert rules and decides which notifications to send. A pure function.
 ///
 /// Alerts have hold times and hysteresis. A level is reached once the value has stayed there long
-/// enough. Leaving it takes a margin and its own hold time, which doubles with each return within a
-/// day, so a flapping value is announced only once.
+/// enough. Leaving it takes a margin and its own hold time, which doubles with each recurrence
+/// within a day, so a flapping value is announced only once.
 ///
-/// The alerts of a host that is down or not yet polled stay as they are. When a host answers and a
+/// The alerts of a host that is down or not yet polled are unchanged. When a host responds and a
 /// subject is no longer on it, the subject's alerts end.
 ///
-/// Of the alerts of one cause only the gravest is shown and announced: see [Inhibition]. Notes, of
-/// severity `info`, are listed and never announced.
+/// Only the most severe alert of each cause is shown and announced: see [Inhibition]. Alerts of
+/// severity `info` are listed and never announced.
 public final class Evaluator {
   private static final Duration FLAPPING_WINDOW = Duration.ofDays(1);
   private static final int MOST_DOUBLINGS = 5;
@@ -60,18 +60,18 @@ public final class Evaluator {
         settings.rules().stream().collect(Collectors.toMap(Rule::name, Function.identity()));
   }
 
-  /// One look.
+  /// Runs one evaluation.
   ///
-  /// @param previous what came of the look before
-  /// @param observations all that is known now, each value the newest there is, however old
+  /// @param previous the state after the previous evaluation
+  /// @param observations the latest value of every series, regardless of age
   public static Evaluation evaluate(
       AlertState previous, List<Observation> observations, AlertSettings settings, Instant now) {
     return evaluate(previous, observations, _ -> Optional.empty(), settings, now);
   }
 
-  /// The same, with what would mend each alert.
+  /// Runs one evaluation and plans remedies for each alert.
   ///
-  /// @param advisors by the name of a host; none for one that does not answer
+  /// @param advisors by host name; empty for an unreachable host
   public static Evaluation evaluate(
       AlertState previous,
       List<Observation> observations,
@@ -82,8 +82,8 @@ public final class Evaluator {
         .evaluate(previous, observations, new Remedies(advisors, settings.rules()));
   }
 
-  /// All that holds now, without hold times, memory or silences: the doctor's evaluation. What a
-  /// check has found is never inhibited here.
+  /// Evaluates the current conditions for the doctor, without hold times, state or silences.
+  /// Problems found by health checks are never inhibited here.
   public static List<KnownAlert> once(
       List<Observation> observations, Advisor advisor, List<Rule> rules, Instant now) {
     var atOnce = rules.stream().map(rule -> rule.withHold(Duration.ZERO)).toList();
@@ -103,7 +103,7 @@ public final class Evaluator {
         .toList();
   }
 
-  /// Every alert that fires and is not silenced, gravest first; no notes.
+  /// The firing, unsilenced alerts above severity `info`, most severe first.
   static List<Notice> standing(AlertState state, AlertSettings settings, Instant now) {
     return new Evaluator(settings, now).standing(state.alerts());
   }
@@ -197,7 +197,7 @@ public final class Evaluator {
         : remedies.of(seen.rule().code(), alert);
   }
 
-  /// What each rule sees. Of several values for one thing, the worst counts.
+  /// The samples of each rule. Of several values for one subject, the worst counts.
   private Map<Key, Seen> read(Map<String, List<Observation>> observations) {
     var seen = new LinkedHashMap<Key, Seen>();
     var ruledOut =
@@ -263,7 +263,7 @@ public final class Evaluator {
         .collect(Collectors.toSet());
   }
 
-  /// One step of an alert's life, by what is seen of it now, or by its absence.
+  /// Advances an alert's state by its current sample, or by the absence of one.
   private Alert step(Alert before, @Nullable Seen seen, boolean wasChanged) {
     var alert = seen == null ? before : before.seen(seen.reading());
     var rule = rules.get(alert.rule());

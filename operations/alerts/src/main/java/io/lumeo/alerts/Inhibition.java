@@ -7,10 +7,10 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.function.BinaryOperator;
 
-/// Alert inhibition: several rules see one cause, such as a pool that fills, and the gravest of
-/// their alerts hides the others. As in Alertmanager, a silenced alert still inhibits.
+/// Suppresses redundant alerts: if several rules detect one cause, such as a filling pool, the most
+/// severe alert hides the others. As in Alertmanager, a silenced alert still inhibits.
 ///
-/// @param rules those in force, by name
+/// @param rules the active rules, by name
 record Inhibition(Map<String, Rule> rules) {
   /// The rules of each cause. Of two alerts with the same severity the earlier one leads.
   private static final List<List<String>> RULES_BY_CAUSE =

@@ -21,14 +21,14 @@ public record LabelMatcher(String label, boolean equal, boolean expression, Stri
   private static final int MAX_INSTRUCTIONS = 3_000;
   private static final int MAX_ESTIMATE = 200_000;
 
-  /// Reads one matcher.
+  /// Parses a matcher.
   ///
-  /// @throws IllegalArgumentException if it is not one, saying why
+  /// @throws IllegalArgumentException if the text is not a valid matcher
   public static LabelMatcher parse(String text) {
     var form = FORM.matcher(text);
     if (!form.matches()) {
       throw new IllegalArgumentException(
-          "'%s' is not a matcher; write it as host=\"db1\" or lv=~\"test-.*\"".formatted(text));
+          "invalid matcher '%s': expected a form such as host=\"db1\" or lv=~\"test-.*\"".formatted(text));
     }
     var matcher =
         new LabelMatcher(
@@ -42,7 +42,7 @@ public record LabelMatcher(String label, boolean equal, boolean expression, Stri
       }
     } catch (PatternSyntaxException e) {
       throw new IllegalArgumentException(
-          "'%s' is not a matcher: %s".formatted(text, e.getDescription()), e);
+          "invalid matcher '%s': %s".formatted(text, e.getDescription()), e);
     }
     return matcher;
   }

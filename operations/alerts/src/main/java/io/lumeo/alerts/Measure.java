@@ -19,10 +19,10 @@ public sealed interface Measure {
   /// @param observations by their metric
   List<Observation> read(Map<String, List<Observation>> observations, Instant now);
 
-  /// The same as a PromQL expression.
+  /// The equivalent PromQL expression.
   String expression();
 
-  /// A metric as it is, of those series that carry certain labels.
+  /// The raw value of a metric, for the series with the given labels.
   record Gauge(Metric metric, Map<String, String> only) implements Measure {
     Gauge(Metric metric) {
       this(metric, Map.of());

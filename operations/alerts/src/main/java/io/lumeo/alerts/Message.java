@@ -5,16 +5,16 @@ import java.util.List;
 import java.util.Locale;
 import java.util.stream.Collectors;
 
-/// A batch of notifications, gravest first: ten alerts make one message, not ten.
+/// A batch of notifications, most severe first.
 ///
-/// @param id the same for every attempt to deliver it, so that a receiver can tell a repetition
+/// @param id identical for every delivery attempt, so that a receiver can detect duplicates
 public record Message(String id, Instant at, List<Notice> notices) {
 
   public Message {
     notices = List.copyOf(notices);
   }
 
-  /// One line of what it is about.
+  /// A one-line summary.
   public String subject() {
     var first = notices.getFirst();
     var mark = first.isResolved() ? "resolved" : first.severity().word();
@@ -31,7 +31,7 @@ public record Message(String id, Instant at, List<Notice> notices) {
     var lines = new StringBuilder();
     lines.append(heading(notice)).append(notice.text().title());
     if (notice.isResolved()) {
-      return lines.append("\nIt is over since ").append(notice.endedAt()).append('.').toString();
+      return lines.append("\nResolved at ").append(notice.endedAt()).append('.').toString();
     }
     lines.append('\n').append(notice.text().meaning());
     lines.append("\nSince ").append(notice.begunAt()).append('.');
@@ -45,8 +45,8 @@ public record Message(String id, Instant at, List<Notice> notices) {
     var word = notice.severity().word().toUpperCase(Locale.ROOT);
     return switch (notice.kind()) {
       case FIRING -> word + ": ";
-      case WORSE -> word + " (worse than before): ";
-      case STILL_FIRING -> word + " (still): ";
+      case WORSE -> word + " (escalated): ";
+      case STILL_FIRING -> word + " (still firing): ";
       case RESOLVED -> "RESOLVED: ";
     };
   }

@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
 
 /// A notification about one alert.
 ///
-/// @param severity of the step that is told of; of a resolved alert, the one last told of
-/// @param begunAt when it began to fire
+/// @param severity the severity of the reported step; for a resolved alert, the last one reported
+/// @param begunAt when it started firing
 /// @param endedAt when it ended; null while it fires
 public record Notice(
     Kind kind,
@@ -21,20 +21,20 @@ public record Notice(
     Instant begunAt,
     @Nullable Instant endedAt) {
 
-  /// Why it is told.
+  /// The reason for a notification.
   public enum Kind {
     FIRING,
     /// Announced before, and now worse.
     WORSE,
-    /// It was told before, and still is.
+    /// A reminder that the alert is still firing.
     STILL_FIRING,
     RESOLVED
   }
 
-  /// An informational event: sent once and never resolved.
+  /// Creates an informational event, which is sent once and never resolved.
   ///
-  /// @param rule what routes and silences know it by
-  /// @param labels of what it has happened to
+  /// @param rule the name that routes and silences match
+  /// @param labels the labels of the affected object
   public static Notice info(String rule, Map<String, String> labels, AlertText text, Instant at) {
     var problem = Problem.of(ProblemCode.EVENT, "", "").withArguments(labels);
     var alert = new Alert(rule, problem, "", 1, 0, null, null, at, List.of(at), null);

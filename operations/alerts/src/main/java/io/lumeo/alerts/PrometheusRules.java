@@ -24,7 +24,7 @@ public final class PrometheusRules {
             .flatMap(rule -> rule.steps().stream().map(step -> alert(rule, step)))
             .toList();
     var group = new TreeMap<>(Map.of("name", "lumeo", "rules", alerts));
-    return "# Alert rules for the metrics of a Lumeo agent, written from its own table of rules.\n"
+    return "# Alert rules for the metrics of a Lumeo agent, generated from its built-in rules.\n"
         + YamlWriter.block(Map.of("groups", List.of(group)))
         + "\n";
   }

@@ -6,7 +6,7 @@ import java.util.Locale;
 
 /// The unit of a rule's value, and its formatting.
 public enum Quantity {
-  /// Something is so, or it is not.
+  /// A boolean.
   FLAG,
   COUNT,
   /// A share of 1, read as percent.
@@ -14,7 +14,7 @@ public enum Quantity {
   BYTES,
   SECONDS;
 
-  /// The value as people read it: `91 %`, `1.5 GiB`, `6 d 3 h`.
+  /// Formats a value for display: `91 %`, `1.5 GiB`, `6 d 3 h`.
   public String text(double value) {
     return switch (this) {
       case FLAG -> value == 0 ? "no" : "yes";
@@ -25,7 +25,7 @@ public enum Quantity {
     };
   }
 
-  /// The same in the language of Prometheus' templates.
+  /// The equivalent Prometheus template.
   String template() {
     return switch (this) {
       case FLAG, COUNT -> "{{ $value }}";

@@ -26,8 +26,7 @@ final class Remedies {
         host -> advisors.apply(host).map(it -> it.withUsageLimits(Rules.usageLimits(rules)));
   }
 
-  /// What its driver calls the pool that an alert is about; what it was before if that is unknown
-  /// now.
+  /// The driver's term for the alert's pool, or the previous term if the pool is unknown now.
   String term(Alert alert) {
     return advisor(alert)
         .flatMap(advisor -> advisor.inventory().pool(alert.subject()))
@@ -46,13 +45,13 @@ final class Remedies {
                 .map(inventory::distinctNameOf));
   }
 
-  /// Nothing where no change of storage mends it.
+  /// The remedies of an alert; empty if no storage change fixes it.
   List<Remedy> of(ProblemCode code, Alert alert) {
     try {
       return advisor(alert).flatMap(advisor -> of(code, alert, advisor)).orElse(List.of());
     } catch (RuntimeException e) {
       // The planner sees broken hosts here. Its failure must not silence every alert.
-      LOG.log(System.Logger.Level.WARNING, "no advice could be planned for " + alert.rule(), e);
+      LOG.log(System.Logger.Level.WARNING, "cannot plan a remedy for " + alert.rule(), e);
       return List.of();
     }
   }

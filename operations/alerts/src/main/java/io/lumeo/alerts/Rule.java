@@ -15,17 +15,17 @@ import java.util.SortedMap;
 
 /// An alert rule: its condition, severities and text.
 ///
-/// @param direction on which side of a step's threshold trouble lies
-/// @param steps from mild to grave: crossing each is announced. Thresholds rise [Direction#ABOVE]
-///   and fall [Direction#BELOW]
-/// @param hysteresis how far back over a threshold the value must come before the step is left, in
-///   the unit of the value, at least 0
-/// @param hold how long the value must stay over a threshold before it is believed
-/// @param clearAfter how long it must be well before that is believed; doubled for each time the
-///   alert came back within a day
-/// @param next sentences, and commands that only look: `{label}` is filled in quoted for a shell. A
-///   command that changes something is never written here but planned, see [Alert#remedies]
-/// @param exceptions the steps of single things, by all of their labels, in place of `steps`
+/// @param direction the side of a threshold on which the rule fires
+/// @param steps in order of increasing severity; crossing each is announced. Thresholds rise for
+///     [Direction#ABOVE] and fall for [Direction#BELOW]
+/// @param hysteresis how far the value must move back past a threshold to leave the step, in the
+///     unit of the value, at least 0
+/// @param hold how long the value must stay past a threshold before the alert fires
+/// @param clearAfter how long the value must be normal before the alert resolves; doubled for each
+///     recurrence within a day
+/// @param next advice and read-only commands; `{label}` is substituted with shell quoting.
+///     Modifying commands are planned instead, see [Alert#remedies]
+/// @param exceptions per-object replacements for `steps`, keyed by the full label set
 public record Rule(
     ProblemCode code,
     Measure measure,
@@ -38,7 +38,7 @@ public record Rule(
     List<Remedy> next,
     Map<SortedMap<String, String>, List<Step>> exceptions) {
 
-  /// Where trouble lies.
+  /// The side of a threshold on which a rule fires.
   public enum Direction {
     /// At the threshold and above it.
     ABOVE,
@@ -72,7 +72,7 @@ public record Rule(
       if (grows != (direction == Direction.ABOVE)
           || steps.get(i).severity().compareTo(steps.get(i - 1).severity()) < 0) {
         throw new IllegalArgumentException(
-            "the steps of rule %s must go from mild to grave".formatted(name));
+            "the steps of rule %s must be in order of increasing severity".formatted(name));
       }
     }
   }
@@ -119,8 +119,8 @@ public record Rule(
     return direction == Direction.ABOVE ? value > than : value < than;
   }
 
-  /// The same rule with another first threshold for each of these severities. Further steps stay
-  /// where they still fit between and beyond them. Where both are equal, it is critical.
+  /// Returns a copy with a new first threshold for each given severity. Other steps are kept if
+  /// they are still in order. If two thresholds are equal, critical wins.
   public Rule withLevels(Map<Severity, Double> levels) {
     var kept = new ArrayList<Step>();
     for (var step : steps) {
@@ -135,28 +135,28 @@ public record Rule(
     return withSteps(kept);
   }
 
-  /// The same rule with other thresholds.
+  /// Returns a copy with the given thresholds.
   public Rule withSteps(List<Step> others) {
     return Records.with(this, "steps", others);
   }
 
-  /// The same rule that believes after another time.
+  /// Returns a copy with the given hold time.
   public Rule withHold(Duration other) {
     return Records.with(this, "hold", other);
   }
 
-  /// The same rule with other thresholds for single things.
+  /// Returns a copy with per-object thresholds.
   public Rule withExceptions(Map<SortedMap<String, String>, List<Step>> others) {
-    return Records.with(this, "exceptions", others);
+    return Records.with(this, "overrides", others);
   }
 
-  /// The same rule with these options for the built-in actions among its next steps.
+  /// Returns a copy whose built-in next steps use the given command options.
   public Rule withCommandOptions(List<String> options) {
     return Records.with(
         this, "next", next.stream().map(step -> step.withOptions(options)).toList());
   }
 
-  /// Whether only a check finds it, and no figure of an inventory.
+  /// Whether the rule is driven by a health check instead of an inventory metric.
   public boolean isChecked() {
     return measure instanceof Measure.Gauge gauge && gauge.metric() == Metric.TROUBLE;
   }
@@ -166,8 +166,8 @@ public record Rule(
     return exceptions.isEmpty() ? steps : exceptions.getOrDefault(labels, steps);
   }
 
-  /// The index of the gravest step that `value` has reached, or -1. A step up to `level`, already
-  /// reached, is left only by more than the hysteresis. NaN reaches none.
+  /// The index of the most severe step that `value` has reached, or -1. Hysteresis applies to the
+  /// steps up to `level`, which were already reached. NaN reaches none.
   int reached(SortedMap<String, String> labels, double value, int level) {
     var own = stepsOf(labels);
     for (var i = own.size() - 1; i >= 0; i--) {

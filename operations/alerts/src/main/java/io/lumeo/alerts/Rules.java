@@ -25,15 +25,15 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 
-/// The one table of what can be wrong: for each [ProblemCode] its severity, thresholds and next
-/// steps. The doctor evaluates it once, the agent at every poll, and
-/// `docs/prometheus/lumeo.rules.yaml` is written from it.
+/// The built-in alert rules: the severity, thresholds and next steps of each [ProblemCode]. The
+/// doctor evaluates them once, the agent at every poll, and `docs/prometheus/lumeo.rules.yaml` is
+/// generated from them.
 ///
-/// A rule is measured, or it is checked: then it fires on a [io.lumeo.problem.Problem], which
-/// brings its own advice.
+/// A rule either tests a metric or fires on a [io.lumeo.problem.Problem] from a health check, which
+/// has its own remedies.
 ///
-/// Where a figure is asked for between warning and critical (a snapshot at 80 %, a pool at 85 %),
-/// it is a step of its own: passing it is announced again.
+/// A threshold between warning and critical (a snapshot at 80 %, a pool at 85 %) is a separate
+/// step, so crossing it sends another notification.
 public final class Rules {
   private static final double DAY = 86_400;
 
@@ -45,7 +45,7 @@ public final class Rules {
 
   private Rules() {}
 
-  /// Every rule, with its defaults, in the order that they are listed to people.
+  /// All rules with their defaults, in display order.
   public static List<Rule> defaults() {
     return ALL;
   }
@@ -76,11 +76,12 @@ public final class Rules {
               .remedies(
                   DOCTOR,
                   manual(
-                      "Before a repair, copy the metadata: it is small, and a second repair may lose what the first kept."));
+                      "Back up the metadata before a repair: it is small, and a second"
+                          + " repair may lose data that the first preserved."));
       case POOL_READ_ONLY -> poolState("ro").remedies(DOCTOR);
       case POOL_OUT_OF_SPACE ->
           poolState("out_of_data")
-              .remedies(manual("Extend the pool, or remove snapshots you can spare."), DOCTOR);
+              .remedies(manual("Extend the pool, or delete unneeded snapshots."), DOCTOR);
       case POOL_NEEDS_CHECK -> poolState("needs_check").remedies(DOCTOR);
       case DEVICE_MISSING ->
           new Row(new Gauge(Metric.VG_MISSING_PVS), COUNT)
@@ -90,7 +91,8 @@ public final class Rules {
                   manual(
                       "Bring the device back (cable, multipath, power). If a label was overwritten, see \"A group's metadata is lost\" in the handbook."),
                   DOCTOR,
-                  manual("Do not take it out of the group before you know what lies there."));
+                  manual("Do not remove the device from the volume group until you know which"
+                      + " volumes use it."));
       case SNAPSHOT_INVALID ->
           flag(Metric.SNAPSHOT_INVALID, CRITICAL)
               .remedies(
@@ -104,18 +106,19 @@ public final class Rules {
               .remedies(
                   DOCTOR,
                   manual(
-                      "Each snapshot takes metadata as it departs from its origin: remove what you can spare."));
+                      "Delete unneeded snapshots: each uses more metadata as it diverges"
+                          + " from its origin."));
       case POOL_DATA_FULL ->
           share(new Ratio(Metric.THIN_POOL_DATA_USED_BYTES, Metric.THIN_POOL_DATA_SIZE_BYTES))
               .above(warning(0.80), warning(0.85), critical(0.90))
               .remedies(
                   manual(
-                      "Extend the pool, trim its file systems, or remove snapshots you can spare."),
+                      "Extend the pool, trim its file systems, or delete unneeded snapshots."),
                   DOCTOR);
       case SNAPSHOT_FULL ->
           share(new Gauge(Metric.SNAPSHOT_COW_USED_RATIO))
               .above(warning(0.70), warning(0.80), critical(0.90))
-              .remedies(manual("Extend it, or remove it if it is no longer needed."), DOCTOR);
+              .remedies(manual("Extend the snapshot, or delete it if it is no longer needed."), DOCTOR);
       case FILE_SYSTEM_FULL ->
           share(new Ratio(Metric.FILESYSTEM_AVAIL_BYTES, Metric.FILESYSTEM_SIZE_BYTES))
               .below(warning(0.10), critical(0.05))
@@ -143,10 +146,10 @@ public final class Rules {
       // Such snapshots live for hours: a week's horizon would alert on ones gone tomorrow.
       case SNAPSHOT_STORE_FULL_SOON ->
           fullSoon(Metric.SNAPSHOT_COW_TIME_TO_FULL_SECONDS, DAY)
-              .remedies(manual("Extend it, or remove it if it is no longer needed."), DOCTOR);
+              .remedies(manual("Extend the snapshot, or delete it if it is no longer needed."), DOCTOR);
       case SNAPSHOT_STORE_FILLING_FAST ->
           fillingFast(Metric.SNAPSHOT_COW_BURN_TIME_TO_FULL_SECONDS)
-              .remedies(manual("Extend it at once."), DOCTOR);
+              .remedies(manual("Extend the snapshot immediately."), DOCTOR);
       case SNAPSHOT_CLEAN_UP_FAILED ->
           flag(Metric.CLEANUP_FAILED, WARNING)
               .remedies(
@@ -159,32 +162,33 @@ public final class Rules {
                   RemedyAction.EXPLAIN_GROWTH.of("{host}").readOnly(),
                   DOCTOR,
                   manual(
-                      "Add space or extend by hand; the next attempt is made after the cool-down."));
+                      "Add space or extend manually; the agent retries after the cooldown."));
       case SELF_EXTENSION_BEYOND_LIMIT ->
           flag(Metric.THIN_POOL_EXTENSION_OVER_LIMIT, WARNING)
               .remedies(
                   RemedyAction.EXPLAIN_GROWTH.of("{host}").readOnly(),
                   manual(
-                      "Give the group another device, raise the maximum, or let Lumeo extend it within its limits with 'mode: managed'."));
+                      "Add a device to the volume group, raise the maximum, or set 'mode:"
+                          + " managed' so that Lumeo extends the pool within its limits."));
       case POOL_FULL_SOON ->
           fullSoon(Metric.THIN_POOL_TIME_TO_FULL_SECONDS, 7 * DAY)
               .remedies(
                   RemedyAction.FORECAST.of("{vg}/{pool}", "{host}").readOnly(),
-                  manual("Plan an extension, or remove what is no longer needed."));
+                  manual("Plan an extension, or delete unneeded data."));
       case POOL_FILLING_FAST ->
           fillingFast(Metric.THIN_POOL_BURN_TIME_TO_FULL_SECONDS)
               .remedies(
-                  look("iostat -x 5 3"), manual("Find and stop the writer, or extend at once."));
+                  look("iostat -x 5 3"), manual("Find and stop the writer, or extend immediately."));
       case FILE_SYSTEM_FULL_SOON ->
           fullSoon(Metric.FILESYSTEM_TIME_TO_FULL_SECONDS, 7 * DAY)
               .remedies(
                   look("df -h {mountpoint}"),
-                  manual("Plan an extension, or remove what is no longer needed."));
+                  manual("Plan an extension, or delete unneeded data."));
       case FILE_SYSTEM_FILLING_FAST ->
           fillingFast(Metric.FILESYSTEM_BURN_TIME_TO_FULL_SECONDS)
               .remedies(
                   look("lsof -w +D {mountpoint}"),
-                  manual("Find and stop the writer, or extend at once."));
+                  manual("Find and stop the writer, or extend immediately."));
       case POLICY_MATCHES_NOTHING ->
           new Row(new Gauge(Metric.POLICY_VOLUMES), COUNT)
               .below(warning(1))
@@ -207,41 +211,45 @@ public final class Rules {
               .remedies(
                   RemedyAction.EXPLAIN_RETENTION.of("{host}").readOnly(),
                   manual(
-                      "If the policy goes on under another id, give it the old one: snapshots belong to it."),
-                  manual("If they are not needed, prune them; a dry run shows what would go."),
+                      "If the policy was renamed, restore its old id: snapshots are tied"
+                          + " to the id."),
+                  manual("If the snapshots are not needed, prune them; a dry run lists them first."),
                   RemedyAction.PREVIEW_PRUNE.of("{policy}", "{host}").readOnly());
       case SNAPSHOT_RUN_FAILED ->
           flag(Metric.POLICY_FAILED, WARNING)
               .remedies(
                   RemedyAction.LIST_AUDIT_LOG.of("policy:{policy}").readOnly(),
                   manual(
-                      "Mend what it names, then run the policy; a dry run shows whether it would work."),
+                      "Fix the error shown in the audit log, then run the policy; test it"
+                          + " with a dry run."),
                   RemedyAction.PREVIEW_POLICY.of("{policy}").readOnly());
       case POLICY_OVERDUE ->
           flag(Metric.POLICY_OVERDUE, WARNING)
               .remedies(
                   RemedyAction.SHOW_POLICY.of("{policy}").readOnly(),
-                  manual("Look into the audit record for the reason of the last run."));
+                  manual("Check the audit log for the result of the last run."));
       case VERIFICATION_FAILED ->
           flag(Metric.VERIFICATION_FAILED, CRITICAL)
               .remedies(
                   RemedyAction.LIST_AUDIT_LOG.of("policy:{policy}", "snapshot.verify").readOnly(),
-                  manual("Put a hold on the older snapshots, and verify them by hand."));
+                  manual("Put a hold on the older snapshots, and verify them manually."));
       case VERIFICATION_OLD ->
           new Row(new Age(Metric.VERIFY_LAST_SUCCESS_TIMESTAMP_SECONDS), SECONDS)
               .above(warning(8 * DAY))
               .minutes(0, 0)
               .remedies(
                   manual(
-                      "Verify one by hand, and look into the audit record for why the last verification failed or did not run."));
-      // A line is cut now and then, and copying goes on by itself.
+                      "Verify a snapshot manually, and check the audit log for why the"
+                          + " last verification failed or did not run."));
+      // Connections drop occasionally, and replication resumes automatically.
       case COPY_FAILED ->
           new Row(new Gauge(Metric.COPY_FAILED), FLAG)
               .above(warning(1))
               .minutes(15, 0)
               .remedies(
                   RemedyAction.LIST_AUDIT_LOG.of("policy:{policy}", "snapshot.copy").readOnly(),
-                  manual("Mend what it names; to try it at once, copy a snapshot by hand."));
+                  manual("Fix the error shown in the audit log; to retry immediately, copy a"
+                      + " snapshot manually."));
       case COPY_OLD ->
           new Row(new Age(Metric.COPIED_UP_TO_TIMESTAMP_SECONDS), SECONDS)
               .above(warning(2 * DAY))
@@ -249,7 +257,8 @@ public final class Rules {
               .remedies(
                   RemedyAction.SHOW_POLICY.of("{policy}").readOnly(),
                   manual(
-                      "If no snapshots were made, mend that first; else see why copying fails or takes so long."),
+                      "If no snapshots were created, fix that first; otherwise check why"
+                          + " replication fails or is slow."),
                   RemedyAction.LIST_AUDIT_LOG.of("", "snapshot.copy").readOnly());
       case HOST_DOWN ->
           new Row(new Gauge(Metric.HOST_UP), FLAG)
@@ -262,7 +271,7 @@ public final class Rules {
               .minutes(0, 0)
               .remedies(
                   RemedyAction.SHOW_HOST.of("{host}").readOnly(),
-                  manual("A command that hangs there often waits for a dead device."),
+                  manual("A hung command on the host is often waiting for a failed device."),
                   look("ps -eo state,pid,args | grep ^D"));
       case METRIC_ABSENT ->
           new Row(new Absent(Metric.HOST_UP), FLAG)
@@ -287,22 +296,23 @@ public final class Rules {
               .above(warning(1))
               .minutes(15, 0)
               .remedies(
-                  manual("Look into the audit record for the plan and its last step."),
+                  manual("Check the audit log for the plan and its last step."),
                   manual(
-                      "The agent finishes or undoes it when it can; it cannot while the host is busy or unreachable."));
+                      "The agent resumes or rolls back the plan once the host is reachable"
+                          + " and not busy."));
       case RECORD_BROKEN ->
           flag(Metric.RECORD_BROKEN, CRITICAL)
               .remedies(
                   RemedyAction.VERIFY_AUDIT_LOG.of().readOnly(),
-                  manual("See whether the disk that holds the record is full."));
+                  manual("Check whether the disk that holds the audit log is full."));
       case CHANNEL_FAILING ->
           new Row(new Gauge(Metric.ALERT_CHANNEL_FAILING), FLAG)
               .above(warning(1))
               .minutes(5, 0)
               .remedies(
                   RemedyAction.LIST_AUDIT_LOG.of("", "message.deliver").readOnly(),
-                  manual("That lists the messages that were given up, and why."),
-                  manual("Test the channel once it is mended."));
+                  manual("The audit log lists the undelivered messages and their errors."),
+                  manual("Test the channel after fixing it."));
       case POOL_OVER_PROVISIONED, SNAPSHOT_OLD, GROUP_FULL, TOOL_WARNING, CLUSTER_ATTENTION ->
           checked(code, new Step(Severity.INFO, 1), warning(2));
       default -> checked(code, new Step(code.severity(), 1));
@@ -330,7 +340,7 @@ public final class Rules {
     return new Row(measure, Quantity.RATIO).hysteresis(0.02);
   }
 
-  /// A matter for working hours: by the growth of days.
+  /// A warning based on the growth over days.
   private static Row fullSoon(Metric metric, double seconds) {
     return new Row(new Gauge(metric, Map.of("quantile", "0.1")), SECONDS)
         .below(warning(seconds))
@@ -338,7 +348,7 @@ public final class Rules {
         .minutes(5, 60);
   }
 
-  /// What wakes people: by the rate of minutes.
+  /// A critical alert based on the rate over minutes.
   private static Row fillingFast(Metric metric) {
     return new Row(new Gauge(metric), SECONDS).below(critical(30 * 60)).hysteresis(15 * 60);
   }

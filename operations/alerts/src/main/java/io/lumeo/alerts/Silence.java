@@ -9,11 +9,11 @@ import java.util.TreeMap;
 /// A period in which matching alerts are not announced. They are still evaluated, and announced
 /// afterwards if they still fire.
 ///
-/// @param matchers all must match; none at all matches nothing
-/// @param from the first moment of it
-/// @param until the first moment after it
-/// @param author who wants it
-/// @param reason why, for whoever wonders
+/// @param matchers all must match; an empty list matches nothing
+/// @param from the start, inclusive
+/// @param until the end, exclusive
+/// @param author the user who created it
+/// @param reason a free-form comment
 public record Silence(
     String id,
     List<LabelMatcher> matchers,

@@ -9,7 +9,7 @@ public enum Status {
   WARNING,
   CRITICAL;
 
-  /// Notes leave a state as it is.
+  /// Maps a severity to a status; `info` is OK.
   public static Status of(Severity severity) {
     return switch (severity) {
       case INFO -> OK;
@@ -18,7 +18,7 @@ public enum Status {
     };
   }
 
-  /// What a system says itself counts before any alert has fired.
+  /// Maps the health that a driver reports, which applies before any alert has fired.
   public static Status of(Health health) {
     return switch (health.state()) {
       case OK, UNKNOWN -> OK;

@@ -35,27 +35,27 @@ public final class StatusBoard {
     }
   }
 
-  /// Of all alerts, also those that are about no system.
+  /// The worst status of all alerts, including those without a system.
   public Status overall() {
     return systems.values().stream().reduce(Status.OK, Status::or);
   }
 
-  /// Of a system and all that is in it.
+  /// The status of a system, including its pools and volumes.
   public Status of(Inventory inventory) {
     return unreported(inventory).map(Condition::status).orElse(of(inventory.system()));
   }
 
-  /// Of the alerts of a system.
+  /// The worst status of a system's alerts.
   public Status of(String system) {
     return systems.getOrDefault(system, Status.OK);
   }
 
-  /// Of a pool itself, without its volumes.
+  /// The status of a pool, excluding its volumes.
   public Status of(String system, Pool pool) {
     return of(system, pool.uuid()).or(Status.of(pool.health())).or(usage(pool));
   }
 
-  /// Of a volume and its file system.
+  /// The status of a volume and its file system.
   public Status of(String system, Volume volume) {
     return of(system, volume.uuid()).or(Status.of(volume.health()));
   }
@@ -84,7 +84,7 @@ public final class StatusBoard {
         .filter(worst -> worst.status().compareTo(of(inventory.system())) > 0);
   }
 
-  /// Of a pool's data and metadata usage alone.
+  /// The status of a pool's data and metadata usage.
   public Status usage(Pool pool) {
     if (!pool.isThin()) {
       return Status.OK;
@@ -95,22 +95,22 @@ public final class StatusBoard {
         .or(metadata == null ? Status.OK : poolMetadata().status(metadata.ratio()));
   }
 
-  /// Of the data of a pool that hands out space as it is written.
+  /// The thresholds for thin pool data.
   public Thresholds poolData() {
     return thresholds(ProblemCode.POOL_DATA_FULL);
   }
 
-  /// Of the metadata of such a pool.
+  /// The thresholds for thin pool metadata.
   public Thresholds poolMetadata() {
     return thresholds(ProblemCode.POOL_METADATA_FULL);
   }
 
-  /// Of the store of a classic snapshot.
+  /// The thresholds for the store of a classic snapshot.
   public Thresholds snapshotStore() {
     return thresholds(ProblemCode.SNAPSHOT_FULL);
   }
 
-  /// Of a mounted file system.
+  /// The thresholds for a mounted file system.
   public Thresholds fileSystem() {
     return thresholds(ProblemCode.FILE_SYSTEM_FULL);
   }

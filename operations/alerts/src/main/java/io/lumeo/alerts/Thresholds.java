@@ -5,7 +5,7 @@ import org.jspecify.annotations.Nullable;
 
 /// The warning and critical usage thresholds, 0 to 1. Null where no rule sets one.
 public record Thresholds(@Nullable Double warning, @Nullable Double critical) {
-  /// Of something that may be full.
+  /// No thresholds: any usage is OK.
   public static final Thresholds NONE = new Thresholds(null, null);
 
   /// The status at a usage of 0 to 1.

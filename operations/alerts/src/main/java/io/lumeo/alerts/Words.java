@@ -18,7 +18,7 @@ public final class Words {
         .replaceAll(place -> Matcher.quoteReplacement(value.apply(place.group(1))));
   }
 
-  /// On one line and without anything that a terminal or a header would obey.
+  /// Replaces line breaks and control characters with `?`.
   public static String oneLine(String text) {
     return CONTROL.matcher(text).replaceAll("?");
   }

@@ -8,7 +8,7 @@ import io.lumeo.testing.rig.PostgresServer;
 import java.nio.file.Path;
 import java.util.Optional;
 
-/// The same, remembered in PostgreSQL.
+/// Runs the alert engine tests with the state in PostgreSQL.
 @Nightly
 class AlertingInPostgresIT extends AlertingTest {
   private final StateLocation place =

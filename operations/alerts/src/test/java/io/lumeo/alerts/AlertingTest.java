@@ -332,7 +332,7 @@ class AlertingTest {
         .last()
         .satisfies(delivery -> {
           assertThat(delivery.result()).isEqualTo(Delivery.Result.GIVEN_UP);
-          assertThat(delivery.reason()).contains("no such channel");
+          assertThat(delivery.reason()).contains("the channel no longer exists");
         });
   }
 
@@ -351,7 +351,7 @@ class AlertingTest {
   void aTestGoesOutAtOnceAndSaysHowItWent() {
     var delivery = mail.test(context);
     assertThat(delivery.result()).isEqualTo(Delivery.Result.DELIVERED);
-    assertThat(mail.messages.getFirst().text()).contains("Nothing is wrong");
+    assertThat(mail.messages.getFirst().text()).contains("check that notifications arrive");
     mail.refusesForGood = true;
     assertThat(mail.test(context).reason()).isEqualTo("never");
   }
@@ -408,7 +408,7 @@ class AlertingTest {
     assertThat(alerting.deliver()).isEmpty();
     assertThat(log)
         .singleElement()
-        .satisfies(delivery -> assertThat(delivery.reason()).contains("no address"));
+        .satisfies(delivery -> assertThat(delivery.reason()).contains("no longer has a ping URL"));
   }
 
   /// Whatever fails and whenever the process is restarted: what arrives is a story that makes

@@ -50,7 +50,7 @@ class RemediesTest {
     "PoolNeedsCheck, pool, pool0, '', with a check",
     "PoolReadOnly, pool, pool0, '', with a check",
     "PoolFailed, pool, pool0, '', repair-lvm-pool",
-    "PoolNotWatched, pool, pool0, '', maintain-lvm monitor",
+    "PoolNotMonitored, pool, pool0, '', maintain-lvm monitor",
     "GroupCannotExtend, pool, '', '', blank disk",
     "SnapshotStoreFullSoon, lv, root-snap, '', extend-snapshot-store",
     "SnapshotStoreFillingFast, lv, root-snap, '', extend-snapshot-store",

@@ -60,7 +60,7 @@ class RulesTest {
         Alert.unseen("PoolFillingFast", labels, NOW)
             .seen(Observation.of("", labels, Double.POSITIVE_INFINITY));
     assertThat(AlertText.of(rule("PoolFillingFast"), alert, HostShell.LOCAL, NOW).title())
-        .isEqualTo("Pool vg0/thin on db1 was filling, and has stopped");
+        .isEqualTo("Pool vg0/thin on db1 has stopped filling up");
   }
 
   @Test
@@ -125,7 +125,7 @@ class RulesTest {
         .isNotEmpty()
         .noneMatch(step -> step.contains("lvs"));
     assertThat(AlertText.of(rule("PoolFullSoon"), alert, HostShell.LOCAL, NOW).next())
-        .contains("forecast pool local # only looks");
+        .contains("forecast pool local # read-only");
   }
 
   @Test
@@ -146,14 +146,14 @@ class RulesTest {
             rule.next().stream().anyMatch(step -> step.command().matches("(dmesg|lvs|vgs|pvs) .*")))
         .extracting(Rule::name)
         .containsExactlyInAnyOrder(
-            "DeviceMissing", "SnapshotInvalid", "PoolNotWatched", "GroupCannotExtend");
+            "DeviceMissing", "SnapshotInvalid", "PoolNotMonitored", "GroupCannotExtend");
   }
 
   /// A rule knows no host, so a command of its own would go around the planner.
   @Test
   void aRuleHasOnlySentencesAndCommandsThatLook() {
     var looks =
-        "(dmesg|lvs|vgs|pvs|iostat|df|lsof|ps|journalctl|systemctl status|diagnose|forecast|verify|list|show|explain|preview)\\b.* # only looks";
+        "(dmesg|lvs|vgs|pvs|iostat|df|lsof|ps|journalctl|systemctl status|diagnose|forecast|verify|list|show|explain|preview)\\b.* # read-only";
     assertThat(Rules.defaults())
         .flatExtracting(Rule::next)
         .map(Remedy::line)
@@ -176,9 +176,9 @@ class RulesTest {
             HostShell.LOCAL,
             NOW);
     assertThat(text.title()).isEqualTo("Data of pool vg0/p; rm -rf '/' on db?1 is 91.4 % full");
-    assertThat(text.meaning()).endsWith("look as if they had room. Why: it is?so.");
-    assertThat(AlertText.of(rule("PoolNotWatched"), alert, HostShell.LOCAL, NOW).next())
-        .contains("lvs -o+lv_profile,seg_monitor vg0/'p; rm -rf '\\''/'\\''' # only looks");
+    assertThat(text.meaning()).endsWith("the volumes show free space. Reason: it is?so.");
+    assertThat(AlertText.of(rule("PoolNotMonitored"), alert, HostShell.LOCAL, NOW).next())
+        .contains("lvs -o+lv_profile,seg_monitor vg0/'p; rm -rf '\\''/'\\''' # read-only");
   }
 
   @Test
@@ -233,10 +233,10 @@ class RulesTest {
     assertThatThrownBy(() ->
             rule.withSteps(
                 List.of(new Step(Severity.WARNING, 0.9), new Step(Severity.CRITICAL, 0.8))))
-        .hasMessageContaining("from mild to grave");
+        .hasMessageContaining("in order of increasing severity");
     assertThatThrownBy(() -> rule.withSteps(List.of())).hasMessageContaining("at least one step");
     assertThatThrownBy(() -> AlertSettings.defaults().withRules(List.of(rule, rule)))
-        .hasMessageContaining("two rules named PoolDataFull");
+        .hasMessageContaining("duplicate rule name: PoolDataFull");
     assertThatThrownBy(() ->
             new AlertSettings(
                 List.of(),
@@ -244,16 +244,16 @@ class RulesTest {
                 AlertSettings.Routes.NONE,
                 Duration.ofSeconds(1),
                 Duration.ZERO))
-        .hasMessageContaining("after a minute");
+        .hasMessageContaining("at least one minute");
     assertThat(rule.withHold(Duration.ofMinutes(3)).hold()).hasMinutes(3);
   }
 
   @Test
   void forPrometheusAHostsOwnProgramSaysWhereItIsRun() {
     assertThat(PrometheusRules.yaml(Rules.defaults()))
-        .contains("vgs {{ $labels.vg }} # only looks; run it on host {{ $labels.host }}")
-        .contains("diagnose {{ $labels.host }} # only looks\"")
-        .contains("journalctl -u lumeo-agent -n 50 # only looks\"");
+        .contains("vgs {{ $labels.vg }} # read-only; run it on host {{ $labels.host }}")
+        .contains("diagnose {{ $labels.host }} # read-only\"")
+        .contains("journalctl -u lumeo-agent -n 50 # read-only\"");
   }
 
   @Test

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/// A look after another, with what was seen and told.
+/// Runs successive evaluations and records their notifications.
 public final class Seen {
   static final Instant START = Instant.parse("2026-03-01T00:00:00Z");
 

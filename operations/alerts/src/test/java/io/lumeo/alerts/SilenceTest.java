@@ -60,7 +60,7 @@ class SilenceTest {
   void whatIsNotAMatcherIsNamed(String text) {
     assertThatThrownBy(() -> LabelMatcher.parse(text))
         .isInstanceOf(IllegalArgumentException.class)
-        .hasMessageContaining("'" + text + "' is not a matcher");
+        .hasMessageContaining("invalid matcher '" + text + "'");
   }
 
   @Test

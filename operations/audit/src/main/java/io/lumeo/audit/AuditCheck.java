@@ -64,7 +64,7 @@ final class AuditCheck {
       return new Verification.Broken(
           lastFile,
           lastLine + 1,
-          "is missing: the record ends with %d, and there were %d".formatted(sequence, witnessed));
+          "is missing: the log ends at record %d, expected %d".formatted(sequence, witnessed));
     }
     return new Verification.Intact(sequence, sequence - witnessed, unfinishedBytes, intents.list());
   }
@@ -74,7 +74,7 @@ final class AuditCheck {
     lastLine = 0;
     if (segment.first().isPresent() && segment.first().get() != sequence + 1) {
       return broken(
-          "is to be record %d by its file's name, and %d is due"
+          "is record %d according to the file name, expected %d"
               .formatted(segment.first().get(), sequence + 1));
     }
     try (var lines = new AuditLines(segment.file())) {
@@ -83,7 +83,7 @@ final class AuditCheck {
           unfinishedBytes = line.bytes().length;
           return Optional.empty();
         }
-        var broken = line.ended() ? follow(line.bytes()) : broken("has no end");
+        var broken = line.ended() ? follow(line.bytes()) : broken("is truncated");
         if (broken.isPresent()) {
           return broken;
         }
@@ -103,20 +103,20 @@ final class AuditCheck {
   private Optional<Verification> follow(byte[] line) {
     var link = AuditLine.link(line);
     if (link.isEmpty()) {
-      return broken("was changed: its hash is not that of its text");
+      return broken("was changed: hash mismatch");
     }
     var found = link.get();
     if (found.sequence() != sequence + 1) {
-      return broken("is record %d, and %d is due".formatted(found.sequence(), sequence + 1));
+      return broken("is record %d, expected %d".formatted(found.sequence(), sequence + 1));
     }
     if (!found.previousHash().equals(hash)) {
-      return broken("does not follow from the record before it");
+      return broken("does not match the hash of the previous record");
     }
     if (!found.hash().equals(indexedHash(found.sequence(), found.hash()))) {
-      return broken("is not what the state file knows as record " + found.sequence());
+      return broken("does not match the state database's hash of record " + found.sequence());
     }
     if (!found.hash().equals(anchored.getOrDefault(found.sequence(), found.hash()))) {
-      return broken("is not what the anchor knows as record " + found.sequence());
+      return broken("does not match the anchor's hash of record " + found.sequence());
     }
     try {
       intents.see(AuditLine.read(new String(line, StandardCharsets.UTF_8)));

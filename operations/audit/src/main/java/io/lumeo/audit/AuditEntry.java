@@ -8,20 +8,20 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/// The content of an audit record: who did what, and the result.
+/// The content of an audit record: the actor, the action and the result.
 ///
-/// @param actor who wanted it: `uid:0`, `token:ci`, `policy:databases`, `agent`
-/// @param source where that came from: an address, `local`, `schedule`
-/// @param verb what: `snapshot.create`, `grow.volume`
-/// @param system the name of the storage system that it was about, or empty
-/// @param targets the uuids of what it was about
+/// @param actor the requester: `uid:0`, `token:ci`, `policy:databases`, `agent`
+/// @param source the request's origin: an address, `local`, `schedule`
+/// @param verb the action: `snapshot.create`, `grow.volume`
+/// @param system the name of the affected storage system, or empty
+/// @param targets the uuids of the affected objects
 /// @param decision the hash of the decision or plan, or empty
 /// @param executed the commands that were run, in order
-/// @param duration how long all of it took
-/// @param before what was measured before: sizes in bytes, sequence numbers
-/// @param after the same afterwards
-/// @param backup where the group's metadata was kept first, or empty
-/// @param reason why, in a sentence, or empty
+/// @param duration the total duration
+/// @param before values before the change: sizes in bytes, sequence numbers
+/// @param after values after the change
+/// @param backup the location of the volume group's metadata backup, or empty
+/// @param reason one sentence, or empty
 public record AuditEntry(
     String actor,
     String source,
@@ -59,7 +59,7 @@ public record AuditEntry(
         reason);
   }
 
-  /// The same, on the storage system with this name.
+  /// Returns a copy with this storage system name.
   public AuditEntry onSystem(String name) {
     return Records.with(this, "system", name);
   }
@@ -69,23 +69,23 @@ public record AuditEntry(
     return system.isEmpty() ? reason : system + ": " + reason;
   }
 
-  /// The same, about `uuids`, by a decision with this hash.
+  /// Returns a copy with these targets and decision hash.
   public AuditEntry about(List<String> uuids, String decisionHash) {
     return Records.with(this, Map.of("targets", List.copyOf(uuids), "decision", decisionHash));
   }
 
-  /// The same, with what was run for it.
+  /// Returns a copy with the executed commands.
   public AuditEntry ran(List<Executed> commands, Duration took, Optional<String> backupFile) {
     return Records.with(
         this, Map.of("executed", List.copyOf(commands), "duration", took, "backup", backupFile));
   }
 
-  /// The same, with what it changed.
+  /// Returns a copy with the values before and after the change.
   public AuditEntry changed(SortedMap<String, String> from, SortedMap<String, String> to) {
     return Records.with(this, Map.of("before", from, "after", to));
   }
 
-  /// Whether it says that a change is about to be made.
+  /// Returns whether this entry records the start of a change.
   public boolean isIntent() {
     return verb.startsWith(BEGIN);
   }
@@ -95,7 +95,7 @@ public record AuditEntry(
     return changeOf(verb);
   }
 
-  /// The same for the verb of a record.
+  /// Strips the intent prefix from a verb.
   public static String changeOf(String verb) {
     return verb.startsWith(BEGIN) ? verb.substring(BEGIN.length()) : verb;
   }

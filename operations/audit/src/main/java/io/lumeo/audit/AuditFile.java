@@ -35,16 +35,16 @@ final class AuditFile implements AutoCloseable {
     return Files.readAttributes(file, BasicFileAttributes.class).fileKey();
   }
 
-  /// Whether nobody else has appended or rotated.
+  /// Returns whether no other process has appended or rotated.
   boolean isUnchanged() throws IOException {
     try {
       return identity.equals(identity(file)) && channel.size() == sizeBytes;
     } catch (NoSuchFileException e) {
-      return false; // somebody has taken it away, and whoever adds begins a new one
+      return false; // the file was removed; the next append creates a new one
     }
   }
 
-  /// Opens what has the name now.
+  /// Reopens the file by name.
   void reopen() throws IOException {
     channel.close();
     channel = openChannel(file);
@@ -76,13 +76,13 @@ final class AuditFile implements AutoCloseable {
     sizeBytes += line.length + 1;
   }
 
-  /// Keeps what follows `offset` in a file of its own and cuts it off here.
+  /// Moves the bytes after `offset` to a separate file.
   ///
-  /// @return where it is now
+  /// @return that file
   Path cutOff(long offset, long sequence) throws IOException {
     var rest = ByteBuffer.allocate(Math.toIntExact(Math.min(sizeBytes - offset, 16 << 20)));
     while (rest.hasRemaining() && channel.read(rest, offset + rest.position()) >= 0) {
-      // goes on where the last read ended
+      // read until the buffer is full
     }
     var kept = file.resolveSibling("%s.torn-%d".formatted(file.getFileName(), sequence));
     DurableFiles.write(kept, Arrays.copyOf(rest.array(), rest.position()));

@@ -14,7 +14,7 @@ import org.jdbi.v3.core.Handle;
 /// The audit log's search index in the state file, and a second witness of every hash. Old records
 /// are pruned here and stay in the files: the oldest indexed record's hash covers all earlier ones.
 ///
-/// Safe for use by several threads.
+/// Thread-safe.
 public final class AuditIndex {
   private static final String COMPONENT = "audit";
   private static final List<String> SCRIPTS =
@@ -43,9 +43,9 @@ public final class AuditIndex {
 
   private final Database database;
 
-  /// The latest record that is known of.
+  /// The latest known record.
   record Head(long sequence, String hash) {
-    /// What the first record names as the one before it.
+    /// The predecessor of the first record.
     static final Head NONE = new Head(0, "0".repeat(64));
   }
 

@@ -68,12 +68,12 @@ final class AuditLine {
 
   private record Command(List<String> argv, int exit, long ms) {}
 
-  /// What the chain needs to know of a line.
+  /// The hash chain fields of a line.
   record Link(long sequence, String previousHash, String hash) {}
 
   private AuditLine() {}
 
-  /// The line, without its end.
+  /// Encodes a record, without the line terminator.
   static byte[] write(
       long sequence, String id, Instant time, AuditEntry entry, String previousHash) {
     var executed =
@@ -122,7 +122,7 @@ final class AuditLine {
     };
   }
 
-  /// A string as it stands in a line.
+  /// Quotes and escapes a string.
   static String quoted(String text) {
     var quoted = new StringBuilder("\"");
     for (int c : text.codePoints().toArray()) {
@@ -131,7 +131,7 @@ final class AuditLine {
       } else if (isHarmless(c)) {
         quoted.appendCodePoint(c);
       } else if (Character.getType(c) == Character.SURROGATE) {
-        quoted.append('\uFFFD'); // half a character is none, in JSON as in UTF-8
+        quoted.append('\uFFFD'); // an unpaired surrogate is invalid in JSON and UTF-8
       } else {
         for (var unit : Character.toChars(c)) {
           quoted.append("\\u%04x".formatted((int) unit));
@@ -155,7 +155,7 @@ final class AuditLine {
     };
   }
 
-  /// The place of a line in the chain, if the line is whole and its hash is its own.
+  /// Returns the chain fields of a line, if it is complete and its hash matches.
   static Optional<Link> link(byte[] line) {
     var text = new String(line, ISO_8859_1); // one character for each byte
     var head = HEAD.matcher(text);

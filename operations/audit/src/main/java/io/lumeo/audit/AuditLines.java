@@ -19,18 +19,18 @@ final class AuditLines implements AutoCloseable {
   private final byte[] block = new byte[BLOCK_BYTES];
   private long offset;
 
-  /// What of the block was not taken yet.
+  /// The unread range of the block.
   private int next;
 
   private int end;
 
-  /// A line, without its end.
+  /// A line without its terminator.
   ///
-  /// @param ended whether it has an end
-  /// @param offset where it begins, in bytes
+  /// @param ended whether it ends with a newline
+  /// @param offset its byte offset in the file
   @SuppressWarnings("ArrayRecordComponent") // never compared
   record Line(byte[] bytes, boolean ended, long offset) {
-    /// Its place in the chain, if it is a whole record.
+    /// Its chain fields, if it is a complete record.
     Optional<AuditLine.Link> link() {
       return ended ? AuditLine.link(bytes) : Optional.empty();
     }
@@ -68,7 +68,7 @@ final class AuditLines implements AutoCloseable {
     return 0;
   }
 
-  /// The next line; one that is empty and has no end is the end of the file.
+  /// Reads the next line; an empty, unterminated line marks the end of the file.
   Line next() throws IOException {
     var bytes = new ByteArrayOutputStream();
     var begin = offset;

@@ -7,14 +7,16 @@ import java.util.Optional;
 
 /// The location and rotation size of the audit log.
 ///
-/// @param file what is written now; older parts lie beside it under the number of their first
-///   record: `audit.000000000001.jsonl`
-/// @param anchor a second file that gets each record's hash, best on other storage; a forger must
-///   change it too
+/// @param file the current file; rotated files in the same directory are named after their first
+///     record: `audit.000000000001.jsonl`
+/// @param anchor a second file that receives each record's hash, ideally on other storage; a forger
+///     must change it too
 /// @param rotateAtBytes the size at which the log is rotated
 public record AuditLocation(Path file, Optional<Path> anchor, long rotateAtBytes) {
 
   /// The log's existing files, oldest first.
+  ///
+  /// @throws IOException if the directory cannot be listed
   public List<Path> files() throws IOException {
     return AuditSegment.all(file).stream().map(AuditSegment::file).toList();
   }

@@ -15,7 +15,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.ReentrantLock;
 
-/// The inter-process lock for appending to the audit log: a lock file beside it, which the kernel
+/// The inter-process lock for appending to the audit log: a lock file next to it, which the kernel
 /// releases when its process ends.
 ///
 /// It is held briefly, so a long wait fails and names the holder: nothing may be done that cannot
@@ -39,8 +39,8 @@ final class AuditLock implements AutoCloseable {
 
   /// Waits for the lock.
   ///
-  /// @param record the file that is written to now
-  /// @throws IOException if another process does not give it up, or the lock cannot be had
+  /// @param record the current log file
+  /// @throws IOException if the wait times out or the lock file cannot be opened
   static AuditLock take(Path record) throws IOException {
     var file = record.toAbsolutePath().resolveSibling(record.getFileName() + ".lock");
     var queue = WITHIN_THE_PROCESS.computeIfAbsent(file, _ -> new ReentrantLock(true));
@@ -87,10 +87,10 @@ final class AuditLock implements AutoCloseable {
     while (channel.tryLock() == null) {
       if (!waiting.goesOn()) {
         if (Thread.currentThread().isInterrupted()) {
-          throw new InterruptedIOException("interrupted while another process was writing there");
+          throw new InterruptedIOException("interrupted while waiting for the audit log lock");
         }
         throw new IOException(
-            "process %s has been writing there for %d seconds; see what keeps it, or end it"
+            "process %s has held the audit log lock for %d seconds; check or stop that process"
                 .formatted(
                     Files.readString(file, StandardCharsets.US_ASCII).strip(),
                     PATIENCE.toSeconds()));

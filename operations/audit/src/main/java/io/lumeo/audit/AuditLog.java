@@ -98,9 +98,9 @@ public final class AuditLog implements AutoCloseable {
     return open(place, reserve, state, clock, random, redaction);
   }
 
-  /// The same where the state may be on another disk than the log.
+  /// Opens the log when the state database may be on another disk.
   ///
-  /// @param reserve the room that is set aside on both
+  /// @param reserve the space reserved on both disks
   /// @throws IOException if the files cannot be read or written
   public static AuditLog open(
       AuditLocation place,
@@ -123,7 +123,7 @@ public final class AuditLog implements AutoCloseable {
     }
   }
 
-  /// The room that is set aside for this record.
+  /// The disk space reserved for this log.
   public Reserve reserve() {
     return reserve;
   }
@@ -133,10 +133,10 @@ public final class AuditLog implements AutoCloseable {
     return MAKES_ROOM.matcher(verb).matches();
   }
 
-  /// Makes sure that there is room to record a change. [#begin] does so too; this is for callers
-  /// that write to the state before it.
+  /// Ensures that there is space to record a change. [#begin] does so too; this method is for
+  /// callers that write to the state first.
   ///
-  /// @param verb of the change: `volume.delete`
+  /// @param verb the change, such as `volume.delete`
   /// @throws IOException if the disk is full and the change neither deletes nor extends
   public void admit(String verb) throws IOException {
     var shortage = reserve.shortage();
@@ -146,7 +146,8 @@ public final class AuditLog implements AutoCloseable {
       reserve.release();
     } else {
       throw new IOException(
-          "cannot record '%s': %s; free some space there, until then only deleting and extending work"
+          ("cannot record '%s': %s; only delete and extend operations are allowed until"
+              + " space is freed")
               .formatted(verb, shortage.get()));
     }
   }
@@ -176,10 +177,10 @@ public final class AuditLog implements AutoCloseable {
     });
   }
 
-  /// Appends a record, even for an interrupted thread, which must still record what it did.
+  /// Appends a record, even on an interrupted thread.
   ///
-  /// @throws IOException if it is not durable everywhere; then whatever it is about must not be
-  ///   done either
+  /// @throws IOException if the record is not durable everywhere; the action must not be performed
+  ///     then
   public AuditRecord append(AuditEntry entry) throws IOException {
     return uninterrupted(() -> underLock(entry, () -> add(redacted(entry))));
   }
@@ -216,7 +217,7 @@ public final class AuditLog implements AutoCloseable {
       case IOException notRecorded -> notRecorded;
       case RuntimeException bug -> throw bug;
       case Error error -> throw error;
-      case null, default -> throw new AssertionError("nothing else is thrown there", cause);
+      case null, default -> throw new AssertionError("unexpected exception", cause);
     };
   }
 
@@ -227,7 +228,8 @@ public final class AuditLog implements AutoCloseable {
       return addition.make();
     } catch (IOException e) {
       throw new IOException(
-          "cannot record '%s' in %s: %s; free some space or mend the file, nothing is done until then"
+          ("cannot record '%s' in %s: %s; changes are blocked until you free space or"
+              + " repair the file")
               .formatted(entry.verb(), place.file(), e.getMessage()),
           e);
     } finally {
@@ -256,7 +258,7 @@ public final class AuditLog implements AutoCloseable {
     } catch (IOException e) {
       if (!head.equals(before)) {
         try {
-          add(intent.outcome(AuditResult.FAILED, "not begun: a witness did not take the intent"));
+          add(intent.outcome(AuditResult.FAILED, "not started: cannot write the intent to the state database or the anchor"));
         } catch (IOException again) {
           e.addSuppressed(again);
         }
@@ -288,7 +290,7 @@ public final class AuditLog implements AutoCloseable {
     notIndexed.addAll(lines);
     index();
     if (anchor.isPresent()) {
-      anchor.get().add(last.sequence(), last.hash()); // which stands for those before it
+      anchor.get().add(last.sequence(), last.hash()); // covers all earlier records
     }
     return AuditLine.read(lines.getLast());
   }
@@ -308,7 +310,7 @@ public final class AuditLog implements AutoCloseable {
     try {
       index.add(notIndexed);
     } catch (RuntimeException e) {
-      throw new IOException("the state file refuses it: " + e.getMessage(), e);
+      throw new IOException("cannot write to the state database: " + e.getMessage(), e);
     }
     notIndexed.clear();
   }
@@ -320,11 +322,15 @@ public final class AuditLog implements AutoCloseable {
 
   /// The matching records of any age; those no longer indexed are searched in the files, which is
   /// slower.
+  ///
+  /// @throws IOException if the files cannot be read
   public List<AuditRecord> search(AuditQuery query) throws IOException {
     return search(place, state, query);
   }
 
-  /// The same from outside the writing process, or without one.
+  /// Searches the log without opening it for writing.
+  ///
+  /// @throws IOException if the files cannot be read
   public static List<AuditRecord> search(AuditLocation place, Database state, AuditQuery query)
       throws IOException {
     var index = AuditIndex.view(state);
@@ -336,8 +342,8 @@ public final class AuditLog implements AutoCloseable {
     return found;
   }
 
-  /// Prunes from the index what is older than `before`, and all but the latest `most`. The log and
-  /// its verification are unaffected.
+  /// Prunes index entries that are older than `before` or exceed the maximum count. The log and its
+  /// verification are unaffected.
   public void forget(Instant before, long most) {
     index.forget(before, most);
   }
@@ -349,9 +355,9 @@ public final class AuditLog implements AutoCloseable {
     return verify(place, Optional.of(state));
   }
 
-  /// Checks a record, beside the process that writes it or without one.
+  /// Verifies a log without opening it for writing.
   ///
-  /// @param state the state file; without it only the chain and the anchor are checked
+  /// @param state the state database; without it only the chain and the anchor are checked
   /// @throws IOException if the files cannot be read
   public static Verification verify(AuditLocation place, Optional<Database> state)
       throws IOException {
@@ -377,7 +383,7 @@ public final class AuditLog implements AutoCloseable {
       note(
           "audit.damaged",
           AuditResult.FAILED,
-          "the record does not continue to where the state file knows it; run %s"
+          "the audit log does not match the last record in the state database; run %s"
               .formatted(RemedyAction.VERIFY_AUDIT_LOG.of().command()));
     }
     if (kept.isPresent()) {
@@ -385,7 +391,7 @@ public final class AuditLog implements AutoCloseable {
       note("audit.repaired", AuditResult.DONE, reason);
     }
     if (adopted > 0) {
-      var reason = "the state file did not know the last %d records".formatted(adopted);
+      var reason = "the last %d records were missing from the state database".formatted(adopted);
       note("audit.recovered", AuditResult.DONE, reason);
     }
     isUpToDate = true;
@@ -438,7 +444,7 @@ public final class AuditLog implements AutoCloseable {
         : "%s… (%d characters)".formatted(redacted.substring(0, MAX_TEXT), redacted.length());
   }
 
-  /// What is kept of an entry that is too long for a line.
+  /// Truncates an entry that is too long for a line.
   private static AuditEntry shortened(AuditEntry entry, int lengthBytes) {
     return new AuditEntry(
         entry.actor(),
@@ -456,7 +462,7 @@ public final class AuditLog implements AutoCloseable {
         new TreeMap<>(),
         entry.backup(),
         entry.result(),
-        "%s (shortened: it was %d bytes, of %d targets and %d commands)"
+        "%s (shortened: it was %d bytes, with %d targets and %d commands)"
             .formatted(
                 entry.reason(), lengthBytes, entry.targets().size(), entry.executed().size()));
   }

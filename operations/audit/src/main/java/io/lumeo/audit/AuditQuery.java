@@ -5,15 +5,15 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 
-/// A filter for audit records; all conditions must match, and the latest come first.
+/// A filter for audit records. All conditions must match; results are newest first.
 ///
-/// @param from the earliest time, included
-/// @param until the latest time, excluded
-/// @param verbs any of these, or any at all if there are none; each is a whole verb, or the
-///   beginning of one when it ends with `.`: `snapshot.`
-/// @param before only records with a lower sequence than this
-/// @param text only those that say this anywhere, in any case
-/// @param limit at most so many
+/// @param from the start time, inclusive
+/// @param until the end time, exclusive
+/// @param verbs the verbs to match, or empty for all; one that ends with `.` is a prefix:
+///     `snapshot.`
+/// @param before the upper bound of the sequence number, exclusive
+/// @param text a case-insensitive substring
+/// @param limit the maximum number of results
 public record AuditQuery(
     Optional<Instant> from,
     Optional<Instant> until,
@@ -50,17 +50,17 @@ public record AuditQuery(
         limit);
   }
 
-  /// The same, with at most so many.
+  /// Returns a copy with this limit.
   public AuditQuery limitedTo(int most) {
     return new AuditQuery(from, until, actor, verbs, target, result, before, text, most);
   }
 
-  /// The same, for these [#verbs].
+  /// Returns a copy with these [#verbs].
   public AuditQuery withVerbs(List<String> any) {
     return new AuditQuery(from, until, actor, any, target, result, before, text, limit);
   }
 
-  /// The same, for the records before the one of that sequence.
+  /// Returns a copy restricted to records before this sequence number.
   public AuditQuery olderThan(long sequence) {
     return new AuditQuery(
         from, until, actor, verbs, target, result, OptionalLong.of(sequence), text, limit);

@@ -20,17 +20,17 @@ final class AuditRecovery {
   private boolean invalidHasEnd;
   private long firstOfCurrent;
 
-  /// Takes a line that continues the chain and that the state file does not know.
+  /// Receives each line that continues the chain but is not indexed.
   interface Adoption {
     void adopt(String line) throws IOException;
   }
 
-  /// What was found.
+  /// The result of a scan.
   ///
   /// @param end the last record in the files
-  /// @param witnessedEnd how far the chain goes on from what the state file knows
-  /// @param tornAt where in the current file something begins that is no record
-  /// @param firstOfCurrent the number of the current file's first record, 0 if it has none
+  /// @param witnessedEnd the end of the chain that continues from the last indexed record
+  /// @param tornAt the offset of trailing garbage in the current file
+  /// @param firstOfCurrent the number of the current file's first record, or 0 if it has none
   record Found(
       AuditIndex.Head end,
       AuditIndex.Head witnessedEnd,
@@ -54,7 +54,7 @@ final class AuditRecovery {
     return recovery.found(known);
   }
 
-  /// Whether the state file knows all of a segment: the next one begins with what it knows.
+  /// A segment is fully indexed if the next one starts with an indexed record.
   private static boolean isKnown(List<AuditSegment> segments, int at, AuditIndex.Head known) {
     return at + 1 < segments.size()
         && segments.get(at + 1).first().filter(next -> next <= known.sequence()).isPresent();
@@ -95,7 +95,7 @@ final class AuditRecovery {
 
   private void follow(AuditLine.Link link, AuditLines.Line line, AuditSegment segment)
       throws IOException {
-    invalidAt = Optional.empty(); // what has a record behind it is not the end
+    invalidAt = Optional.empty(); // garbage followed by a record is not a torn tail
     end = new AuditIndex.Head(link.sequence(), link.hash());
     if (segment.file().equals(current) && firstOfCurrent == 0) {
       firstOfCurrent = link.sequence();

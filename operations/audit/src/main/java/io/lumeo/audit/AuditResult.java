@@ -4,11 +4,11 @@ import io.lumeo.common.json.Records;
 
 /// The result of an audited action.
 public enum AuditResult {
-  /// It was done.
+  /// The action succeeded.
   DONE,
-  /// Some of it was done.
+  /// The action partly succeeded.
   PARTIAL,
-  /// It was tried and could not be done.
+  /// The action failed.
   FAILED,
   /// A rule forbade it; nothing was done.
   REFUSED,

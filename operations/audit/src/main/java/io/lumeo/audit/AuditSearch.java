@@ -16,7 +16,7 @@ final class AuditSearch {
   private final AuditQuery query;
   private final long before;
 
-  /// What a matching line contains: all of the words, and the beginning of one of the verbs.
+  /// A matching line contains all of the terms and one of the verb prefixes.
   private final List<String> words;
 
   private final List<String> verbs;
@@ -94,7 +94,7 @@ final class AuditSearch {
     return goesOn && found.size() < query.limit();
   }
 
-  /// Whether a line has the wanted words at all. Most have not, and are neither hashed nor parsed.
+  /// A cheap substring filter that avoids hashing and parsing most lines.
   private boolean mayFit(String line) {
     return words.stream().allMatch(line::contains)
         && (verbs.isEmpty() || verbs.stream().anyMatch(line::contains))

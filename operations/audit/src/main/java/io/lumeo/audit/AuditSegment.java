@@ -14,7 +14,7 @@ import java.util.regex.Pattern;
 /// @param first the number of its first record as its name says it; empty for the current file
 record AuditSegment(Path file, Optional<Long> first) {
 
-  /// The segments that are there, from the oldest to the current.
+  /// Lists the existing segments, oldest first.
   static List<AuditSegment> all(Path current) throws IOException {
     var segments = new ArrayList<AuditSegment>();
     var directory = current.toAbsolutePath().getParent();
@@ -32,7 +32,7 @@ record AuditSegment(Path file, Optional<Long> first) {
     return segments;
   }
 
-  /// What the current file is called when it is full.
+  /// Returns the name of the current file after rotation.
   static Path full(Path current, long first) {
     return current.resolveSibling("%s.%012d%s".formatted(stem(current), first, extension(current)));
   }

@@ -3,8 +3,8 @@ package io.lumeo.audit;
 import java.time.Duration;
 import java.util.List;
 
-/// A command that was run.
+/// A command in an audit record.
 ///
-/// @param argv its argument vector, as it was given to the kernel but for secrets
-/// @param exit its exit status; -1 when it was ended or never began
+/// @param argv its arguments, with secrets redacted
+/// @param exit its exit status; -1 if it was killed or never started
 public record Executed(List<String> argv, int exit, Duration duration) {}

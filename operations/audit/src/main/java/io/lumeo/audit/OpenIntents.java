@@ -7,11 +7,11 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/// Pairs intents with their outcomes while the record is read in order. For one thread.
+/// Pairs intents with their outcomes while the audit log is read in order. Not thread-safe.
 final class OpenIntents {
   private final Map<Key, Deque<AuditRecord>> open = new HashMap<>();
 
-  /// What an intent and its outcome share: the verb and the decision, or else the targets.
+  /// The key that links an intent to its outcome: the verb and the decision, or else the targets.
   private record Key(String verb, List<String> subject) {
     static Key of(AuditEntry entry) {
       return new Key(

@@ -11,13 +11,13 @@ public interface Redaction {
   /// The text without its secrets.
   String redact(String text);
 
-  /// Nothing is secret.
+  /// Returns a redactor that changes nothing.
   static Redaction none() {
     return text -> text;
   }
 
-  /// Puts `***` in the place of each secret that `secrets` knows of at that moment, and of the
-  /// credentials of any URL.
+  /// Returns a redactor that replaces the currently known secrets and all URL credentials with
+  /// `***`.
   static Redaction of(Supplier<? extends Collection<String>> secrets) {
     return text -> {
       var redacted = text;

@@ -17,13 +17,14 @@ import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.stream.Stream;
 
-/// Disk space set aside so that deleting and extending can be recorded on a full disk: one ballast
-/// file, `audit.reserve`, on each file system that recording writes to.
+/// Disk space reserved so that deletions and extensions can be audited on a full disk: one ballast
+/// file, `audit.reserve`, on each file system involved.
 ///
-/// Preallocating the record would not do: the state file and the journal of plans need room too.
-/// The ballast is released in small steps, because whatever filled the disk may take what is free.
+/// Preallocating the log is not enough, because the state database and the plan journal need space
+/// too. The ballast is released in small steps, since the process that filled the disk may consume
+/// any free space.
 ///
-/// Safe for use by several threads and processes.
+/// Safe for use by multiple threads and processes.
 public final class Reserve {
   private static final System.Logger LOG = System.getLogger(Reserve.class.getName());
   private static final String FILE = "audit.reserve";
@@ -41,10 +42,10 @@ public final class Reserve {
 
   private final List<Path> directories;
 
-  /// The reserve of a record. Nothing is written yet.
+  /// Creates the reserve of an audit log, without writing anything.
   ///
-  /// @param record the file that records are added to
-  /// @param state the directory of the state file and the journal of plans
+  /// @param record the current log file
+  /// @param state the directory of the state database and the plan journal
   public Reserve(Path record, Path state) {
     this.directories =
         Stream.of(record.toAbsolutePath().resolveSibling(""), state.toAbsolutePath())
@@ -52,21 +53,22 @@ public final class Reserve {
             .toList();
   }
 
-  /// Says which disk is full, if one is.
+  /// Describes the full disk, if any.
   public Optional<String> shortage() {
     return directories.stream()
         .filter(Reserve::isFull)
         .findFirst()
         .map(directory ->
-            "the disk that holds %s is full (%s are free, the state and the audit record need %s)"
+            ("the disk that holds %s is full (%s free; the state database and the audit log"
+                + " need %s)")
                 .formatted(
                     directory,
                     Words.bytes(availableBytes(directory)),
                     Words.bytes(LOW_WATER_BYTES)));
   }
 
-  /// Sets aside what is missing, as far as that leaves the disk well above its low-water mark.
-  /// Failures are logged: a disk with room takes records without a reserve.
+  /// Refills the reserve while the disk stays well above its low-water mark. Failures are only
+  /// logged, since a disk with free space needs no reserve.
   public synchronized void refill() {
     try {
       for (var directory : onePerDisk()) {
@@ -79,7 +81,7 @@ public final class Reserve {
         }
       }
     } catch (IOException e) {
-      LOG.log(System.Logger.Level.WARNING, "no room is set aside for the audit record", e);
+      LOG.log(System.Logger.Level.WARNING, "cannot reserve disk space for the audit log", e);
     }
   }
 
@@ -159,8 +161,8 @@ public final class Reserve {
     return FileChannel.open(file, StandardOpenOption.APPEND, NOFOLLOW_LINKS);
   }
 
-  /// Adds as much of `bytes` as fits. Random bytes, as zeroes take no room where files are
-  /// compressed.
+  /// Appends as much of `bytes` as fits. Uses random data, since zeros take no space on a
+  /// compressing file system.
   private static void grow(FileChannel ballast, long bytes) {
     var block = new byte[BLOCK_BYTES];
     var random = new SplittableRandom();
@@ -170,7 +172,7 @@ public final class Reserve {
         left -= ballast.write(ByteBuffer.wrap(block, 0, (int) Math.min(left, BLOCK_BYTES)));
       }
     } catch (IOException full) {
-      LOG.log(System.Logger.Level.DEBUG, "the reserve has taken all that fits", full);
+      LOG.log(System.Logger.Level.DEBUG, "cannot grow the reserve any further", full);
     }
   }
 }

@@ -5,8 +5,8 @@ import java.time.Instant;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/// Makes ULIDs that rise, even within a millisecond and when the clock goes back. Not safe for use
-/// by several threads.
+/// Generates strictly increasing ULIDs, even within a millisecond and when the clock goes back. Not
+/// thread-safe.
 final class Ulids {
   private final RandomGenerator random;
   private @Nullable Ulid last;

@@ -6,15 +6,15 @@ import java.util.List;
 /// The result of verifying the audit log.
 public sealed interface Verification {
 
-  /// Every record is unchanged and in its place.
+  /// Every record is unchanged and in order.
   ///
-  /// @param records how many there are
-  /// @param unwitnessed how many at the end neither the state file nor the anchor knows of: written
-  ///   this moment, or before the state file was lost
-  /// @param unfinishedBytes what follows the last record and is none: being written this moment, or
-  ///   left by a crash until the agent starts again
-  /// @param withoutOutcome the intents without an outcome, oldest first: running changes, or those
-  ///   whose process ended first
+  /// @param records the number of records
+  /// @param unwitnessed the number of trailing records that neither the state database nor the
+  ///     anchor has: just written, or written before the database was lost
+  /// @param unfinishedBytes the length of a partial last line: being written, or left by a crash
+  ///     until the agent restarts
+  /// @param withoutOutcome the intents without an outcome, oldest first: running or interrupted
+  ///     changes
   record Intact(
       long records, long unwitnessed, long unfinishedBytes, List<AuditRecord> withoutOutcome)
       implements Verification {
@@ -24,11 +24,11 @@ public sealed interface Verification {
     }
   }
 
-  /// It was changed, cut or put together anew.
+  /// The log was modified, truncated or rewritten.
   ///
-  /// @param file the file with the first line that is not right
-  /// @param line that line, from 1
-  /// @param problem what is wrong with it, as the end of a sentence
+  /// @param file the file with the first invalid line
+  /// @param line its 1-based line number
+  /// @param problem the error, phrased as the end of a sentence
   record Broken(Path file, long line, String problem) implements Verification {
 
     /// In the form that editors jump to.

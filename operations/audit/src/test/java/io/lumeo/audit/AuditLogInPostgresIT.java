@@ -8,7 +8,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
 
-/// The same, remembered in PostgreSQL.
+/// Runs the inherited tests against PostgreSQL.
 class AuditLogInPostgresIT extends AuditLogIT {
   private final StateLocation place =
       new PostgresDatabase(

@@ -295,7 +295,7 @@ class AuditLogTest {
       assertThat(journal.verify())
           .isInstanceOf(Verification.Broken.class)
           .asString()
-          .contains("is to be record", "by its file's name");
+          .contains("is record", "according to the file name");
     }
   }
 
@@ -389,7 +389,7 @@ class AuditLogTest {
       assertThat(journal.verify())
           .isEqualTo(
               new Verification.Broken(
-                  journal.file(), 8, "is not what the state file knows as record 8"));
+                  journal.file(), 8, "does not match the state database's hash of record 8"));
     }
   }
 
@@ -404,7 +404,7 @@ class AuditLogTest {
       assertThat(verbs(journal, AuditQuery.latest(1))).containsExactly("audit.damaged");
       assertThat(journal.add("goes.on").sequence()).isEqualTo(7);
       assertThat(journal.verify())
-          .isEqualTo(new Verification.Broken(journal.file(), 4, "is record 6, and 4 is due"));
+          .isEqualTo(new Verification.Broken(journal.file(), 4, "is record 6, expected 4"));
       journal.reopen();
       assertThat(verbs(journal, AuditQuery.latest(1))).containsExactly("goes.on");
     }
@@ -436,7 +436,7 @@ class AuditLogTest {
     try (var journal = journal()) {
       journal.database().write(handle -> handle.execute("DROP TABLE audit_target"));
       assertThatThrownBy(() -> journal.add("unwitnessed"))
-          .hasMessageContaining("the state file refuses it");
+          .hasMessageContaining("cannot write to the state database");
     }
   }
 

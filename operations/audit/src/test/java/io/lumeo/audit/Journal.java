@@ -14,7 +14,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.TreeMap;
 
-/// A record in a directory, for tests: opened, written, closed and opened again.
+/// An audit log in a directory that tests can write, close and reopen.
 final class Journal implements AutoCloseable {
   static final Instant START = Instant.parse("2026-03-01T12:00:00Z");
 
@@ -88,7 +88,7 @@ final class Journal implements AutoCloseable {
             new TreeMap<>(Map.of("sizeBytes", "20", "seqno", "5")));
   }
 
-  /// As one who has the files and the state, without the process that writes.
+  /// Verifies the log from outside the writing process.
   Verification verify() throws IOException {
     return AuditLog.verify(place, Optional.of(database));
   }

@@ -13,11 +13,11 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 
-/// A process of its own that adds to a record which another one is writing.
+/// A second process that appends to an audit log.
 final class OtherWriter {
   private OtherWriter() {}
 
-  /// Starts it: it adds so many records, one after the other.
+  /// Starts a process that appends the given number of records.
   static Process start(AuditLocation place, StateLocation state, Path output, int count)
       throws IOException {
     return new ProcessBuilder(
@@ -47,7 +47,7 @@ final class OtherWriter {
         : new SqliteFile(Path.of(text));
   }
 
-  /// What it does.
+  /// The entry point.
   public static void main(String[] arguments) throws IOException {
     var place =
         new AuditLocation(

@@ -9,7 +9,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
 
-/// The same, remembered in PostgreSQL.
+/// Runs the inherited tests against PostgreSQL.
 @Nightly
 class SeveralWritersInPostgresIT extends SeveralWritersTest {
   private final StateLocation place =

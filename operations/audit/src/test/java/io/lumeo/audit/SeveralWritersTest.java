@@ -15,7 +15,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Somebody changes something by hand while the agent runs: both write one record.
+/// Tests a command and the agent appending to the same audit log.
 class SeveralWritersTest {
   private static final int EACH = 60;
 

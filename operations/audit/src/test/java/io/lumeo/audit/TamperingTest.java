@@ -19,8 +19,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Whatever is done to the file of a finished record is found, and the first line that shows it
-/// named; by the state file as well as by an anchor.
+/// Tests that the state database and the anchor each detect any tampering and identify the first
+/// bad line.
 class TamperingTest {
   private static final int RECORDS = 9;
 
@@ -129,7 +129,7 @@ class TamperingTest {
     rewrite(List.of());
     assertThat(broken())
         .hasToString(
-            "%s:1: is missing: the record ends with 0, and there were %d"
+            "%s:1: is missing: the log ends at record 0, expected %d"
                 .formatted(journal.file(), RECORDS));
     Files.delete(journal.file());
     assertThat(broken().line()).isEqualTo(1);
@@ -160,8 +160,7 @@ class TamperingTest {
     assertThat(broken().line()).isEqualTo(RECORDS + 1);
   }
 
-  /// One who knows how the chain is made writes it anew from some record on: only the witnesses
-  /// know better.
+  /// Only the state database and the anchor can reveal a consistently rewritten chain.
   @SeededTest(seeds = 20)
   void aChainThatWasWrittenAnewIsFound(Random random) throws IOException {
     var from = random.nextInt(RECORDS);
@@ -192,12 +191,12 @@ class TamperingTest {
       own.database()
           .write(handle -> handle.execute("UPDATE audit_record SET hash = 'x' WHERE sequence = 4"));
       assertThat(own.verify())
-          .hasToString(own.file() + ":4: is not what the state file knows as record 4");
+          .hasToString(own.file() + ":4: does not match the state database's hash of record 4");
       var never = "half a line\n99999 " + "0".repeat(64) + "\n";
       Files.writeString(other.resolve("anchor"), never, StandardOpenOption.APPEND);
       assertThat(AuditLog.verify(own.place, Optional.empty()))
           .hasToString(
-              "%s:%d: is missing: the record ends with %d, and there were 99999"
+              "%s:%d: is missing: the log ends at record %d, expected 99999"
                   .formatted(own.file(), RECORDS + 1, RECORDS));
     }
   }

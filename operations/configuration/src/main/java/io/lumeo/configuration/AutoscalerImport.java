@@ -46,8 +46,8 @@ public final class AutoscalerImport {
 
   /// The result of an import.
   ///
-  /// @param yaml a configuration, to be looked through before it is used
-  /// @param mistakes entries that could not be understood; they are not in the text
+  /// @param yaml the configuration, to be reviewed before use
+  /// @param mistakes errors of invalid entries, which are omitted from the output
   public record Imported(String yaml, List<Mistake> mistakes) {}
 
   private record Target(
@@ -85,11 +85,11 @@ public final class AutoscalerImport {
         }
       }
       case Yaml.Scalar scalar ->
-          mistake(scalar.place(), "expected an entry with lv_path and found " + scalar.kind());
+          mistake(scalar.place(), "expected an entry with lv_path but found " + scalar.kind());
     }
   }
 
-  /// A key that stands above the entries.
+  /// Handles a global key.
   private void setting(String key, Yaml.Scalar value) {
     if (key.equals("interval_seconds")) {
       interval(value);
@@ -118,7 +118,7 @@ public final class AutoscalerImport {
             .flatMap(value -> number(value, "increment_gb", 0, 1 << 20))
             .orElse(BigDecimal.valueOf(1));
     if (step.signum() == 0) {
-      mistake(entry.place(), "increment_gb is 0; it would never grow");
+      mistake(entry.place(), "increment_gb must be greater than 0");
     }
     entry.get("interval_seconds").ifPresent(this::interval);
     var others =
@@ -184,7 +184,7 @@ public final class AutoscalerImport {
         return Optional.of(number);
       }
     }
-    mistake(value.place(), "%s is not a number from %d to %d".formatted(key, minimum, maximum));
+    mistake(value.place(), "%s must be a number from %d to %d".formatted(key, minimum, maximum));
     return Optional.empty();
   }
 
@@ -193,11 +193,11 @@ public final class AutoscalerImport {
     yaml.append("# Converted from %s.%n".formatted(Words.shown(source.file())));
     yaml.append(
         """
-        # Check it with `%s` and read it through: growth also has a maximum, a
-        # reserve and a look ahead, which the old file could not say.
+        # Review it and validate it with `%s`. Growth rules also support a
+        # maximum, a reserve and a lead time, which the old format lacks.
         """
             .formatted(RemedyAction.CHECK_CONFIG.of().command()));
-    leftOut.forEach(key -> yaml.append("# Not carried over: %s.%n".formatted(key)));
+    leftOut.forEach(key -> yaml.append("# Not imported: %s.%n".formatted(key)));
     yaml.append(
         """
 
@@ -217,7 +217,7 @@ public final class AutoscalerImport {
     var object = target.group() + "/" + target.volume();
     if (!names.add(object)) {
       yaml.append(
-          "  # %s stands a second time in line %d and is left out: the first rule holds.%n"
+          "  # Skipped the duplicate of %s on line %d: the first rule applies.%n"
               .formatted(object, target.place().line()));
       return;
     }
@@ -229,7 +229,7 @@ public final class AutoscalerImport {
         .ifPresent(path -> yaml.append("    mountPoint: %s%n".formatted(quoted(path))));
     yaml.append("    threshold: %d%%%n".formatted(target.threshold()));
     yaml.append("    step: %s%n".formatted(step(target.stepGib())));
-    target.leftOut().forEach(key -> yaml.append("    # Not carried over: %s.%n".formatted(key)));
+    target.leftOut().forEach(key -> yaml.append("    # Not imported: %s.%n".formatted(key)));
   }
 
   /// LVM's `G` is 1024³ bytes, whatever the key is called.
@@ -252,7 +252,7 @@ public final class AutoscalerImport {
             # The shortest interval_seconds of the old file.
             monitors:
               pollInterval: %ds
-              slowestPoll: %ds
+              maxPollInterval: %ds
             """
                 .formatted(seconds, Math.max(seconds, 60)));
   }

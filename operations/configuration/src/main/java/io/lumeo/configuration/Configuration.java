@@ -56,75 +56,76 @@ public record Configuration(
     MetricsSettings metrics,
     ServerSettings server,
     Optional<Path> file) {
-  /// The main file where none is named.
+  /// The default main file.
   public static final Path USUAL_FILE = Path.of("/etc/lumeo/lumeo.yaml");
 
   public static final Section<Configuration> SECTION =
-      Section.of(Configuration.class, "configuration", "What lumeo's agent and server are told")
+      Section.of(Configuration.class, "configuration", "Configuration of the Lumeo agent and server")
           .defaulting(
-              "state", Scalars.PATH, "/var/lib/lumeo", "the directory that operations remember in")
+              "state", Scalars.PATH, "/var/lib/lumeo", "the state directory")
           .optional(
               "database",
               DatabaseSettings.ADDRESS,
-              "a database of PostgreSQL to remember in, in place of the SQLite file in the directory; from the next start on")
+              "a PostgreSQL database to use instead of the SQLite file in the state"
+                  + " directory; takes effect after a restart")
           .secret(
               "databasePassword",
               Scalars.SECRET,
-              "its password (default: that of PGPASSFILE or ~/.pgpass)",
-              "a file with its password")
+              "the database password (default: from PGPASSFILE or ~/.pgpass)",
+              "a file containing the database password")
           .section(
               "audit",
               AuditSettings.SECTION,
               "in /var/log/lumeo",
-              "where what was done is recorded")
-          .list("hosts", HostSettings.SHAPE, "the storage to be looked after")
-          .list("policies", PolicySettings.SECTION, "snapshots, by schedules")
+              "audit log settings")
+          .list("hosts", HostSettings.SHAPE, "the storage systems to manage")
+          .list("policies", PolicySettings.SECTION, "snapshot policies")
           .section(
               "trash",
               TrashSettings.SECTION,
-              "thin ones 1d, classic ones 10m",
-              "how long what a policy no longer keeps can be taken back")
+              "1d for thin snapshots, 10m for classic snapshots",
+              "how long expired snapshots stay in the trash")
           .list(
               "growth",
               GrowthSettings.SECTION,
-              "what grows before it is full; the first rule that matches holds")
+              "auto-extend rules; the first matching rule applies")
           .section(
               "overProvisioning",
               OverProvisioningSettings.SECTION,
-              "twice as much, and told of beyond",
-              "how much more thin pools may promise than they have")
-          .list("trim", TrimSettings.SECTION, "when freed blocks return to their pools")
+              "warn above 200%",
+              "over-provisioning limits of thin pools")
+          .list("trim", TrimSettings.SECTION, "scheduled trims, which return freed blocks to their pools")
           .section(
-              "monitors", MonitorSettings.SECTION, "see there", "how closely things are watched")
+              "monitors", MonitorSettings.SECTION, "see the section", "poll intervals and performance thresholds")
           .section(
               "alerts",
               AlertKeys.SECTION,
-              "see there",
-              "what is worth telling, to whom, and when not")
-          .list("channels", ChannelKeys.SHAPE, "ways to tell somebody")
-          .list("reports", ReportSettings.SECTION, "reports, by schedules")
+              "see the section",
+              "alert rules, routing and silences")
+          .list("channels", ChannelKeys.SHAPE, "notification channels")
+          .list("reports", ReportSettings.SECTION, "scheduled reports")
           .section(
               "metrics",
               MetricsSettings.SECTION,
               "port 9846",
-              "where Prometheus fetches what is measured")
+              "the Prometheus metrics endpoint")
           .section(
               "server",
               ServerSettings.SECTION,
-              "at 127.0.0.1:9000, without a pool of its own",
-              "what the server serves, and where")
+              "listen on 127.0.0.1:9000 and serve no pool",
+              "settings of the API and console server")
           .computed("database", DatabaseSettings::of)
           .computed("policies", Configuration::policiesOf)
           .computed("file", _ -> Optional.empty())
           .checked(DatabaseSettings::check);
 
-  /// The same, as read from this main file.
+  /// Returns a copy that records its main file.
   public Configuration readFrom(Path main) {
     return Records.with(this, "file", Optional.of(main.toAbsolutePath().normalize()));
   }
 
-  /// The options by which a command that is pasted into any shell finds this configuration. Without
-  /// them the name of one of its systems would mean an ssh host, or this machine's LVM.
+  /// Returns the options that make a command use this configuration. Without them, a system's name
+  /// would be treated as an SSH host or as local LVM.
   public List<String> commandOptions() {
     return file.filter(main -> !main.equals(USUAL_FILE))
         .map(main -> List.of("--config", main.toString()))
@@ -149,9 +150,9 @@ public record Configuration(
         .toList();
   }
 
-  /// The policy with an id.
+  /// Returns the policy with this id.
   ///
-  /// @throws StorageFailure.NotFound with the ids there are
+  /// @throws StorageFailure.NotFound if it does not exist; the message lists the configured ids
   public PolicySettings policy(String id) throws StorageFailure.NotFound {
     for (var policy : policies) {
       if (policy.id().equals(id)) {
@@ -160,7 +161,7 @@ public record Configuration(
     }
     var ids = policies.stream().map(PolicySettings::id).collect(Collectors.joining(", "));
     throw new StorageFailure.NotFound(
-        "there is no policy '%s'; the configuration has %s"
+        "policy '%s' does not exist; configured policies: %s"
             .formatted(Words.shown(id), ids.isEmpty() ? "none" : ids));
   }
 
@@ -183,9 +184,9 @@ public record Configuration(
         .toList();
   }
 
-  /// The state's location: a file in the state directory, or the configured database.
+  /// Returns the location of the state database.
   ///
-  /// @param secrets reads the password of that, whenever it is needed
+  /// @param secrets reads the database password on demand
   public StateLocation statePlace(Secrets secrets) {
     var sqlite = state.resolve("state.db");
     return database
@@ -200,7 +201,7 @@ public record Configuration(
         .orElseGet(() -> new SqliteFile(sqlite));
   }
 
-  /// Each policy carries the limits that hold for all pools.
+  /// Copies the global over-provisioning limits into each policy.
   private static List<PolicySettings> policiesOf(Values values) {
     var limits = values.get("overProvisioning", OverProvisioningSettings.class);
     return values.list("policies", PolicySettings.class).stream()

@@ -14,7 +14,7 @@ public final class ConfigurationDiff {
 
   private ConfigurationDiff() {}
 
-  /// The text of the files, one after the other under their names.
+  /// Concatenates the files, each under its name.
   public static String show(List<SourceText> sources) {
     var shown = new StringBuilder();
     for (var source : sources) {
@@ -26,10 +26,10 @@ public final class ConfigurationDiff {
     return shown.toString();
   }
 
-  /// The difference in the form of `diff -u`, file by file; empty if there is none.
+  /// Returns a unified diff, or an empty string if nothing differs.
   ///
-  /// @param fromName what the old one is called: `version 3`
-  /// @param toName what the new one is called
+  /// @param fromName the label of the old side, such as `version 3`
+  /// @param toName the label of the new side
   public static String between(
       String fromName, List<SourceText> from, String toName, List<SourceText> to) {
     var diff = new StringBuilder();

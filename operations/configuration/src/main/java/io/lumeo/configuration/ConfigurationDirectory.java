@@ -17,8 +17,8 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
-/// A configuration's files: the main one, and those of `conf.d` beside it by the order of their
-/// names.
+/// The configuration files on disk: the main file, followed by the files of the adjacent `conf.d`
+/// in name order.
 public final class ConfigurationDirectory {
   private static final String MORE = "conf.d";
   private static final int MAX_FILES = 200;
@@ -36,7 +36,7 @@ public final class ConfigurationDirectory {
     return main;
   }
 
-  /// What messages call the main file.
+  /// The main file's name, for messages.
   String mainName() {
     return String.valueOf(main.getFileName());
   }
@@ -76,7 +76,10 @@ public final class ConfigurationDirectory {
     }
   }
 
-  /// Refuses what [#replace] would fail at for lack of rights. Nothing is changed.
+  /// Checks that [#replace] has the permissions it needs, without changing anything.
+  ///
+  /// @throws StorageFailure if a directory is not writable
+  /// @throws IOException if the current files cannot be read
   public void checkReplaceable(List<SourceText> sources) throws StorageFailure, IOException {
     var changed = new ArrayList<>(more());
     for (var source : sources) {
@@ -90,7 +93,8 @@ public final class ConfigurationDirectory {
       var directory = (Files.exists(file.resolveSibling("")) ? file : main).resolveSibling("");
       if (!Files.isDirectory(directory) || !Files.isWritable(directory)) {
         throw new StorageFailure.Refused(
-            "%s cannot be changed by this user, so nothing was done; use the command line, as a user who can"
+            ("no permission to modify %s; nothing was changed; use the command line as a"
+                + " user with write access")
                 .formatted(file));
       }
     }
@@ -103,7 +107,7 @@ public final class ConfigurationDirectory {
     }
     var last = name.substring(MORE.length() + 1);
     if (last.contains("/") || !last.endsWith(".yaml")) {
-      throw new IllegalArgumentException("'%s' is no file of a configuration".formatted(name));
+      throw new IllegalArgumentException("'%s' is not a configuration file".formatted(name));
     }
     return main.resolveSibling(MORE).resolve(last);
   }
@@ -133,7 +137,7 @@ public final class ConfigurationDirectory {
 
   private static SourceText read(String name, Path file) throws IOException {
     if (!Files.exists(file, LinkOption.NOFOLLOW_LINKS)) {
-      throw new IOException("there is no %s; name the right file with --config".formatted(file));
+      throw new IOException("%s does not exist; specify the configuration file with --config".formatted(file));
     }
     if (!Files.isRegularFile(file)) {
       throw new IOException("%s is not a file".formatted(file));
@@ -165,7 +169,7 @@ public final class ConfigurationDirectory {
       Files.setAttribute(file, "posix:group", wanted.group());
       Files.setOwner(file, wanted.owner());
     } catch (FileSystemException _) {
-      // Only root can give a file away; anyone else keeps it.
+      // Only root can change a file's owner.
     }
   }
 

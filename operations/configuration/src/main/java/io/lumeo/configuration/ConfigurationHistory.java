@@ -62,7 +62,7 @@ public final class ConfigurationHistory {
     return new ConfigurationHistory(database, clock);
   }
 
-  /// Whether a state file has one.
+  /// Returns whether the database contains a configuration history.
   public static boolean isIn(Database database) {
     return database.knows(COMPONENT);
   }

@@ -13,18 +13,18 @@ import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 
-/// Parses and validates a [Configuration]. Reports up to a thousand mistakes at once, each with its
-/// position. Reads only its input. Safe for use by several threads.
+/// Parses and validates a [Configuration]. Reports up to 1,000 errors in one pass, each with its
+/// position. Performs no I/O. Thread-safe.
 public final class ConfigurationReader {
   public ConfigurationReader() {}
 
-  /// Reads a configuration from its files, in this order: lists of several files are one after the
-  /// other, blocks are merged, and what two files say about the same key is a mistake.
+  /// Parses the files in order. Lists are concatenated and mappings are merged; any other key
+  /// defined in two files is an error.
   public ReadResult read(List<SourceText> sources) {
     return read(sources, () -> false);
   }
 
-  /// The same, refused as soon as `cancelled` says so.
+  /// Parses the files, and stops with an error once `cancelled` returns true.
   public ReadResult read(List<SourceText> sources, BooleanSupplier cancelled) {
     var mistakes = new ArrayList<Mistake>();
     var whole =
@@ -63,7 +63,7 @@ public final class ConfigurationReader {
     } else {
       var key = Words.shown(second.key());
       var message =
-          "the key '%s' is already at %s; remove one of the two".formatted(key, first.place());
+          "duplicate key '%s': already defined at %s".formatted(key, first.place());
       mistakes.add(second.place().mistake(key, message));
     }
     return new Yaml.Entry(first.place(), first.key(), value);

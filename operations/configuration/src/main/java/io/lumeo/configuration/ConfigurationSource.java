@@ -24,9 +24,7 @@ public final class ConfigurationSource {
     record Applied(ConfigurationHistory.Version version, Configuration configuration)
         implements Change {}
 
-    /// The previous configuration stays active.
-    ///
-    /// @param mistakes why
+    /// The new configuration was rejected, and the previous one stays active.
     record Refused(List<Mistake> mistakes) implements Change {}
   }
 
@@ -43,10 +41,7 @@ public final class ConfigurationSource {
     return current.get();
   }
 
-  /// Applies the files as they are now.
-  ///
-  /// @param author who wanted it
-  /// @param reason why
+  /// Reads and applies the current files. The author and the reason are recorded in the history.
   public Change reload(String author, String reason) {
     changing.lock();
     try {
@@ -65,17 +60,17 @@ public final class ConfigurationSource {
     try {
       var sources = history.sources(number);
       if (sources.isEmpty()) {
-        return refused(new IOException("there is no version %d in the history".formatted(number)));
+        return refused(new IOException("configuration version %d does not exist".formatted(number)));
       }
       // An old version may be invalid for this program.
       if (reader.read(sources.get()) instanceof ReadResult.Refused(var mistakes)) {
         return new Change.Refused(mistakes);
       }
       if (directory.isThere()) {
-        record(directory.read(), author, "as found before going back to " + number);
+        record(directory.read(), author, "saved before rollback to version " + number);
       }
       directory.replace(sources.get());
-      return apply(sources.get(), author, "back to %d: %s".formatted(number, reason));
+      return apply(sources.get(), author, "rollback to version %d: %s".formatted(number, reason));
     } catch (IOException e) {
       return refused(e);
     } finally {
@@ -101,7 +96,7 @@ public final class ConfigurationSource {
       return history.record(sources, author, reason);
     } catch (RuntimeException full) {
       throw new IOException(
-          "the state file does not take it into the history: %s".formatted(full.getMessage()),
+          "cannot save the configuration history: %s".formatted(full.getMessage()),
           full);
     }
   }

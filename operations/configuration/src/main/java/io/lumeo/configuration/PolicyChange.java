@@ -5,12 +5,12 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/// The settings of a policy that commands and REST can write; what is null or empty stays as it is.
-/// Hooks and copies are left out on purpose: they run programs and move data, so only someone who
-/// may edit the files can set them.
+/// A partial update of a policy from the command line or the REST API; null or empty fields are
+/// left unchanged. Hooks and copies are excluded on purpose: they run programs and move data, so
+/// they require write access to the files.
 ///
-/// @param schedule as cron has it, or `@hourly`, `@daily`, `@weekly`
-/// @param keep keeps just so many of the latest snapshots, in place of the counts by period
+/// @param schedule a cron expression, or `@hourly`, `@daily`, `@weekly`
+/// @param keep the number of latest snapshots to keep; replaces the per-period counts
 /// @param retention counts by their keys under `retention:`, such as `daily`
 public record PolicyChange(
     List<Selector> volumes,

@@ -25,12 +25,12 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// Adds, changes and removes policies in the files of a configuration. A policy is changed in the
-/// file that has it; new ones go to a file of their own.
+/// Adds, updates and removes policies in the configuration files. A policy is edited in the file
+/// that defines it; new policies go to a dedicated file.
 ///
-/// Each edit returns the new files. The caller checks them and puts them in force.
+/// Each edit returns the new files, which the caller validates and applies.
 ///
-/// @param configuration what `sources` say
+/// @param configuration the parsed form of `sources`
 public record PolicyEditor(List<SourceText> sources, Configuration configuration) {
   private static final String FILE = "conf.d/policies.yaml";
   private static final String HEAD = "# Written by the command line and the console.\npolicies:";
@@ -38,10 +38,11 @@ public record PolicyEditor(List<SourceText> sources, Configuration configuration
   private static final Map<String, Integer> USUALLY_KEPT =
       Map.of("@hourly", 24, "@daily", 7, "@weekly", 4);
 
-  /// The selector for a volume of a system, or for a pattern such as `vg0/db-*`; an empty name
-  /// selects all its volumes.
+  /// Returns the selector for a volume or a pattern such as `vg0/db-*`; an empty name selects all
+  /// volumes.
   ///
-  /// @param names of the system under its configured name
+  /// @param names the resolver of the system under its configured name
+  /// @throws StorageFailure if the volume cannot be resolved
   public static Selector selector(NameResolver names, String volume) throws StorageFailure {
     if (volume.isEmpty()) {
       return selector(names, "*");
@@ -56,9 +57,8 @@ public record PolicyEditor(List<SourceText> sources, Configuration configuration
         List.of());
   }
 
-  /// The id of a new policy that is given none: its first volume (for all of a pool, that pool),
-  /// with the schedule if that is taken, and with a number if a removed policy has left snapshots
-  /// under it.
+  /// Derives an id for a new policy from its first volume or pool. Appends the schedule if the id
+  /// is taken, and a number if snapshots of a removed policy still use it.
   ///
   /// @param former as for [#add]
   public String freeId(PolicyChange wanted, Set<String> former) {
@@ -95,20 +95,21 @@ public record PolicyEditor(List<SourceText> sources, Configuration configuration
           && other.volumes().equals(wanted.volumes())
           && other.timetable().schedule().equals(schedule)) {
         throw new StorageFailure.Refused(
-            "policy '%s' takes these snapshots already; change that one".formatted(other.id()));
+            "policy '%s' already has the same volumes and schedule; change that policy instead".formatted(other.id()));
       }
     }
     if (find(id).isPresent()) {
       throw new StorageFailure.Refused(
-          "there is a policy '%s' already; change it, or give this one another name".formatted(id));
+          "policy '%s' already exists; change it, or choose another name".formatted(id));
     }
     if (former.contains(id)) {
       throw new StorageFailure.Refused(
-          "a removed policy '%s' has left snapshots, which this one would delete as its own"
+          ("snapshots of the removed policy '%s' still exist, and a new policy with that"
+              + " name would delete them")
               .formatted(id),
           RemedyAction.PRUNE_SNAPSHOTS
               .of(id)
-              .withInstruction("give it another name, or delete them first with '{command}'"));
+              .withInstruction("choose another name, or delete them first with '{command}'"));
     }
     var policy = new LinkedHashMap<String, Object>();
     policy.put("id", id);
@@ -125,18 +126,18 @@ public record PolicyEditor(List<SourceText> sources, Configuration configuration
     return append(policy);
   }
 
-  /// The files with the policy of a migration. It keeps few snapshots: only the last one counts.
+  /// Adds the policy of a migration. It keeps few snapshots, since only the latest matters.
   ///
-  /// @param to the host that is to have the volume
-  /// @param pool the pool there; empty for its only one
-  /// @throws StorageFailure.Refused if the volume has a migration
+  /// @param to the destination host
+  /// @param pool the destination pool; empty if the host has only one
+  /// @throws StorageFailure.Refused if the volume is already being migrated
   public List<SourceText> addMigration(
       String id, PolicyChange wanted, MigrationSettings migration, String to, Optional<String> pool)
       throws StorageFailure {
     for (var other : configuration.policies()) {
       if (other.migration().filter(its -> its.volume().equals(migration.volume())).isPresent()) {
         throw new StorageFailure.Refused(
-            "the volume has the migration %s already; finish or cancel that first"
+            "the volume is already being migrated by %s; finish or cancel that migration first"
                 .formatted(other.id()));
       }
     }
@@ -163,14 +164,17 @@ public record PolicyEditor(List<SourceText> sources, Configuration configuration
     return with(new SourceText(FILE, HEAD + "\n  - " + lines + "\n"));
   }
 
-  /// The files with other settings of a policy.
+  /// Updates a policy.
+  ///
+  /// @throws StorageFailure if the policy does not exist, the volume of a migration would change,
+  ///     or the file cannot be edited safely
   public List<SourceText> change(String id, PolicyChange wanted) throws StorageFailure {
     var policy = configuration.policy(id);
     if (policy.migration().isPresent()
         && !wanted.volumes().isEmpty()
         && !wanted.volumes().equals(policy.volumes())) {
       throw new StorageFailure.Refused(
-          "policy '%s' is a migration, and stays with its volume".formatted(id));
+          "policy '%s' is a migration; its volume cannot be changed".formatted(id));
     }
     var retention = retention(wanted.keep(), wanted, policy.retention());
     var place = place(id);
@@ -193,12 +197,14 @@ public record PolicyEditor(List<SourceText> sources, Configuration configuration
     if (configuration.policy(id).migration().isPresent()) {
       throw new StorageFailure.Refused(
           "policy '%s' is a migration".formatted(id),
-          RemedyAction.CANCEL_MIGRATION.of(id).withInstruction("end it: {command}"));
+          RemedyAction.CANCEL_MIGRATION.of(id).withInstruction("cancel it: {command}"));
     }
     return without(id);
   }
 
-  /// The same for any policy, also that of a migration that has ended.
+  /// Removes any policy, including that of a finished migration.
+  ///
+  /// @throws StorageFailure if the policy does not exist, or its file cannot be edited safely
   public List<SourceText> without(String id) throws StorageFailure {
     var place = place(configuration.policy(id).id());
     var file = place.file().remove(POLICIES, place.index()).source();
@@ -259,10 +265,10 @@ public record PolicyEditor(List<SourceText> sources, Configuration configuration
         }
       }
     }
-    throw new StorageFailure.NotFound("no file has policy '%s'".formatted(id));
+    throw new StorageFailure.NotFound("no configuration file defines policy '%s'".formatted(id));
   }
 
-  /// The files with this one in its place, in the order in which they are read.
+  /// Returns the files in read order, with this one added or replaced.
   private List<SourceText> with(SourceText file) {
     var all = new ArrayList<>(sources);
     all.replaceAll(source -> source.file().equals(file.file()) ? file : source);

@@ -3,13 +3,13 @@ package io.lumeo.configuration;
 import io.lumeo.configuration.syntax.Mistake;
 import java.util.List;
 
-/// The result of reading a configuration: a valid one, or all its mistakes.
+/// The result of parsing a configuration: the valid configuration, or all of its errors.
 public sealed interface ReadResult {
-  /// It is valid.
+  /// A valid configuration.
   record Valid(Configuration configuration) implements ReadResult {}
 
-  /// It is invalid.
+  /// An invalid configuration.
   ///
-  /// @param mistakes at least one, in the order one reads
+  /// @param mistakes at least one error, sorted by position
   record Refused(List<Mistake> mistakes) implements ReadResult {}
 }

@@ -12,7 +12,8 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
-/// Reads secrets from where the configuration says they are. Safe for use by several threads.
+/// Reads the secrets that the configuration refers to, from files and environment variables.
+/// Thread-safe.
 public final class Secrets {
   private static final int MAX_BYTES = 16 << 10;
 
@@ -31,15 +32,15 @@ public final class Secrets {
     this.hearer = hearer;
   }
 
-  /// The same reader, which reports each secret to `other` first so that it can be redacted.
+  /// Returns a reader that also reports each secret to `other`, so that it can be redacted.
   public Secrets toldTo(Consumer<Secret> other) {
     return new Secrets(environment, hearer.andThen(other));
   }
 
   /// Reads a secret.
   ///
-  /// @throws IOException if it is not there, is empty, or can be read by everybody; never with any
-  ///   part of it in the message
+  /// @throws IOException if it is missing, empty or world-readable; the message never contains the
+  ///     secret
   public Secret read(SecretSource source) throws IOException {
     var secret = find(source);
     hearer.accept(secret);
@@ -56,7 +57,8 @@ public final class Secrets {
                   .filter(text -> !text.isEmpty())
                   .orElseThrow(() ->
                       new IOException(
-                          "the environment has no %s; set it for the agent, or use a file"
+                          ("environment variable %s is not set; set it for the agent, or"
+                              + " use a file")
                               .formatted(name))));
       case SecretSource.InFile(var file) -> fromFile(file);
     };
@@ -64,10 +66,10 @@ public final class Secrets {
 
   private static Secret fromFile(Path file) throws IOException {
     if (!Files.isRegularFile(file)) {
-      throw new IOException("there is no secret in %s: it is not a file".formatted(file));
+      throw new IOException("cannot read a secret from %s: not a file".formatted(file));
     }
     if (Files.getPosixFilePermissions(file).contains(PosixFilePermission.OTHERS_READ)) {
-      throw new IOException("everybody can read the secret in %s; chmod o= it".formatted(file));
+      throw new IOException("secret file %s is world-readable; restrict it with chmod o=".formatted(file));
     }
     if (Files.size(file) > MAX_BYTES) {
       throw new IOException("%s is too large for a secret".formatted(file));
@@ -75,7 +77,7 @@ public final class Secrets {
     try {
       return firstLine(file, Files.readString(file, StandardCharsets.UTF_8));
     } catch (CharacterCodingException e) {
-      // The cause is left out: it would be harmless, but nobody should have to check.
+      // The cause is omitted so that it cannot leak any of the content.
       throw new IOException("%s is not UTF-8 text".formatted(file));
     }
   }

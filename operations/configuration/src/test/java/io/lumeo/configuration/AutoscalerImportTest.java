@@ -39,9 +39,9 @@ class AutoscalerImportTest {
         .isEqualTo(
             """
             # Converted from targets.yaml.
-            # Check it with `check-config` and read it through: growth also has a maximum, a
-            # reserve and a look ahead, which the old file could not say.
-            # Not carried over: webhook.
+            # Review it and validate it with `check-config`. Growth rules also support a
+            # maximum, a reserve and a lead time, which the old format lacks.
+            # Not imported: webhook.
 
             hosts:
               - name: this-host
@@ -60,12 +60,12 @@ class AutoscalerImportTest {
                 mountPoint: '/var/log'
                 threshold: 75%
                 step: 512MiB
-                # Not carried over: smtp_password.
+                # Not imported: smtp_password.
 
             # The shortest interval_seconds of the old file.
             monitors:
               pollInterval: 30s
-              slowestPoll: 60s
+              maxPollInterval: 60s
             """);
     var read = Sample.valid(imported.yaml());
     assertThat(read.growth().get(1).target())
@@ -130,15 +130,15 @@ class AutoscalerImportTest {
             "bad.yaml:1:12: lv_path is not of the form /dev/vg0/home",
             "bad.yaml:2:12: lv_path is not of the form /dev/vg0/home",
             "bad.yaml:3:16: mount_point is not an absolute path",
-            "bad.yaml:4:3: increment_gb is 0; it would never grow",
-            "bad.yaml:5:22: threshold_percent is not a number from 1 to 99",
-            "bad.yaml:7:21: interval_seconds is not a number from 1 to 1000000000",
+            "bad.yaml:4:3: increment_gb must be greater than 0",
+            "bad.yaml:5:22: threshold_percent must be a number from 1 to 99",
+            "bad.yaml:7:21: interval_seconds must be a number from 1 to 1000000000",
             "bad.yaml:8:12: lv_path is not of the form /dev/vg0/home",
             "bad.yaml:9:16: mount_point is not a path",
-            "bad.yaml:13:3: expected an entry with lv_path and found the text 'nonsense'");
+            "bad.yaml:13:3: expected an entry with lv_path but found the text 'nonsense'");
     var read = Sample.valid(imported.yaml());
     assertThat(read.growth()).hasSize(1);
-    assertThat(imported.yaml()).contains("# vg0/c stands a second time in line 12");
+    assertThat(imported.yaml()).contains("# Skipped the duplicate of vg0/c on line 12");
   }
 
   @Test

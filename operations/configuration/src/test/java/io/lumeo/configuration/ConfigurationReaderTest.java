@@ -71,7 +71,7 @@ class ConfigurationReaderTest {
     assertThat(mistakesOfCopies("{to: images}")).isEmpty();
     assertThat(mistakesOfCopies("{to: backups, pool: vg1/copies}"))
         .containsExactly(
-            "10:14: policies[homes].copies[0].to: there is no host 'backups'; did you mean 'backup'?");
+            "10:14: policies[homes].copies[0].to: unknown host 'backups'; did you mean 'backup'?");
     assertThat(mistakesOfCopies("{to: backup, pool: a/b/c}"))
         .singleElement()
         .asString()
@@ -89,15 +89,16 @@ class ConfigurationReaderTest {
         .asString()
         .startsWith("10:9: ")
         .endsWith(
-            "are in that pool themselves, and whatever happens to it happens to copies there; name another pool");
+            "also holds the policy's volumes, so one failure would destroy both; choose"
+                + " another pool");
     assertThat(mistakesOfCopies("{to: backup, pool: vg1/a}\n      - {to: backup, pool: vg1/b}"))
-        .containsExactly("11:9: policies[homes].copies[1]: there are copies on 'backup' already");
+        .containsExactly("11:9: policies[homes].copies[1]: duplicate destination 'backup'");
     assertThat(
             Sample.mistakes(
                 TWO_HOSTS.formatted("{to: backup, pool: vg1/a}").replace("homes", "h".repeat(60))))
         .singleElement()
         .asString()
-        .contains("longer than the 63 characters that a snapshot can carry");
+        .contains("longer than 63 characters");
   }
 
   @Test
@@ -252,7 +253,7 @@ class ConfigurationReaderTest {
                       dayly: 3
                       weekly: some
                       minKeep: 5
-                      ceiling: 3
+                      limit: 3
                       weekly: 4
                 growth:
                   - name: g
@@ -264,37 +265,35 @@ class ConfigurationReaderTest {
                 """))
         .containsExactly(
             "1:8: state: 'var/lib' is not an absolute path",
-            "2:1: host: there is no such key here; did you mean 'hosts'?",
+            "2:1: host: unknown key; did you mean 'hosts'?",
             "5:11: hosts[this host].name: 'this host' is not a name (letters, digits and . _ - +, a"
                 + " letter or digit first)",
-            "8:11: hosts[pool1].kind: expected one of lvm, pool, ceph, lumeofs and found the text 'pol'; did you"
+            "8:11: hosts[pool1].kind: expected one of lvm, pool, ceph, lumeofs but found the text 'pol'; did you"
                 + " mean 'pool'?",
-            "9:5: hosts[2]: the key 'name' is missing: what the other sections call it",
-            "10:13: hosts[2].directory: '/srv/../etc' has . or .. in it; write where it really is",
-            "13:22: policies[p].volumes[0].host: there is no host 'nowhere'",
-            "13:31: policies[p].volumes[0].nam: there is no such key here; did you mean 'name'?",
-            "14:19: policies[p].schedule: '1 2 ! 4 5' is no schedule: \"!\" stands where a day of"
-                + " the month should",
-            "15:11: policies[p].zone: 'Europe/Berlni' is not a time zone of the IANA list; did you"
+            "9:5: hosts[2]: the key 'name' is missing: the host name, used by other sections",
+            "10:13: hosts[2].directory: '/srv/../etc' must not contain . or .. components",
+            "13:22: policies[p].volumes[0].host: unknown host 'nowhere'",
+            "13:31: policies[p].volumes[0].nam: unknown key; did you mean 'name'?",
+            "14:19: policies[p].schedule: '1 2 ! 4 5' is not a valid schedule:" + " unexpected \"!\"; expected a day of the month",
+            "15:11: policies[p].zone: 'Europe/Berlni' is not an IANA time zone; did you"
                 + " mean 'Europe/Berlin'?",
             "16:13: policies[p].jitter: 30 has no unit; expected a duration such as 100ms, 30s, 5m,"
                 + " 1h30m, 7d or 2w",
-            "18:7: policies[p].retention.dayly: there is no such key here; did you mean 'daily'?",
-            "19:15: policies[p].retention.weekly: expected a whole number from 0 to 100000 and"
+            "18:7: policies[p].retention.dayly: unknown key; did you mean 'daily'?",
+            "19:15: policies[p].retention.weekly: expected an integer from 0 to 100000 but"
                 + " found the text 'some'",
-            "20:7: policies[p].retention.minKeep: minKeep keeps 5, but no more than the ceiling of"
-                + " 3 are made; raise the ceiling",
-            "21:7: policies[p].retention.ceiling: daily keeps 7, but no more than the ceiling of 3"
-                + " are made; raise the ceiling",
-            "21:7: policies[p].retention.ceiling: monthly keeps 12, but no more than the ceiling of"
-                + " 3 are made; raise the ceiling",
-            "22:7: the key 'weekly' is already in line 19; remove one of the two",
+            "20:7: policies[p].retention.minKeep: minKeep keeps 5, but the snapshot limit"
+                + " is 3; raise the limit",
+            "21:7: policies[p].retention.limit: daily keeps 7, but the snapshot limit is"
+                + " 3; raise the limit",
+            "21:7: policies[p].retention.limit: monthly keeps 12, but the snapshot limit"
+                + " is 3; raise the limit",
+            "22:7: duplicate key 'weekly': already defined on line 19",
             "24:5: growth[g]: needs one of 'pool', 'volume', 'store'",
-            "25:16: growth[g].threshold: 80 has no unit; expected a share such as 80%",
+            "25:16: growth[g].threshold: 80 has no unit; expected a percentage such as 80%",
             "26:11: growth[g].step: '10GB' has a decimal unit; write GiB for powers of 1024",
-            "28:14: alerts.channels[0]: there is no channel 'nobody'",
-            "29:10: reports: expected a list ('- …' on lines of its own, or [ … ]) and found the"
-                + " text 'weekly'");
+            "28:14: alerts.channels[0]: unknown channel 'nobody'",
+            "29:10: reports: expected a list ('- …' lines or [ … ]) but found the text 'weekly'");
   }
 
   @Test
@@ -351,35 +350,36 @@ class ConfigurationReaderTest {
                 """))
         .extracting(text -> text.replaceFirst(":\\d+: ", ": "))
         .containsExactly(
-            "4: growth[two].pool: pool vg0/* is grown in mode delegate here and in mode managed at"
-                + " 3:17; only one can extend it",
-            "5: growth[three].pool: pool vg0/thin has a rule already, at 3:17, which would always"
-                + " hold instead",
-            "5: growth[three].pool: pool vg0/thin is grown in mode managed here and in mode"
-                + " delegate at 4:26; only one can extend it",
-            "6: growth[four].mode: LVM extends pools and snapshots by itself, never volumes; only"
-                + " 'managed' is possible",
-            "7: growth[five].maximum: is not above one step; it would never grow by one",
-            "8: growth[six].reserve: LVM knows nothing like it when it extends by itself; remove it"
-                + " or make the mode managed",
+            "4: growth[two].pool: pool vg0/* has conflicting modes: delegate here and"
+                + " managed at 3:17",
+            "5: growth[three].pool: pool vg0/thin already has a rule at 3:17, so this rule"
+                + " would never apply",
+            "5: growth[three].pool: pool vg0/thin has conflicting modes: managed here and"
+                + " delegate at 4:26",
+            "6: growth[four].mode: LVM auto-extends only pools and snapshots; use mode"
+                + " 'managed' for volumes",
+            "7: growth[five].maximum: must be larger than the step",
+            "8: growth[six].reserve: is not supported by LVM auto-extend; remove it or use"
+                + " mode 'managed'",
             "8: growth[six].mountPoint: only volumes have a file system; use it together with"
                 + " 'volume'",
-            "9: growth[seven].volume: only one of 'pool', 'volume', 'store' can be given; 'pool' is"
-                + " already",
+            "9: growth[seven].volume: only one of 'pool', 'volume', 'store' is allowed;"
+                + " 'pool' is already set",
             "10: growth[eight].metadata: only pools have metadata; use it together with 'pool'",
-            "10: growth[eight].metadata.maximum: is not above one step; it would never grow by one",
-            "11: growth[nine].step: '0%' is nothing; it must be more than 0",
-            "16: policies[p].snapshot.store: a thin snapshot has no store; remove the key or make"
-                + " the kind classic",
-            "20: policies[q].snapshot.storeMaximum: is less than the store itself",
-            "21: policies[q].retention: keeps nothing but the minimum; give hourly to yearly, last,"
-                + " or within",
-            "22: monitors.pollInterval: the slowest poll (1m) is faster than the usual (2m)",
-            "25: alerts.rules.pool-data-full.warning: the warning of pool-data-full at 95% comes"
-                + " after the critical alert at 90%",
-            "26: alerts.rules.file-system-full.critical: the warning of file-system-full at 10%"
-                + " comes after the critical alert at 20%",
-            "28: alerts.silences[0].until: is not after 'from'");
+            "10: growth[eight].metadata.maximum: must be larger than the step",
+            "11: growth[nine].step: '0%' must be greater than 0",
+            "16: policies[p].snapshot.store: a thin snapshot has no store; remove the key"
+                + " or set kind to classic",
+            "20: policies[q].snapshot.storeMaximum: must not be less than 'store'",
+            "21: policies[q].retention: keeps only the minimum; set hourly to yearly,"
+                + " last, or within",
+            "22: monitors.pollInterval: maxPollInterval (1m) must not be shorter than"
+                + " pollInterval (2m)",
+            "25: alerts.rules.pool-data-full.warning: the warning threshold of"
+                + " pool-data-full (95%) must be reached before the critical threshold (90%)",
+            "26: alerts.rules.file-system-full.critical: the warning threshold of"
+                + " file-system-full (10%) must be reached before the critical threshold (20%)",
+            "28: alerts.silences[0].until: must be later than 'from'");
   }
 
   @Test
@@ -403,12 +403,12 @@ class ConfigurationReaderTest {
                 "{database: 'postgresql://lumeo:hunter2@db/state', databasePassword: env:A,"
                     + " databasePasswordFile: /b}"))
         .containsExactly(
-            "1:12: database: what is written here (and not repeated) has a password in it, which"
-                + " everybody could read here",
-            "1:76: databasePasswordFile: only one of 'databasePassword', 'databasePasswordFile' can"
-                + " be given; 'databasePassword' is already");
+            "1:12: database: the value (redacted) must not contain a password, because"
+                + " other users could read it",
+            "1:76: databasePasswordFile: only one of 'databasePassword',"
+                + " 'databasePasswordFile' is allowed; 'databasePassword' is already set");
     assertThat(Sample.mistakes("databasePassword: env:A"))
-        .containsExactly("1:1: databasePassword: is for a 'database', and none is named");
+        .containsExactly("1:1: databasePassword: requires 'database'");
   }
 
   @Test
@@ -461,7 +461,7 @@ class ConfigurationReaderTest {
                     issuer: https://login.example.com/
                     client: lumeo
                     secret: env:LUMEO_OIDC
-                    authority: /etc/ssl/house.pem
+                    caCertificate: /etc/ssl/house.pem
                     roles: {claim: realm_access.roles, operator: [storage, db admins]}
                 """)
             .server()
@@ -496,12 +496,12 @@ class ConfigurationReaderTest {
                 """))
         .anySatisfy(mistake ->
             assertThat(mistake)
-                .startsWith("4:5: server.oidc.issuer: http://login.example.com could be answered"))
+                .startsWith("4:5: server.oidc.issuer: http://login.example.com is not protected"))
         .anySatisfy(mistake -> assertThat(mistake).startsWith("6:13: server.oidc.secret: "))
         .anySatisfy(
             mistake -> assertThat(mistake).startsWith("7:5: server.oidc.secretFile: only one of"))
         .anySatisfy(
-            mistake -> assertThat(mistake).startsWith("8:12: server.oidc.roles: names no group"))
+            mistake -> assertThat(mistake).startsWith("8:12: server.oidc.roles: must assign a role"))
         .hasSize(4)
         .noneMatch(mistake -> mistake.contains("hunter2"));
     assertThat(
@@ -524,17 +524,17 @@ class ConfigurationReaderTest {
                 server: {tls: {certificate: /c}}
                 """))
         .containsExactly(
-            "conf.d/1.yaml:1:15: server.tls: the key 'key' is missing: the private key of the first"
-                + " of them, in PEM",
-            "3:26: server.pool.nbd: 192.0.2.1:10809 is reached from beyond this machine, and NBD"
-                + " asks nobody for a password; use 127.0.0.1");
+            "conf.d/1.yaml:1:15: server.tls: the key 'key' is missing: the private key in"
+                + " PEM format",
+            "3:26: server.pool.nbd: 192.0.2.1:10809 is reachable from other machines, and"
+                + " NBD has no authentication; use 127.0.0.1");
     assertThat(Sample.mistakes("server: {listen: '0.0.0.0:9000'}"))
         .containsExactly(
-            "1:10: server.listen: 0.0.0.0:9000 is reached from beyond this machine, where passwords"
-                + " could be read on the way; give 'tls' a certificate, or listen on 127.0.0.1");
+            "1:10: server.listen: 0.0.0.0:9000 is reachable from other machines, and"
+                + " passwords would be sent unencrypted; configure 'tls', or listen on 127.0.0.1");
     assertThat(Sample.mistakes("server: {listen: '127.0.0.1:70000'}"))
         .containsExactly(
-            "1:29: server.listen: '127.0.0.1:70000' has no port: the last one is 65535");
+            "1:29: server.listen: '127.0.0.1:70000' has an invalid port: the maximum is 65535");
   }
 
   @Test
@@ -548,10 +548,8 @@ class ConfigurationReaderTest {
                 """))
         .extracting(text -> text.replaceFirst(":\\d+: ", ": "))
         .containsExactly(
-            "2: growth[a].threshold: LVM extends from 50 % on, and not earlier, when it does so by"
-                + " itself",
-            "2: growth[a].step: LVM extends by a share of the size when it does so by itself;"
-                + " write a percentage");
+            "2: growth[a].threshold: must be at least 50% in mode 'delegate'",
+            "2: growth[a].step: must be a percentage in mode 'delegate'");
   }
 
   @Test
@@ -575,26 +573,27 @@ class ConfigurationReaderTest {
                 """))
         .extracting(text -> text.replaceFirst(":\\d+: ", ": "))
         .containsExactly(
-            "2: channels[am].url: 'ftp://x' is not an address that begins with https:// or http://",
-            "3: channels[sm].security: the password would be sent in clear; use starttls or tls",
+            "2: channels[am].url: 'ftp://x' must start with https:// or http://",
+            "3: channels[sm].security: the password would be sent unencrypted; use"
+                + " starttls or tls",
             "5: channels[sn]: needs both 'user' and 'passwordFile', or neither",
             "5: channels[sn].from: 'nobody' is not a mail address such as ops@example.com",
-            "5: channels[sn].to: is an empty list; give at least one",
-            "6: channels[wh].url: what is written here (and not repeated) has a user or password in"
-                + " it; use the keys for them",
-            "7: channels[wi].url: what is written here (and not repeated) is not an address",
-            "7: channels[wi].urlFile: only one of 'url', 'urlFile' can be given; 'url' is already",
+            "5: channels[sn].to: must not be an empty list",
+            "6: channels[wh].url: the value (redacted) must not contain a user or"
+                + " password; use the dedicated keys",
+            "7: channels[wi].url: the value (redacted) is not a valid URL",
+            "7: channels[wi].urlFile: only one of 'url', 'urlFile' is allowed; 'url' is"
+                + " already set",
             "8: channels[co].command[0]: 'page' is not an absolute path",
-            "8: channels[co].command[1]: seems to hold a secret, and whoever lists the processes"
-                + " sees it; let the command read it from a file",
-            "9: channels[co].name: there is already a channel 'co', at 8:12; give this one another"
-                + " name",
+            "8: channels[co].command[1]: appears to contain a secret, which would be"
+                + " visible in the process list; have the command read it from a file",
+            "9: channels[co].name: channel 'co' is already defined at 8:12; choose another name",
             "10: channels[xx]: the key 'kind' is missing: one of webhook, smtp, alertmanager,"
                 + " command",
-            "11: channels[yy].kind: expected one of webhook, smtp, alertmanager, command and found"
+            "11: channels[yy].kind: expected one of webhook, smtp, alertmanager, command but found"
                 + " a list",
-            "13: reports[r].channels[0]: an Alertmanager takes alerts, not reports",
-            "13: reports[r].channels[2]: there is no channel 'c0'; did you mean 'co'?");
+            "13: reports[r].channels[0]: Alertmanager accepts alerts, not reports",
+            "13: reports[r].channels[2]: unknown channel 'c0'; did you mean 'co'?");
   }
 
   @Test
@@ -615,12 +614,12 @@ class ConfigurationReaderTest {
                 "state: /a\nhosts: [{name: a, kind: lvm}]\nmonitors: {pollInterval: 5s}\n",
                 "hosts: {a: lvm}\n"))
         .containsExactly(
-            "conf.d/1.yaml:1:1: state: the key 'state' is already at 1:1; remove one of the two",
-            "conf.d/1.yaml:2:16: hosts[a].name: there is already a host 'a', at 2:16; give this one"
-                + " another name",
-            "conf.d/1.yaml:3:12: pollInterval: the key 'pollInterval' is already at 3:12; remove"
-                + " one of the two",
-            "conf.d/2.yaml:1:1: hosts: the key 'hosts' is already at 2:1; remove one of the two");
+            "conf.d/1.yaml:1:1: state: duplicate key 'state': already defined at 1:1",
+            "conf.d/1.yaml:2:16: hosts[a].name: host 'a' is already defined at 2:16;"
+                + " choose another name",
+            "conf.d/1.yaml:3:12: pollInterval: duplicate key 'pollInterval': already"
+                + " defined at 3:12",
+            "conf.d/2.yaml:1:1: hosts: duplicate key 'hosts': already defined at 2:1");
   }
 
   @Test
@@ -672,30 +671,27 @@ class ConfigurationReaderTest {
         .extracting(text -> text.replaceFirst(":\\d+: ", ": "))
         .containsExactly(
             "1: state: has no value; expected an absolute path",
-            "3: hosts[0]: expected keys, 'kind' among them, and found the text 'lvm'",
-            "4: hosts[5].name: expected a name (letters, digits and . _ - +, a letter or digit"
-                + " first) and found the number 5; put it in quotes",
+            "3: hosts[0]: expected a mapping with the key 'kind' but found the text 'lvm'",
+            "4: hosts[5].name: expected a name (letters, digits and . _ - +, a letter or"
+                + " digit first) but found the number 5; put it in quotes",
             "6: hosts[5].deadline: '2000000d' is longer than a century",
-            "9: policies[p].enabled: expected true or false and found the text 'yes'",
-            "10: policies[p].volumes: expected a list ('- …' on lines of its own, or [ … ]) and"
-                + " found a block of keys",
-            "11: policies[p].schedule: expected a schedule such as '15 3 * * *' or '@daily' and"
-                + " found a list",
-            "12: policies[p].retention: expected keys (hourly, daily, weekly, monthly, quarterly,"
-                + " yearly, last, within, minKeep, ceiling, clockLimit, keep) and found the number"
+            "9: policies[p].enabled: expected true or false but found the text 'yes'",
+            "10: policies[p].volumes: expected a list ('- …' lines or [ … ]) but found a mapping",
+            "11: policies[p].schedule: expected a schedule such as '15 3 * * *' or '@daily' but found a list",
+            "12: policies[p].retention: expected a mapping (hourly, daily, weekly, monthly, quarterly,"
+                + " yearly, last, within, minKeep, limit, clockLimit, keep) but found the number"
                 + " 7",
-            "13: policies[p].title: expected a text on one line and found true",
-            "14: policies[p].minimumFree.amount: 1.5 has no unit; expected a size such as 10GiB or"
-                + " a share such as 20%",
-            "16: policies[q].volumes: is an empty list; give at least one",
-            "17: policies[q].schedule: 'nonsense' is no schedule: nonsense is not a minute; use 0"
-                + " to 59",
-            "18: policies[q].zone: 'Mars' is not a time zone of the IANA list, such as"
-                + " Europe/Berlin or UTC",
-            "19: policies[q].retention.daily: 99999999999 is not from 0 to 100000",
+            "13: policies[p].title: expected a single line of text but found true",
+            "14: policies[p].minimumFree.amount: 1.5 has no unit; expected a size such as"
+                + " 10GiB or a percentage such as 20%",
+            "16: policies[q].volumes: must not be an empty list",
+            "17: policies[q].schedule: 'nonsense' is not a valid schedule: nonsense is not"
+                + " a minute; use 0 to 59",
+            "18: policies[q].zone: 'Mars' is not an IANA time zone, such as Europe/Berlin or UTC",
+            "19: policies[q].retention.daily: 99999999999 must be between 0 and 100000",
             "19: policies[q].retention.keep: 'newst' is not one of newest, oldest; did you mean"
                 + " 'newest'?",
-            "19: policies[q].retention.minKeep: 0 is not from 1 to 100000");
+            "19: policies[q].retention.minKeep: 0 must be between 1 and 100000");
   }
 
   @Test
@@ -703,19 +699,19 @@ class ConfigurationReaderTest {
     assertThat(Sample.mistakes("hosts:\n  - name: 'a\n"))
         .singleElement()
         .asString()
-        .startsWith("3:1: is not YAML: ");
+        .startsWith("3:1: invalid YAML: ");
     assertThat(Sample.mistakes("hosts:\n\t- name: a\n"))
         .containsExactly(
-            "2:1: is not YAML: a tab stands where only spaces can; indent with spaces");
+            "2:1: invalid YAML: tabs are not allowed here; indent with spaces");
     assertThat(Sample.mistakes("- a\n"))
-        .containsExactly("1:1: expected keys such as 'hosts:' and found a list");
+        .containsExactly("1:1: expected keys such as 'hosts:' but found a list");
     assertThat(Sample.mistakes("state: /a\n---\nstate: /b\n"))
-        .containsExactly("2:1: is a second document; put it into a file of its own in conf.d");
+        .containsExactly("2:1: only one YAML document is allowed; move this one to a file in conf.d");
     assertThat(Sample.mistakes("state: !!binary aGk=\n"))
-        .contains("1:8: the tag 'tag:yaml.org,2002:binary' means nothing here");
-    assertThat(Sample.mistakes("[a]: b\n")).contains("1:1: a key is a word here");
-    assertThat(Sample.mistakes("state: *nobody\n")).singleElement().asString().contains("not YAML");
-    assertThat(Sample.mistakes("state: \u0007\n")).singleElement().asString().contains("not YAML");
+        .contains("1:8: unsupported tag 'tag:yaml.org,2002:binary'");
+    assertThat(Sample.mistakes("[a]: b\n")).contains("1:1: a key must be a scalar");
+    assertThat(Sample.mistakes("state: *nobody\n")).singleElement().asString().contains("invalid YAML");
+    assertThat(Sample.mistakes("state: \u0007\n")).singleElement().asString().contains("invalid YAML");
   }
 
   @Test
@@ -733,13 +729,13 @@ class ConfigurationReaderTest {
           .append("]\n");
     }
     assertThat(Sample.mistakes(bomb.toString()))
-        .filteredOn(mistake -> mistake.contains("has more values than we take"))
+        .filteredOn(mistake -> mistake.contains("has too many values"))
         .hasSize(1);
     assertThat(Sample.mistakes("hosts: &a [*a]\n"))
-        .anyMatch(mistake -> mistake.contains("aliases in a circle"));
+        .anyMatch(mistake -> mistake.contains("circular aliases"));
   }
 
-  /// Rules add up; a policy that reaches its ceiling makes no more.
+  /// Rule counts add up, and a policy stops at its limit.
   @Test
   void rulesThatTogetherKeepMoreThanTheCeilingAreAMistake() {
     var policy =
@@ -750,19 +746,19 @@ class ConfigurationReaderTest {
             schedule: "@daily"
             retention: {%s}
         """;
-    assertThat(Sample.mistakes(policy.formatted("daily: 7, weekly: 4, monthly: 12, ceiling: 23")))
+    assertThat(Sample.mistakes(policy.formatted("daily: 7, weekly: 4, monthly: 12, limit: 23")))
         .containsExactly(
-            "5:51: policies[p].retention.ceiling: the rules keep up to 23 together, but no more"
-                + " than the ceiling of 23 are made; raise the ceiling above 23");
+            "5:51: policies[p].retention.limit: the rules keep up to 23 in total, but the"
+                + " snapshot limit is 23; raise the limit above 23");
     assertThat(Sample.mistakes(policy.formatted("daily: 600, hourly: 600")))
         .containsExactly(
-            "5:16: policies[p].retention.ceiling: the rules keep up to 1216 together, but no more"
-                + " than the ceiling of 1000 are made; raise the ceiling above 1216");
+            "5:16: policies[p].retention.limit: the rules keep up to 1216 in total, but"
+                + " the snapshot limit is 1000; raise the limit above 1216");
     assertThat(Sample.mistakes(policy.formatted("within: 0s")))
         .singleElement()
         .asString()
-        .endsWith("within: '0s' is nothing; it must be more than 0");
-    assertThat(Sample.mistakes(policy.formatted("daily: 7, weekly: 4, monthly: 12, ceiling: 24")))
+        .endsWith("within: '0s' must be greater than 0");
+    assertThat(Sample.mistakes(policy.formatted("daily: 7, weekly: 4, monthly: 12, limit: 24")))
         .isEmpty();
   }
 
@@ -770,7 +766,7 @@ class ConfigurationReaderTest {
   void howLongSomethingStaysInTheTrashIsBounded() {
     assertThat(Sample.mistakes("trash: {thin: 2y, classic: -1m, old: 1d}"))
         .hasSize(3)
-        .anyMatch(mistake -> mistake.contains("trash.old: there is no such key here"));
+        .anyMatch(mistake -> mistake.contains("trash.old: unknown key"));
     assertThat(Sample.mistakes("trash: {thin: 30d, classic: 0s}")).isEmpty();
   }
 
@@ -787,10 +783,10 @@ class ConfigurationReaderTest {
     assertThat(Sample.mistakes("monitors: {<<: {latency: 1s}}"))
         .singleElement()
         .asString()
-        .startsWith("1:12: monitors.<<: there is no such key here");
+        .startsWith("1:12: monitors.<<: unknown key");
   }
 
-  /// A text that is cut anywhere, or damaged, ends in mistakes and in nothing else.
+  /// Truncated or corrupt input yields errors, never an exception.
   @SeededTest(seeds = 40)
   void noTextBreaksTheReader(Random random) throws IOException {
     var text = new StringBuilder(Sample.example());

@@ -109,8 +109,7 @@ class ConfigurationSchemaTest {
     assertThat(flaws(load(yaml))).as("schema").isNotEmpty();
   }
 
-  /// The example with something taken out, put in or replaced, anywhere: the schema never refuses
-  /// what the parser takes, so that nobody's editor is wrong.
+  /// Mutates the example and checks that the schema accepts everything that the parser accepts.
   @SeededTest(seeds = 150)
   void theSchemaRefusesNothingThatTheParserTakes(Random random) throws IOException {
     var tree = load(Sample.example());

@@ -7,7 +7,7 @@ import io.lumeo.testing.rig.PostgresServer;
 import java.nio.file.Path;
 import java.util.Optional;
 
-/// The same, remembered in PostgreSQL.
+/// Runs the inherited tests against PostgreSQL.
 class ConfigurationSourceInPostgresIT extends ConfigurationSourceTest {
   private final StateLocation place =
       new PostgresDatabase(

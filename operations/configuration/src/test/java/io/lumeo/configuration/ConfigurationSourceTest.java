@@ -32,7 +32,7 @@ class ConfigurationSourceTest {
   private ConfigurationHistory history;
   private ConfigurationSource source;
 
-  /// Where it is remembered.
+  /// The location of the state database.
   StateLocation place() {
     return new SqliteFile(directory.resolve("state.db"));
   }
@@ -84,7 +84,7 @@ class ConfigurationSourceTest {
     assertThat(refused(source.reload("anna", "gone")))
         .singleElement()
         .asString()
-        .contains("there is no " + main);
+        .contains("does not exist" + main);
     assertThat(poll()).isEqualTo(Duration.ofSeconds(5));
     assertThat(history.versions()).hasSize(1);
   }
@@ -159,7 +159,7 @@ class ConfigurationSourceTest {
     assertThat(history.versions())
         .extracting(ConfigurationHistory.Version::reason)
         .containsExactly(
-            "back to 1: was better", "as found before going back to 1", "a test", "a test");
+            "rollback to version 1: was better", "saved before rollback to version 1", "a test", "a test");
     assertThat(history.sources(3).orElseThrow().getFirst().text()).contains("nonsense");
 
     assertThat(refused(source.rollBack(3, "bert", "why not")))
@@ -169,7 +169,7 @@ class ConfigurationSourceTest {
     assertThat(refused(source.rollBack(99, "bert", "why not")))
         .singleElement()
         .asString()
-        .contains("there is no version 99");
+        .contains("version 99 does not exist");
     assertThat(poll()).isEqualTo(Duration.ofSeconds(5));
   }
 
@@ -186,7 +186,7 @@ class ConfigurationSourceTest {
   @Test
   void aSourceThatCannotBeReadIsNamed() throws IOException {
     var reader = new ConfigurationDirectory(main);
-    assertThatThrownBy(reader::read).hasMessageContaining("there is no " + main);
+    assertThatThrownBy(reader::read).hasMessageContaining("does not exist" + main);
     Files.createDirectory(main);
     assertThatThrownBy(reader::read).hasMessageContaining("is not a file");
     Files.delete(main);
@@ -200,7 +200,7 @@ class ConfigurationSourceTest {
     }
     assertThatThrownBy(reader::read).hasMessageContaining("has more than 200 files");
     var outside = List.of(new SourceText("conf.d/../../x.yaml", ""));
-    assertThatThrownBy(() -> reader.replace(outside)).hasMessageContaining("is no file");
+    assertThatThrownBy(() -> reader.replace(outside)).hasMessageContaining("is not a configuration file");
   }
 
   @Test
@@ -222,7 +222,7 @@ class ConfigurationSourceTest {
 
     files.checkReplaceable(List.of(changed));
     assertThatThrownBy(() -> files.checkReplaceable(more))
-        .hasMessageContaining("more.yaml cannot be changed by this user");
+        .hasMessageContaining("more.yaml; nothing was changed");
     assertThat(other.resolve("lumeo.yaml")).hasContent("a");
   }
 }

@@ -9,7 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
-/// What the tests read, and how.
+/// Sample configurations and parsing helpers.
 public final class Sample {
   static final String FILE = "lumeo.yaml";
   static final Path EXAMPLE = Repository.path(Path.of("docs/lumeo.example.yaml"));
@@ -32,7 +32,7 @@ public final class Sample {
     return ((ReadResult.Valid) result).configuration();
   }
 
-  /// The mistakes as people read them, without the name of the file.
+  /// The formatted errors, without the file name.
   public static List<String> mistakes(String... files) {
     return switch (read(files)) {
       case ReadResult.Valid valid -> List.of();

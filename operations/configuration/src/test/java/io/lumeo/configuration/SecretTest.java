@@ -47,10 +47,10 @@ class SecretTest {
 
   @Test
   void aSecretThatIsNoneIsRefusedWithoutShowingIt() throws IOException {
-    assertRefused(new SecretSource.InEnvironment("NONE"), "the environment has no NONE");
-    assertRefused(new SecretSource.InEnvironment("EMPTY"), "the environment has no EMPTY");
-    assertRefused(new SecretSource.InFile(directory), "it is not a file");
-    assertRefused(new SecretSource.InFile(file(HIDDEN, "rw-r--r--")), "everybody can read");
+    assertRefused(new SecretSource.InEnvironment("NONE"), "variable NONE is not set");
+    assertRefused(new SecretSource.InEnvironment("EMPTY"), "variable EMPTY is not set");
+    assertRefused(new SecretSource.InFile(directory), "not a file");
+    assertRefused(new SecretSource.InFile(file(HIDDEN, "rw-r--r--")), "is world-readable");
     assertRefused(new SecretSource.InFile(file("\n" + HIDDEN, "rw-------")), "is empty");
     assertRefused(new SecretSource.InFile(file("", "rw-------")), "is empty");
     assertRefused(new SecretSource.InFile(file(HIDDEN.repeat(5000), "rw-------")), "too large");
@@ -74,7 +74,7 @@ class SecretTest {
     return file;
   }
 
-  /// Wherever somebody may have written a secret that does not belong there.
+  /// Configurations with misplaced secrets.
   private static final List<String> CARELESS =
       List.of(
           "channels: [{name: a, kind: smtp, server: m, user: u, password: hunter2, from: a@b.c,"

@@ -32,7 +32,7 @@ class UnifiedDiffTest {
     assertThat(apply(diff(from, to), from)).isEqualTo(to);
   }
 
-  /// Whoever has the old text and the difference has the new one.
+  /// Applying the diff to the old text yields the new text.
   @SeededTest(seeds = 200)
   void aDifferenceLeadsFromTheOldToTheNew(Random random) {
     var from = text(random, random.nextInt(30));
@@ -63,7 +63,7 @@ class UnifiedDiffTest {
     return String.join("\n", lines) + "\n";
   }
 
-  /// What `patch` does, and as strictly.
+  /// Applies a diff as strictly as `patch`.
   private static String apply(String diff, String from) {
     var old = from.lines().toList();
     var now = new ArrayList<String>();

@@ -12,17 +12,16 @@ import java.util.Map;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/// The usual value of a series per hour of the week. An hour with too few samples falls back to the
-/// same hour of all days, then to all hours. A value, safe for use by several threads.
+/// The typical value of a series for each hour of the week. An hour with too few samples falls back
+/// to the same hour of all days, then to all hours. Immutable.
 public final class Baseline {
   private static final Duration LEAST_HISTORY = Duration.ofDays(14);
   private static final int FEWEST_OF_AN_HOUR = 6;
 
-  /// The baseline at one moment.
+  /// The baseline at one point in time.
   ///
-  /// @param median half of what was seen was below
-  /// @param deviation how far off it usually is: 1.4826 times the median absolute deviation
-  /// @param samples how many it was learnt from
+  /// @param deviation 1.4826 times the median absolute deviation
+  /// @param samples the number of samples
   public record Usual(double median, double deviation, int samples) {}
 
   private final ZoneId zone;
@@ -41,9 +40,9 @@ public final class Baseline {
     this.always = always;
   }
 
-  /// Builds a baseline from samples; it needs at least two weeks of them.
+  /// Builds a baseline from at least two weeks of samples.
   ///
-  /// @param zone whose hours people work by
+  /// @param zone the time zone of the working hours
   public static Baseline learn(List<Sample> samples, ZoneId zone) {
     if (span(samples).compareTo(LEAST_HISTORY) < 0) {
       return new Baseline(zone, Map.of(), Map.of(), null);

@@ -11,7 +11,7 @@ public enum Confidence {
   LOW,
   INSUFFICIENT_DATA;
 
-  /// In words, as people read it.
+  /// The display text.
   public String text() {
     return name().toLowerCase(Locale.ROOT).replace('_', ' ');
   }

@@ -6,9 +6,9 @@ import org.jspecify.annotations.Nullable;
 
 /// The forecast times at which a series reaches a limit; null means not within two years.
 ///
-/// @param early by when it happens in one of ten cases (P10)
-/// @param likely by when it happens in half of the cases (P50)
-/// @param late by when it happens in nine of ten cases (P90)
+/// @param early the 10th percentile (P10)
+/// @param likely the median (P50)
+/// @param late the 90th percentile (P90)
 public record Crossing(@Nullable Instant early, @Nullable Instant likely, @Nullable Instant late) {
   private static final Crossing NEVER = new Crossing(null, null, null);
 
@@ -17,7 +17,7 @@ public record Crossing(@Nullable Instant early, @Nullable Instant likely, @Nulla
     return NEVER;
   }
 
-  /// Whether it happens at all as far as can be seen.
+  /// Whether the limit may be reached within two years.
   public boolean isForeseen() {
     return early != null;
   }

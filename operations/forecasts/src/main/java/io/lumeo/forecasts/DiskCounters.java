@@ -7,7 +7,7 @@ import java.util.regex.Pattern;
 /// after its first three.
 ///
 /// Source: the kernel's Documentation/admin-guide/iostats.rst. Sectors are of 512 bytes whatever
-/// the device's are. Times are milliseconds in 32 bits: they begin anew after 49 days of work.
+/// the device's are. Times are milliseconds in 32 bits: they wrap after 49 days of work.
 ///
 /// @param readMillis summed over all requests, so that it can pass faster than time
 /// @param inFlight requests in flight now: not a counter
@@ -71,7 +71,7 @@ public record DiskCounters(
 
   private static IllegalArgumentException notCounters(String text) {
     return new IllegalArgumentException(
-        "\"%s\" does not hold the counters of a block device; the kernel writes at least %d numbers"
+        "invalid diskstats line \"%s\": expected at least %d numbers"
             .formatted(text.strip(), FEWEST_FIELDS));
   }
 }

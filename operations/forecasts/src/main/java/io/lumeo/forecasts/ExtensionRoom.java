@@ -2,12 +2,12 @@ package io.lumeo.forecasts;
 
 import org.jspecify.annotations.Nullable;
 
-/// How far a pool can be extended.
+/// The limits on extending a pool.
 ///
-/// @param sizeBytes of the pool now
-/// @param groupFreeBytes what is free in the group it draws from
-/// @param reserveBytes what must stay free there
-/// @param capBytes what the pool may be at most, or null for no cap
+/// @param sizeBytes the pool's current size
+/// @param groupFreeBytes the free space of its volume group
+/// @param reserveBytes the space that must stay free there
+/// @param capBytes the pool's maximum size, or null for none
 public record ExtensionRoom(
     long sizeBytes, long groupFreeBytes, long reserveBytes, @Nullable Long capBytes) {
 

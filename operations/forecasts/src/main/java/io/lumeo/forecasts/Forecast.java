@@ -10,7 +10,7 @@ import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// The forecast of a series, with its error bounds. A value, safe for use by several threads.
+/// The forecast of a series, with its error bounds. Immutable.
 public final class Forecast implements Outlook {
   /// No date is given beyond this.
   static final Duration FARTHEST = Duration.ofDays(731);
@@ -46,7 +46,7 @@ public final class Forecast implements Outlook {
     return series.end();
   }
 
-  /// How much history it rests on.
+  /// The length of the history used.
   public Duration window() {
     return series.step().multipliedBy(series.count() - 1L);
   }
@@ -79,9 +79,9 @@ public final class Forecast implements Outlook {
     return adjustments;
   }
 
-  /// What the series will be at `at`.
+  /// Returns the predicted value at `at`.
   ///
-  /// @param at not before [#from]; what lies beyond two years is what it is in two years
+  /// @param at not before [#from]; clamped to two years ahead
   public Band at(Instant at) {
     var steps = Math.max(0, series.steps(shorter(Duration.between(series.end(), at), FARTHEST)));
     var likely = steps == 0 ? current : extrapolation.at(steps);

@@ -15,7 +15,6 @@ import java.util.List;
 /// Forecasts one series: removes one-time steps, back-tests the methods, and extrapolates with the
 /// best. Pure: the same samples and events give the same forecast.
 public final class Forecaster {
-  /// How much history there must be.
   static final Duration LEAST_HISTORY = Duration.ofHours(12);
 
   static final int FEWEST_SAMPLES = 12;
@@ -27,7 +26,7 @@ public final class Forecaster {
   /// Forecasts from the newest sample.
   ///
   /// @param history in any order; samples after `now` come from a wrong clock and are ignored
-  /// @param events what is known to have changed the series at once, in any order
+  /// @param events known abrupt changes of the series, in any order
   public static Outlook look(List<Sample> history, List<Event> events, Instant now) {
     var samples = usable(history, now);
     var span =

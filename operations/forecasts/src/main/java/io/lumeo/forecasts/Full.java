@@ -2,8 +2,7 @@ package io.lumeo.forecasts;
 
 /// The kinds of capacity that can run out.
 public enum Full {
-  /// The pool's data as large as it is now. Where something extends it, this is when the next
-  /// extension must have happened.
+  /// Pool data at its current size. With auto-extend, this is the deadline for the next extension.
   DATA(Measure.DATA_USED),
   /// The pool's data after every extension that the group's free space, the cap and the reserve
   /// allow.

@@ -5,11 +5,11 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 
-/// The forecast date on which one resource is full.
+/// The forecast date on which a resource runs out of space.
 ///
-/// @param uuid of the pool or volume
-/// @param averted whether something extends it in time: another date of the same pool then says
-///   when that comes to an end
+/// @param uuid the uuid of the pool or volume
+/// @param averted whether auto-extend prevents it; another forecast of the same pool then gives the
+///     date when extension ends
 public record FullDate(
     String uuid,
     Full what,
@@ -21,11 +21,11 @@ public record FullDate(
   private static final Comparator<FullDate> EARLIEST_FIRST =
       Comparator.comparing(FullDate::likely).thenComparing(FullDate::early);
 
-  /// A resource that can fill up, with its forecast and limit.
+  /// A resource that can fill up.
   ///
-  /// @param used the outlook of its used bytes
-  /// @param limitBytes at which it is full
-  /// @param extended whether something extends it before, as far as can be seen
+  /// @param used the forecast of its used bytes
+  /// @param limitBytes its capacity
+  /// @param extended whether it is expected to be extended in time
   public record Resource(
       String uuid, Full what, Outlook used, double limitBytes, boolean extended) {
 

@@ -19,7 +19,7 @@ public enum Measure {
   /// The mean number of requests in flight.
   QUEUE_DEPTH(Unit.COUNT);
 
-  /// What the values of a measure count.
+  /// The unit of a metric.
   public enum Unit {
     BYTES,
     BYTES_PER_SECOND,

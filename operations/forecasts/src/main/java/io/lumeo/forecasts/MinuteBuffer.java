@@ -5,9 +5,7 @@ import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/// Buffers the polls of the current minute, keeping each series' last value.
-///
-/// **Threads.** For one thread at a time.
+/// Buffers the polls of the current minute, keeping each series' last value. Not thread-safe.
 final class MinuteBuffer {
 
   /// A minute that is over.

@@ -7,8 +7,8 @@ public sealed interface Outlook permits Forecast, Outlook.TooLittleData {
 
   /// The history is too short or too sparse.
   ///
-  /// @param history how much there is
-  /// @param needed how much there must be
+  /// @param history the available history
+  /// @param needed the required history
   record TooLittleData(Duration history, int samples, Duration needed) implements Outlook {
     @Override
     public Crossing reaches(double limit) {
@@ -24,6 +24,6 @@ public sealed interface Outlook permits Forecast, Outlook.TooLittleData {
   /// When the series reaches `limit`; never, as far as is known, when there is too little data.
   Crossing reaches(double limit);
 
-  /// How far [#reaches] can be relied on.
+  /// The confidence of [#reaches].
   Confidence confidence(double limit);
 }

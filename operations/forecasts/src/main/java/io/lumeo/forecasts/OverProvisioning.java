@@ -42,7 +42,7 @@ public record OverProvisioning(
     return volume.kind() == Volume.Kind.THIN || volume.kind() == Volume.Kind.THIN_SNAPSHOT;
   }
 
-  /// Promised without snapshots, as a multiple of the pool's size.
+  /// The provisioned size without snapshots, as a multiple of the pool's size.
   public double ratio() {
     return ratio(promisedBytes, sizeBytes);
   }
@@ -51,7 +51,7 @@ public record OverProvisioning(
     return ratio(promisedWithSnapshotsBytes, sizeBytes);
   }
 
-  /// Promised without snapshots, as a multiple of what the pool can be extended to.
+  /// The provisioned size without snapshots, as a multiple of the pool's maximum size.
   public double ratioOfReachable() {
     return ratio(promisedBytes, reachableBytes);
   }
@@ -75,8 +75,8 @@ public record OverProvisioning(
           false,
           String.format(
               Locale.ROOT,
-              "the pool's volumes could grow to %.2f times the %s that it can have, and %.2f"
-                  + " is the limit; extend it, or remove volumes",
+              "the pool's volumes could grow to %.2f times its maximum size of %s, above"
+                  + " the limit of %.2f; extend the pool, or remove volumes",
               after,
               Words.bytes(reachableBytes),
               limit));
@@ -87,8 +87,8 @@ public record OverProvisioning(
           false,
           String.format(
               Locale.ROOT,
-              "only %s are free in the pool, and %s must be: %.0f %% of it, or what a day"
-                  + " may take; extend it, or free space",
+              "the pool has only %s free but needs %s (%.0f %% of its size, or one day's"
+                  + " growth); extend it, or free space",
               Words.bytes(freeBytes),
               Words.bytes((long) leastFree),
               leastFreeShare * 100));
@@ -100,8 +100,8 @@ public record OverProvisioning(
   public String text() {
     return String.format(
         Locale.ROOT,
-        "volumes may grow to %.2f times the pool (%.2f with snapshots, %.2f of what it can be"
-            + " extended to): above 1 the pool fills before they do",
+        "volumes may grow to %.2f times the pool (%.2f with snapshots, %.2f times its"
+            + " maximum size); above 1, the pool can fill up before they do",
         ratio(),
         ratioWithSnapshots(),
         ratioOfReachable());

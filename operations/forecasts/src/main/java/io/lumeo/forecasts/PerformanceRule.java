@@ -11,17 +11,17 @@ import org.jspecify.annotations.Nullable;
 /// A rule that detects a slow device. Pure.
 public sealed interface PerformanceRule {
 
-  /// Whether the rule is broken.
+  /// The result of evaluating a rule.
   ///
-  /// @param reason with figures; empty when it is kept, or when too little is known
+  /// @param reason the violation, with figures; empty if there is none or data is insufficient
   record Verdict(boolean broken, String reason) {
     static final Verdict KEPT = new Verdict(false, "");
   }
 
-  /// Judges the newest loads.
+  /// Evaluates the newest samples.
   ///
   /// @param loads oldest first
-  /// @param usual what is usual for [DiskRates#iops] now, or null when that is not known
+  /// @param usual the current baseline of [DiskRates#iops], or null if unknown
   Verdict judge(List<Load> loads, Baseline.@Nullable Usual usual, Instant now);
 
   /// IOPS fell by a share of the baseline while the device was always busy; lower demand is no
@@ -49,8 +49,7 @@ public sealed interface PerformanceRule {
           true,
           String.format(
               Locale.ROOT,
-              "%.0f IOPS over %d minutes with %.1f requests under way, where %.0f are usual at"
-                  + " this hour",
+              "%.0f IOPS over %d minutes at queue depth %.1f; the baseline for this hour is %.0f",
               median(recent(loads, now), DiskRates::iops),
               window.toMinutes(),
               median(recent(loads, now), DiskRates::queueDepth),
@@ -106,7 +105,7 @@ public sealed interface PerformanceRule {
               true,
               String.format(
                   Locale.ROOT,
-                  "requests took at least %.0f ms for %d minutes, and %.0f ms is the limit",
+                  "latency was at least %.0f ms for %d minutes; the limit is %.0f ms",
                   least * 1000,
                   lasting.toMinutes(),
                   limitSeconds * 1000));

@@ -3,31 +3,31 @@ package io.lumeo.forecasts;
 import java.time.Instant;
 import java.util.List;
 
-/// The capacity that a group needs at a future date (P90), and how much of it has to be bought.
+/// The capacity that a volume group needs at a future date (P90), and the shortfall.
 ///
-/// @param haveBytes how large it is
-/// @param neededBytes how large it must be: all that fills in it has its use at P90, with the
-///   headroom on top, and nothing is made smaller
-/// @param missingBytes what has to be bought; 0 when what there is suffices
-/// @param unknown how many of the things have too little data: they count as full as they are now
+/// @param haveBytes the current size
+/// @param neededBytes the size needed for every item's P90 usage plus headroom, without shrinking
+///     any
+/// @param missingBytes the shortfall, or 0
+/// @param unknown the number of items with too little data; their current usage is assumed
 public record Purchase(double haveBytes, double neededBytes, double missingBytes, int unknown) {
 
-  /// One thing that fills in the group: a thin pool, a volume with a file system.
+  /// A consumer of volume group space: a thin pool, or a volume with a file system.
   ///
-  /// @param outlook of its use
-  /// @param sizeBytes what it takes of the group now
-  /// @param usedBytes how much of that is used now
+  /// @param outlook its usage forecast
+  /// @param sizeBytes its current allocation
+  /// @param usedBytes its current usage
   public record Item(Outlook outlook, double sizeBytes, double usedBytes) {}
 
-  /// What one group needs.
+  /// Computes the requirement of one volume group.
   ///
-  /// @param haveBytes how large it is
-  /// @param allocatedBytes what is given out of it, to the items and to all else
-  /// @param headroom the share of each item that is to stay free, 0 to less than 1
+  /// @param haveBytes its size
+  /// @param allocatedBytes its total allocation, including the items
+  /// @param headroom the fraction of each item to keep free, in [0, 1)
   public static Purchase until(
       Instant day, double haveBytes, double allocatedBytes, List<Item> items, double headroom) {
     if (headroom < 0 || headroom >= 1) {
-      throw new IllegalArgumentException("a headroom of %s is not a share".formatted(headroom));
+      throw new IllegalArgumentException("invalid headroom %s: must be at least 0 and less than 1".formatted(headroom));
     }
     var needed = allocatedBytes;
     var unknown = 0;
@@ -42,8 +42,8 @@ public record Purchase(double haveBytes, double neededBytes, double missingBytes
     return new Purchase(haveBytes, needed, Math.max(0, needed - haveBytes), unknown);
   }
 
-  /// What several need together. Free space of one does not help another, so what is missing adds
-  /// up.
+  /// Adds up several requirements. Free space in one volume group does not offset a shortfall in
+  /// another.
   public static Purchase sum(List<Purchase> purchases) {
     return new Purchase(
         purchases.stream().mapToDouble(Purchase::haveBytes).sum(),

@@ -9,7 +9,7 @@ public record Sample(Instant at, double value) {
 
   public Sample {
     if (!Double.isFinite(value)) {
-      throw new IllegalArgumentException("%s at %s is not a sample".formatted(value, at));
+      throw new IllegalArgumentException("sample value %s at %s is not finite".formatted(value, at));
     }
   }
 

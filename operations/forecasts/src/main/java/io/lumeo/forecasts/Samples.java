@@ -26,7 +26,7 @@ import org.jdbi.v3.core.statement.UnableToExecuteStatementException;
 /// A period with new data is *due* until it is over and rolled up. A roll-up recomputes the whole
 /// period, so it can be repeated, and catches up after downtime or a clock set back.
 ///
-/// Safe for use by several threads.
+/// Thread-safe.
 public final class Samples {
   private static final List<String> SCHEMA =
       List.of(
@@ -111,7 +111,7 @@ public final class Samples {
         SET minimum = excluded.minimum, maximum = excluded.maximum, last = excluded.last
       """;
 
-  /// How long ago the newest minute may be to be worth looking for.
+  /// How far back to search for the newest minute.
   private static final Duration RECENT = Duration.ofHours(1);
 
   private final Database database;
@@ -122,15 +122,15 @@ public final class Samples {
     this.database = database;
   }
 
-  /// The samples in `database`, whose tables are made when they are not there.
+  /// Opens the store, creating its tables if needed.
   ///
-  /// @throws StateException if the file was written by a newer version
+  /// @throws StateException if the database was written by a newer version
   public static Samples open(Database database) throws StateException {
     database.migrate("samples", SCHEMA);
     return new Samples(database);
   }
 
-  /// The samples in a file that another process writes, or that is open to be read only.
+  /// Opens the store without creating or migrating tables.
   public static Samples openToRead(Database database) {
     return new Samples(database);
   }
@@ -218,7 +218,7 @@ public final class Samples {
     });
   }
 
-  /// The number of a series, or -1 when nothing was ever measured of it.
+  /// Returns the id of a series, or -1 if it does not exist.
   private static long id(Handle handle, SeriesKey key) {
     return handle
         .select(
@@ -344,7 +344,7 @@ public final class Samples {
     }
   }
 
-  /// Everything that was ever measured of one system and is still kept, in no order.
+  /// Returns the keys of a system's stored series, in no particular order.
   public List<SeriesKey> keys(String system) {
     return database.read(handle ->
         handle
@@ -387,7 +387,7 @@ public final class Samples {
     });
   }
 
-  /// The same for one series.
+  /// Returns the history of one series, as [#histories] does.
   public List<Sample> history(SeriesKey key, Instant from, Instant now) {
     return database.read(handle -> history(handle, id(handle, key), from, now));
   }
@@ -410,7 +410,7 @@ public final class Samples {
     return samples;
   }
 
-  /// When the oldest period begins that is kept of a series; an hour ago when none is over yet.
+  /// Returns the start of a series' oldest period, or one hour ago if no period is complete.
   private static Instant first(Handle handle, long series, Instant now) {
     return handle
         .createQuery(

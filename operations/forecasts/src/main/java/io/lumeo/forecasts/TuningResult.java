@@ -5,11 +5,10 @@ import java.util.SortedMap;
 
 /// The result of one `lumeo tune` measurement.
 ///
-/// @param kind what was measured: `chunk-size`, `snapshot-cost`, `layout`
-/// @param parameters what it was measured with: `chunk` = `64k`, `workload` = `randwrite`
-/// @param figures what came out, with the unit at the end of each name: `write_iops`,
-///   `write_latency_seconds`
-/// @param machine where: figures of different machines say nothing about each other
+/// @param kind the benchmark: `chunk-size`, `snapshot-cost`, `layout`
+/// @param parameters its parameters: `chunk` = `64k`, `workload` = `randwrite`
+/// @param figures the metrics, each name ending in its unit: `write_iops`, `write_latency_seconds`
+/// @param machine the host; results of different hosts are not comparable
 public record TuningResult(
     String kind,
     SortedMap<String, String> parameters,

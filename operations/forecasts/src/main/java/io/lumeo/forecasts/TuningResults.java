@@ -40,20 +40,20 @@ public final class TuningResults {
     this.database = database;
   }
 
-  /// The results in `database`, whose tables are made when they are not there.
+  /// Opens the store, creating its tables if needed.
   ///
-  /// @throws StateException if the file was written by a newer version
+  /// @throws StateException if the database was written by a newer version
   public static TuningResults open(Database database) throws StateException {
     database.migrate("tuning", SCHEMA);
     return new TuningResults(database);
   }
 
-  /// The results in a file that another process writes, or that is open to be read only.
+  /// Opens the store without creating or migrating tables.
   public static TuningResults openToRead(Database database) {
     return new TuningResults(database);
   }
 
-  /// Keeps the results of one run, all or none.
+  /// Stores the results of one run atomically.
   public void add(List<TuningResult> results) {
     database.write(handle -> {
       for (var result : results) {

@@ -149,7 +149,7 @@ class CapacityTest {
         .as("free space of one group does not help another")
         .isEqualTo(purchase.missingBytes());
     assertThatThrownBy(() -> Purchase.until(NOW, 1, 1, List.of(), 1))
-        .hasMessage("a headroom of 1.0 is not a share");
+        .hasMessage("invalid headroom 1.0: must be at least 0 and less than 1");
   }
 
   @Test
@@ -227,8 +227,8 @@ class CapacityTest {
     assertThat(promised().ratioOfReachable()).isEqualTo(0.75);
     assertThat(promised().text())
         .isEqualTo(
-            "volumes may grow to 1.50 times the pool (3.00 with snapshots, 0.75 of what it can be"
-                + " extended to): above 1 the pool fills before they do");
+            "volumes may grow to 1.50 times the pool (3.00 with snapshots, 0.75 times its"
+                + " maximum size); above 1, the pool can fill up before they do");
     assertThat(new OverProvisioning(5, 5, 0, 0).ratio()).isZero();
   }
 
@@ -253,11 +253,11 @@ class CapacityTest {
   void aVolumeIsLetInWhilePromisesAndFreeSpaceHold() {
     assertThat(promised().admit(2500, 300, 0, 2, 0.2).admitted()).isTrue();
     assertThat(promised().admit(2600, 300, 0, 2, 0.2).reason())
-        .contains("could grow to 2.05 times", "2.00 is the limit");
+        .contains("could grow to 2.05 times", "the limit of 2.00");
     assertThat(promised().admit(1, 199, 0, 2, 0.2).reason())
         .contains(
-            "only 199 B are free in the pool, and 200 B must be",
-            "20 % of it, or what a day may take");
+            "the pool has only 199 B free but needs 200 B",
+            "20 % of its size, or one day's growth");
     assertThat(promised().admit(1, 300, 301, 2, 0.2).admitted()).isFalse();
   }
 }

@@ -32,7 +32,7 @@ class FiguresTest {
   private static final int LAST_DAY = 200;
   private static final int FULL_AFTER = 60;
 
-  /// What came of all forecasts of one series.
+  /// The accuracy of all forecasts of one series.
   private record Figures(
       Map<Method, Integer> methods,
       double unchangedWeek,

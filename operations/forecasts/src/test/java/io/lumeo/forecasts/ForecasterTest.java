@@ -212,7 +212,7 @@ class ForecasterTest {
     assertThat(processorTime().minus(start)).isLessThan(Duration.ofSeconds(10));
   }
 
-  /// What this process has used: the same on a machine that has other things to do.
+  /// The CPU time of this process, which is independent of other load.
   private static Duration processorTime() {
     return ProcessHandle.current().info().totalCpuDuration().orElseThrow();
   }

@@ -49,7 +49,7 @@ class PerformanceTest {
     for (var text : List.of("", "1 2 3", "a b c d e f g h i j k", "1 2 3 4 5 6 7 8 9 10")) {
       assertThatThrownBy(() -> DiskCounters.parseDiskstats("8 0 sda " + text))
           .isInstanceOf(IllegalArgumentException.class)
-          .hasMessageContaining("does not hold the counters of a block device");
+          .hasMessageContaining("invalid diskstats line");
     }
     assertThatThrownBy(() -> DiskCounters.parseDiskstats("8 0 sda 1 2 3 4"))
         .isInstanceOf(IllegalArgumentException.class);
@@ -150,8 +150,7 @@ class PerformanceTest {
         .isEqualTo(
             new PerformanceRule.Verdict(
                 true,
-                "400 IOPS over 10 minutes with 8.0 requests under way, where 1000 are usual at"
-                    + " this hour"));
+                "400 IOPS over 10 minutes at queue depth 8.0; the baseline for this hour is 1000"));
     assertThat(rule.judge(loads(400, 0.2, 0.0005), usual, NOW).broken()).as("idle").isFalse();
     assertThat(rule.judge(loads(600, 8, 0.01), usual, NOW).broken()).as("enough").isFalse();
     assertThat(rule.judge(loads(400, 8, 0.02), null, NOW).broken()).as("unknown").isFalse();
@@ -166,7 +165,7 @@ class PerformanceTest {
     assertThat(rule.judge(loads(50, 8, 0.15), null, NOW))
         .isEqualTo(
             new PerformanceRule.Verdict(
-                true, "requests took at least 150 ms for 5 minutes, and 100 ms is the limit"));
+                true, "latency was at least 150 ms for 5 minutes; the limit is 100 ms"));
     assertThat(rule.judge(loads(50, 8, 0.1), null, NOW).broken()).isFalse();
     assertThat(rule.judge(loads(0, 0, null), null, NOW).broken()).isFalse();
     var once = loads(50, 8, 0.15);

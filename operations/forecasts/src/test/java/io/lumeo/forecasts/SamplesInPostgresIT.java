@@ -8,7 +8,7 @@ import io.lumeo.testing.rig.PostgresServer;
 import java.nio.file.Path;
 import java.util.Optional;
 
-/// The same, remembered in PostgreSQL.
+/// Runs the inherited tests against PostgreSQL.
 @Nightly
 class SamplesInPostgresIT extends SamplesTest {
   private final StateLocation place =

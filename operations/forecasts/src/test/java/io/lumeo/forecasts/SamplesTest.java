@@ -34,7 +34,7 @@ class SamplesTest {
   private Database database;
   private Samples samples;
 
-  /// Where it is remembered.
+  /// The location of the state database.
   StateLocation place() {
     return new SqliteFile(directory.resolve("state.db"));
   }
@@ -331,7 +331,7 @@ class SamplesTest {
     assertThat(processorTime().minus(start)).isLessThan(Duration.ofSeconds(12));
   }
 
-  /// What this process has used: the same on a machine that has other things to do.
+  /// The CPU time of this process, which is independent of other load.
   private static Duration processorTime() {
     return ProcessHandle.current().info().totalCpuDuration().orElseThrow();
   }

@@ -99,7 +99,7 @@ public enum Shape {
     return samples;
   }
 
-  /// What is in the record of what was done.
+  /// The events that the audit log would contain.
   List<Event> events(double until) {
     var events = new ArrayList<Event>();
     if (this == STEP && until >= STEP_DAY) {

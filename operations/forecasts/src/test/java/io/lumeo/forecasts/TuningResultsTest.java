@@ -22,7 +22,7 @@ class TuningResultsTest {
   private Database database;
   private TuningResults results;
 
-  /// Where it is remembered.
+  /// The location of the state database.
   StateLocation place() {
     return new SqliteFile(directory.resolve("state.db"));
   }

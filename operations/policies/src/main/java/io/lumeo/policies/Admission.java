@@ -5,13 +5,13 @@ import java.util.List;
 /// The result of an admission check before a snapshot or volume is created.
 public sealed interface Admission {
 
-  /// It may be created.
+  /// Creation is allowed.
   record Admitted() implements Admission {}
 
-  /// It may not be created.
+  /// Creation is rejected.
   ///
-  /// @param reason why, in one sentence with figures
-  /// @param help what would help, one sentence each
+  /// @param reason one sentence with figures
+  /// @param help suggested fixes, one sentence each
   record Refused(String reason, List<String> help) implements Admission {
     public Refused {
       help = List.copyOf(help);

@@ -11,7 +11,7 @@ public sealed interface Amount {
     public Bytes {
       if (bytes < 0) {
         throw new IllegalArgumentException(
-            "%d bytes is not an amount; give 0 or more".formatted(bytes));
+            "invalid size of %d bytes: must not be negative".formatted(bytes));
       }
     }
   }
@@ -21,14 +21,14 @@ public sealed interface Amount {
     public Percent {
       if (percent < 0 || percent > 1000) {
         throw new IllegalArgumentException(
-            "%d %% is not an amount; give 0 to 1000".formatted(percent));
+            "invalid percentage %d: must be between 0 and 1000".formatted(percent));
       }
     }
   }
 
-  /// The size in bytes.
+  /// Returns the size in bytes.
   ///
-  /// @param whole what a percentage is of, in bytes
+  /// @param whole the base of a percentage, in bytes
   default long of(long whole) {
     return switch (this) {
       case Bytes(var bytes) -> bytes;
@@ -36,7 +36,7 @@ public sealed interface Amount {
     };
   }
 
-  /// As people write it: `20 %`, `10 GiB`.
+  /// Formats the value for display: `20 %`, `10 GiB`.
   default String words() {
     return switch (this) {
       case Bytes(var bytes) -> Words.roughBytes(bytes);

@@ -21,7 +21,7 @@ public enum Bucket {
     this.adverb = adverb;
   }
 
-  /// `weekly`.
+  /// The configuration key, such as `weekly`.
   public String adverb() {
     return adverb;
   }

@@ -51,7 +51,7 @@ enum CronField {
     return index < 0 ? -1 : index + minimum;
   }
 
-  /// What may be written, for messages.
+  /// The allowed values, for messages.
   String allowed() {
     var numbers = minimum + " to " + maximum;
     return names.isEmpty()

@@ -4,7 +4,7 @@ import java.time.Month;
 import java.util.Map;
 import java.util.TreeMap;
 
-/// Reads a cron expression from left to right and stops at the first mistake.
+/// Parses a cron expression, stopping at the first error.
 final class CronParser {
   private static final Map<String, String> NICKNAMES =
       new TreeMap<>(
@@ -28,7 +28,7 @@ final class CronParser {
     this.id = id;
   }
 
-  /// @param id what `H` is drawn from
+  /// @param id the seed for `H`
   static CronSchedule parse(String expression, String id) {
     return new CronParser(expression, expression, id).schedule();
   }
@@ -47,7 +47,7 @@ final class CronParser {
     var daysOfWeek = field(CronField.DAY_OF_WEEK);
     skipSpaces();
     if (at < text.length()) {
-      throw wrong(at, "there is more after the fifth field; seconds and years cannot be given");
+      throw wrong(at, "unexpected text after the fifth field; seconds and years are not supported");
     }
     requireADate(daysOfMonth, months, dayColumn);
     return new CronSchedule(expression, minutes, hours, daysOfMonth, months, daysOfWeek);
@@ -59,7 +59,7 @@ final class CronParser {
     var meaning = NICKNAMES.get(name);
     if (meaning == null) {
       throw wrong(
-          start, "%s is not known; use %s".formatted(name, String.join(", ", NICKNAMES.keySet())));
+          start, "unknown shortcut %s; use %s".formatted(name, String.join(", ", NICKNAMES.keySet())));
     }
     return new CronParser(expression, meaning, id).schedule();
   }
@@ -84,7 +84,7 @@ final class CronParser {
       }
     } while (take(','));
     if (at < text.length() && !Character.isWhitespace(peek())) {
-      throw wrong(at, "\"%c\" does not belong in the %s".formatted(text.charAt(at), field.title));
+      throw wrong(at, "unexpected \"%c\" in the %s".formatted(text.charAt(at), field.title));
     }
     return new CronSet(sundayOnce(field, bits), open, last);
   }
@@ -148,12 +148,12 @@ final class CronParser {
     var start = at;
     var step = number("a step");
     if (step == 0) {
-      throw wrong(start, "a step of 0 leads nowhere; use 1 or more");
+      throw wrong(start, "the step must be at least 1");
     }
     if (step > high - low) {
       throw wrong(
           start,
-          "a step of %d leaves one value of %d to %d; write that value".formatted(step, low, high));
+          "a step of %d selects only one value from %d to %d; use that value instead".formatted(step, low, high));
     }
     return step;
   }
@@ -191,7 +191,7 @@ final class CronParser {
           at,
           at == text.length()
               ? "%s is missing at the end".formatted(what)
-              : "\"%c\" stands where %s should".formatted(text.charAt(at), what));
+              : "unexpected \"%c\"; expected %s".formatted(text.charAt(at), what));
     }
     return value;
   }
@@ -222,7 +222,7 @@ final class CronParser {
     }
     throw wrong(
         column,
-        "no month that is allowed has a day %d, so it would never run; use L for the last day"
+        "none of the selected months has a day %d, so it would never run; use L for the last day"
             .formatted(days.first()));
   }
 

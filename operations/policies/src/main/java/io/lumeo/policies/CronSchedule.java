@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 /// Sunday). Each is `*` or a list of values and ranges, with steps if wanted: `*/15`, `8-18/2`,
 /// `MON-FRI`. `H` is a value drawn from the owner's id, always the same: `H`, `H(0-29)`, `H/15`; a
 /// hundred policies that say `H 2 * * *` do not all begin at two sharp. `@hourly`, `@daily`,
-/// `@weekly`, `@monthly` and `@yearly` are what they say.
+/// `@weekly`, `@monthly` and `@yearly` are shortcuts.
 ///
 /// A day must satisfy both day fields, but when neither begins with `*`, one is enough: the rule of
 /// every cron since Version 7.
@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// - A local time that is skipped runs at the first instant after the gap.
 /// - A local time that comes twice runs the first time only, unless the minute or the hour begins
-///   with `*` (or is `H/n`): who writes `*/15` means every quarter of an hour that passes.
+///   with `*` (or is `H/n`): `*/15` means every quarter of an hour that passes.
 public final class CronSchedule {
   private final String expression;
   private final CronSet minutes;
@@ -53,14 +53,14 @@ public final class CronSchedule {
 
   /// Parses an expression without an owner id for `H`.
   ///
-  /// @throws CronSyntaxException with the column of the mistake; also for a date that no year has
+  /// @throws CronSyntaxException if it is invalid or names an impossible date
   public static CronSchedule parse(String expression) {
     return parse(expression, "");
   }
 
-  /// Reads an expression for the owner of `id`, from which `H` is drawn.
+  /// Parses an expression, deriving `H` from `id`.
   ///
-  /// @throws CronSyntaxException with the column of the mistake; also for a date that no year has
+  /// @throws CronSyntaxException if it is invalid or names an impossible date
   public static CronSchedule parse(String expression, String id) {
     return CronParser.parse(expression, id);
   }
@@ -117,8 +117,8 @@ public final class CronSchedule {
     return found;
   }
 
-  /// Some scheduled instant that is not after `at`, found by stepping back: first by what lies
-  /// between the next two, which is right for most schedules, then by twice as much each time.
+  /// Finds any scheduled instant at or before `at` by stepping back one period, then doubling the
+  /// step.
   private Instant someBefore(Instant at, ZoneId zone) {
     var next = next(at, zone);
     for (var back = Duration.between(next, next(next, zone)); ; back = back.multipliedBy(2)) {
@@ -129,8 +129,7 @@ public final class CronSchedule {
     }
   }
 
-  /// How many instants are scheduled after `after` and up to and with `through`, counted up to
-  /// `limit`.
+  /// Counts the scheduled instants in (`after`, `through`], up to `limit`.
   public int count(Instant after, Instant through, ZoneId zone, int limit) {
     var count = 0;
     for (var instant = next(after, zone);

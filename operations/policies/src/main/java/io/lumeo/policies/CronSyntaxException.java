@@ -8,17 +8,17 @@ public final class CronSyntaxException extends IllegalArgumentException {
   private final int column;
 
   CronSyntaxException(String expression, int column, String problem) {
-    super("the schedule \"%s\" is wrong at column %d: %s".formatted(expression, column, problem));
+    super("invalid schedule \"%s\" at column %d: %s".formatted(expression, column, problem));
     this.problem = problem;
     this.column = column;
   }
 
-  /// What is wrong and what to write instead, without the place.
+  /// The error and its fix, without the position.
   public String problem() {
     return problem;
   }
 
-  /// Where in the expression, from 1.
+  /// The 1-based column in the expression.
   public int column() {
     return column;
   }

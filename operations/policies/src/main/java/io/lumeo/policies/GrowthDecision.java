@@ -4,38 +4,38 @@ import io.lumeo.storage.Pool;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// The decision whether and how to extend something that is filling.
+/// The decision whether and how to auto-extend a pool, volume or snapshot store.
 public sealed interface GrowthDecision {
 
-  /// Why, in one sentence with figures.
+  /// The reason, in one sentence with figures.
   String reason();
 
   /// No growth is needed, or it has to wait.
   record Nothing(String reason) implements GrowthDecision {}
 
-  /// Make it larger.
+  /// Extend the object.
   ///
-  /// @param fromBytes its present size
-  /// @param toBytes its next, larger by a multiple of the unit
-  /// @param takenBytes what that takes from the group, with copies and spare
+  /// @param fromBytes the current size
+  /// @param toBytes the new size, larger by a multiple of the allocation unit
+  /// @param takenBytes the volume group space needed, including mirrors and the metadata spare
   record Grow(long fromBytes, long toBytes, long takenBytes, String reason)
       implements GrowthDecision {}
 
   /// Add these devices to the group first, and then decide again.
   record AddDevices(List<String> devices, String reason) implements GrowthDecision {}
 
-  /// It should grow and cannot.
+  /// An extension is needed but impossible.
   ///
-  /// @param missingBytes what would have to be free in the group in addition; 0 when space is not
-  ///   what is missing
-  /// @param help what would help, one sentence each; no commands, which would lack their system
+  /// @param missingBytes the additional free space needed in the volume group; 0 if space is not
+  ///     the cause
+  /// @param help suggested fixes, one sentence each; no commands, since the system is unknown here
   record Blocked(long missingBytes, String reason, List<String> help) implements GrowthDecision {}
 
-  /// The storage system extends it itself.
+  /// The storage system auto-extends the object.
   ///
-  /// @param tell the settings to give the system first, or null if it has them
-  /// @param warnings why it will not
-  /// @param beyond which limits of the rule its next step passes, as its system knows none
+  /// @param tell the settings to apply first, or null if they are in effect
+  /// @param warnings reasons why the system will not extend it
+  /// @param beyond the rule's limits that the system's next step would exceed
   record Delegated(
       String reason, Pool.@Nullable SelfExtension tell, List<String> warnings, List<String> beyond)
       implements GrowthDecision {

@@ -8,20 +8,19 @@ import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// The inputs of a growth decision for one object.
+/// The inputs of an auto-extend decision for one object.
 ///
-/// @param name as people know it: `vg0/pool0 metadata`
-/// @param sizeBytes how large it is; of a volume, not of the file system on it
-/// @param usage how full it is; of a file system, as that says itself
-/// @param limitBytes what its kind can be at most (a snapshot store's largest useful size, LVM's
-///   15.81 GiB of metadata), or null
-/// @param room what it can grow into
-/// @param lastGrownAt when it last grew, or null
-/// @param fillBytesPerHour how fast it has been filling lately, at least 0, or null when unknown
-/// @param timeToFull when it is full at the earliest, as the forecast's P10, or null when there is
-///   none
-/// @param selfExtension what its system does by itself, or null for nothing
-/// @param obstacle why its system would refuse now, in one sentence, or null
+/// @param name the display name: `vg0/pool0 metadata`
+/// @param sizeBytes the size of the object, not of a file system on it
+/// @param usage the usage; for a file system, as it reports it
+/// @param limitBytes the inherent size limit (a snapshot store's largest useful size, LVM's 15.81
+///     GiB of metadata), or null
+/// @param room the space available for extension
+/// @param lastGrownAt the time of the last extension, or null
+/// @param fillBytesPerHour the recent fill rate, at least 0, or null if unknown
+/// @param timeToFull the forecast's P10, or null if there is none
+/// @param selfExtension the system's own auto-extend settings, or null
+/// @param obstacle why the system would reject an extension now, or null
 public record GrowthFacts(
     GrowthTarget target,
     String name,
@@ -36,14 +35,14 @@ public record GrowthFacts(
     Health health,
     @Nullable String obstacle) {
 
-  /// What something can grow into: a volume group, or the file system under a pool's file.
+  /// The space behind an object: a volume group, or the file system that holds a pool's file.
   ///
-  /// @param sizeBytes of all of it
-  /// @param freeBytes what is free in it and can be given out
-  /// @param unitBytes what it is given out in, at least 1
-  /// @param copies how often each byte is stored: 2 on a mirror
-  /// @param spareMetadataBytes the size of the spare for metadata that is there already
-  /// @param spareDevices what may be added to it when it is used up, in order
+  /// @param sizeBytes the total size
+  /// @param freeBytes the allocatable space
+  /// @param unitBytes the allocation unit, at least 1
+  /// @param copies the number of copies of each byte: 2 on a mirror
+  /// @param spareMetadataBytes the size of the existing metadata spare
+  /// @param spareDevices the devices that may be added when space runs out, in order
   public record Room(
       long sizeBytes,
       long freeBytes,
@@ -57,6 +56,6 @@ public record GrowthFacts(
     }
   }
 
-  /// A device that is free, of a size in bytes.
+  /// An unused device and its size.
   public record SpareDevice(String path, long sizeBytes) {}
 }

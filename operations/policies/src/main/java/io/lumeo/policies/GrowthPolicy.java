@@ -14,11 +14,10 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// Decides whether something grows, and by how much.
+/// Decides whether to auto-extend an object, and by how much.
 ///
-/// It never grows past its maximum and never into the group's reserve. A step is the least; when
-/// one would not do, because it is far above its threshold or fills faster than that, it takes
-/// several at once and says so.
+/// An extension never exceeds the maximum or uses the volume group's reserve. It takes several
+/// steps if usage is far above the threshold or rising too fast for one.
 public final class GrowthPolicy {
   /// The most extra steps for a fast fill, so that a burst cannot take the whole group.
   private static final int MORE_STEPS = 3;
@@ -40,7 +39,7 @@ public final class GrowthPolicy {
     this.now = now;
   }
 
-  /// What is to be done at `now`.
+  /// Returns the decision at `now`.
   public static GrowthDecision decide(GrowthFacts facts, GrowthRule rule, Instant now) {
     var policy = new GrowthPolicy(facts, rule, now);
     return switch (rule.mode()) {
@@ -71,17 +70,17 @@ public final class GrowthPolicy {
     var self = facts.selfExtension();
     var warnings = new ArrayList<String>();
     if (facts.target() == GrowthTarget.FILE_SYSTEM) {
-      warnings.add("no system extends a file system by itself; set its growth to managed");
+      warnings.add("file system growth cannot be delegated; set the growth mode to managed");
     } else if (facts.target() == GrowthTarget.SNAPSHOT_STORE) {
       // A system has one rule for all snapshot stores, which no pool reports.
       return new Delegated(leftToItsSystem(), null, List.of(), List.of());
     } else if (self == null) {
       warnings.add(
-          "its system is not told to extend it; set an extension threshold below 100 there, or its"
-              + " growth to managed");
+          "auto-extend is disabled in the storage system; set its threshold below 100, or"
+              + " set the growth mode to managed");
     } else if (!self.watched()) {
       warnings.add(
-          "its system is told to extend it at %d %%, but nothing watches it; turn its monitoring on"
+          "auto-extend is set to %d %%, but the pool is not monitored; enable monitoring"
               .formatted(self.thresholdPercent()));
     }
     return new Delegated(
@@ -92,7 +91,7 @@ public final class GrowthPolicy {
   }
 
   private String leftToItsSystem() {
-    return "%s is %s full and left to its system".formatted(facts.name(), fill());
+    return "%s is %s full; extension is delegated to the storage system".formatted(facts.name(), fill());
   }
 
   /// The self-extension settings that a pool needs to follow the rule, or null. A system with its
@@ -121,17 +120,18 @@ public final class GrowthPolicy {
     var maximum = rule.maximumBytes();
     if (maximum != null && next > maximum && self.maximumBytes() == null) {
       beyond.add(
-          "its system's next step makes it %s, past its maximum of %s, and its system knows no maximum"
+          ("the next auto-extend step grows it to %s, above its maximum of %s, which the"
+              + " storage system does not enforce")
               .formatted(Words.roughBytes(next), Words.roughBytes(maximum)));
     }
     var cost = cost(next);
     if (cost > room.freeBytes()) {
       beyond.add(
-          "its system's next step takes %s and the group has %s free; add a device"
+          "the next auto-extend step needs %s, but the volume group has %s free; add a device"
               .formatted(Words.roughBytes(cost), Words.roughBytes(room.freeBytes())));
     } else if (cost > available(0)) {
       beyond.add(
-          "its system's next step takes %s and goes into the reserve of %s"
+          "the next auto-extend step needs %s and would use the reserve of %s"
               .formatted(Words.roughBytes(cost), rule.reserve().words()));
     }
     return beyond;
@@ -149,7 +149,7 @@ public final class GrowthPolicy {
     var wait = coolDownLeft();
     if (!wait.isZero() && !isFullWithin(wait)) {
       return new Nothing(
-          "%s, but it grew %s ago and waits %s more"
+          "%s, but it was extended %s ago; the cool-down ends in %s"
               .formatted(
                   trigger, Words.duration(rule.coolDown().minus(wait)), Words.duration(wait)));
     }
@@ -162,27 +162,27 @@ public final class GrowthPolicy {
     if (facts.target() == GrowthTarget.SNAPSHOT_STORE
         && facts.health().state() == Health.State.INVALID) {
       // LVM extends it all the same, exits 0, and the snapshot stays dead.
-      return new Nothing("%s has overflowed; extending it brings nothing back".formatted(name));
+      return new Nothing("%s has overflowed; extending it would not recover it".formatted(name));
     }
     if (facts.health().state() == Health.State.FAILED
         || facts.health().state() == Health.State.READ_ONLY) {
       return new Blocked(
           0,
-          "%s takes no changes: %s".formatted(name, facts.health().reason()),
-          List.of("repair it first: see the handbook for its state"));
+          "%s cannot be modified: %s".formatted(name, facts.health().reason()),
+          List.of("repair it first; see the manual"));
     }
     var self = facts.selfExtension();
     if (self != null && self.watched()) {
       return new Blocked(
           0,
-          "%s is extended by its own system at %d %%, and two that extend it would extend it twice"
+          "%s is already auto-extended by the storage system at %d %% and would be extended twice"
               .formatted(name, self.thresholdPercent()),
-          List.of("set its growth to delegate", "turn its system's own extension off"));
+          List.of("set the growth mode to delegate", "disable auto-extend in the storage system"));
     }
     return null;
   }
 
-  /// Why it has to grow, or null when it has not.
+  /// Returns the reason to extend, or null if there is none.
   private @Nullable String trigger() {
     var size = facts.usage().sizeBytes();
     var limit = ByteMath.percent(size, rule.thresholdPercent());
@@ -262,7 +262,7 @@ public final class GrowthPolicy {
     var why = new StringBuilder();
     if (fast > steps) {
       why.append(
-          "; %d steps of %s and not %d, as it fills by %s an hour"
+          "; %d steps of %s instead of %d, because it fills at %s per hour"
               .formatted(
                   fast,
                   rule.step().words(),
@@ -270,10 +270,10 @@ public final class GrowthPolicy {
                   Words.roughBytes(
                       facts.fillBytesPerHour() == null ? 0 : facts.fillBytesPerHour())));
     } else if (steps > 1) {
-      why.append("; %d steps of %s bring it below".formatted(steps, rule.step().words()));
+      why.append("; %d steps of %s bring it below the threshold".formatted(steps, rule.step().words()));
     }
     if (wanted > most) {
-      why.append("; cut at its maximum of ").append(Words.roughBytes(most));
+      why.append("; capped at its maximum of ").append(Words.roughBytes(most));
     }
     return why.toString();
   }
@@ -302,7 +302,8 @@ public final class GrowthPolicy {
         List.copyOf(help));
   }
 
-  /// Grows to `to` if the group has room, else asks for devices, else takes what there is.
+  /// Extends to `to` if there is space; otherwise requests spare devices, or uses the remaining
+  /// space.
   private GrowthDecision into(long to, String reason) {
     var size = facts.sizeBytes();
     var cost = cost(to);
@@ -311,7 +312,7 @@ public final class GrowthPolicy {
       return new Grow(size, to, cost, reason);
     }
     var shortage =
-        "the group has %s free beyond its reserve of %s, and %s are needed"
+        "the volume group has %s free beyond its reserve of %s, but needs %s"
             .formatted(Words.roughBytes(available), rule.reserve().words(), Words.roughBytes(cost));
     var devices = devicesFor(cost);
     if (!devices.isEmpty()) {
@@ -323,15 +324,15 @@ public final class GrowthPolicy {
           size,
           less,
           cost(less),
-          "%s; not to %s, as %s".formatted(reason, Words.roughBytes(to), shortage));
+          "%s; cannot reach %s because %s".formatted(reason, Words.roughBytes(to), shortage));
     }
     return new Blocked(
         cost - available,
         "%s; %s".formatted(reason, shortage),
         List.of(
-            "add a device of %s or more to the group".formatted(Words.roughBytes(cost - available)),
-            "name spare devices in its growth rule",
-            "delete what is not needed in the group"));
+            "add a device of at least %s to the volume group".formatted(Words.roughBytes(cost - available)),
+            "list spare devices in the growth rule",
+            "delete unneeded volumes in the volume group"));
   }
 
   /// The group space needed to grow to `to` bytes.
@@ -344,15 +345,15 @@ public final class GrowthPolicy {
     return ByteMath.plus(growth, spare);
   }
 
-  /// What growth may take from the group, once `added` bytes of devices have joined it.
+  /// Returns the space available for extension after adding `added` bytes of devices.
   private long available(long added) {
     var reserve = rule.reserve().of(ByteMath.plus(room.sizeBytes(), added));
     var free = ByteMath.plus(room.freeBytes(), added);
     return free <= reserve ? 0 : ByteMath.roundDown(free - reserve, room.unitBytes());
   }
 
-  /// The first devices of the list that together make room for `cost`; all when none do, as they
-  /// help at least.
+  /// Returns the first spare devices that together cover `cost`, or all of them if they do not
+  /// suffice.
   private List<String> devicesFor(long cost) {
     var devices = new ArrayList<String>();
     var added = 0L;

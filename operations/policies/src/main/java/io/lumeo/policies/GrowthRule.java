@@ -3,16 +3,16 @@ package io.lumeo.policies;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
-/// The threshold, step and limits for automatic growth.
+/// The threshold, step and limits for auto-extension.
 ///
-/// @param mode who makes it grow
-/// @param thresholdPercent the fill from which it grows, 1 to 99
-/// @param step by how much, more than nothing; a percentage is of its present size
-/// @param maximumBytes what it never grows past, or null for as far as there is room
-/// @param coolDown how long after one growth the next may come, unless it would be full before, at
-///   least 0
-/// @param reserve what growth always leaves free in the group; a percentage is of the group's size
-/// @param leadTime it grows below the threshold too when it may be full within this, at least 0
+/// @param mode whether Lumeo or the storage system extends
+/// @param thresholdPercent the usage that triggers an extension, 1 to 99
+/// @param step the positive increment; a percentage refers to the current size
+/// @param maximumBytes the maximum size, or null for none
+/// @param coolDown the minimum time between extensions, unless space would run out first; at least
+///     0
+/// @param reserve the space always left free; a percentage refers to the volume group's size
+/// @param leadTime extend below the threshold if space may run out within this time; at least 0
 public record GrowthRule(
     Mode mode,
     int thresholdPercent,
@@ -22,11 +22,11 @@ public record GrowthRule(
     Amount reserve,
     Duration leadTime) {
 
-  /// Who extends it. Never both, or the pool is extended twice.
+  /// The party that performs extensions. Never both, or the pool would be extended twice.
   public enum Mode {
-    /// Lumeo does.
+    /// Lumeo extends the object.
     MANAGED,
-    /// Its system, by its own rules; Lumeo checks that it would, and warns.
+    /// The storage system extends the object; Lumeo checks its settings and warns.
     DELEGATE
   }
 
@@ -34,17 +34,17 @@ public record GrowthRule(
     var step0 = step.equals(new Amount.Bytes(0)) || step.equals(new Amount.Percent(0));
     if (thresholdPercent < 1 || thresholdPercent > 99 || step0) {
       throw new IllegalArgumentException(
-          "growth by %s from %d %% on is not possible; give a step above 0 and a threshold of 1 to 99"
+          "invalid step %s or threshold %d %%: expected a step above 0 and a threshold of 1 to 99"
               .formatted(step.words(), thresholdPercent));
     }
     if (coolDown.isNegative() || leadTime.isNegative()) {
       throw new IllegalArgumentException(
-          "a cool-down of %s and a lead time of %s are not possible; give 0 or more"
+          "the cool-down (%s) and the lead time (%s) must not be negative"
               .formatted(coolDown, leadTime));
     }
     if (maximumBytes != null && maximumBytes <= 0) {
       throw new IllegalArgumentException(
-          "a maximum of %d bytes is not possible; give more than 0".formatted(maximumBytes));
+          "invalid maximum of %d bytes: must be greater than 0".formatted(maximumBytes));
     }
   }
 

@@ -2,15 +2,15 @@ package io.lumeo.policies;
 
 /// The free space that a pool needs before a snapshot is created.
 ///
-/// @param free how much; a percentage is of the pool's size
-/// @param action what to do when it is not
+/// @param free the required space; a percentage refers to the pool's size
+/// @param action the action when less is free
 public record MinimumFree(Amount free, Action action) {
 
-  /// What to do when too little is free.
+  /// The action when free space is too low.
   public enum Action {
-    /// Make no snapshot.
+    /// Do not create the snapshot.
     REFUSE,
-    /// Delete the policy's own oldest snapshots until there is, down to its minimum.
+    /// Delete the policy's oldest snapshots until enough is free, keeping its minimum.
     DELETE_OLDEST
   }
 }

@@ -16,8 +16,8 @@ final class PolicyId {
   static String require(String id) {
     if (!isOne(id)) {
       throw new IllegalArgumentException(
-          ("\"%s\" cannot be a policy's id: it is 1 to 63 of a-z, 0-9, dot, dash and underscore,"
-                  + " and begins with a letter or a digit")
+          ("invalid policy id \"%s\": expected 1 to 63 of a-z, 0-9, dot, dash and"
+              + " underscore, starting with a letter or digit")
               .formatted(id));
     }
     return id;

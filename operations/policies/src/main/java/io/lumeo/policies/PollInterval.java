@@ -12,16 +12,16 @@ public record PollInterval(Duration interval, String reason) {
   /// The least number of polls before something can be full.
   private static final int POLLS_BEFORE_FULL = 20;
 
-  /// A poll may take one such part of the interval.
+  /// Polling may use 1 % of the interval.
   private static final int COST_SHARE = 100;
 
   /// Chooses an interval.
   ///
-  /// @param base the interval that was asked for
-  /// @param shortest the least there is to be, more than 0
-  /// @param longest the most there is to be
-  /// @param timeToFull of whatever is full first, or null when nothing is filling
-  /// @param lastCost the processor time that the last look took
+  /// @param base the configured interval
+  /// @param shortest the lower bound, positive
+  /// @param longest the upper bound
+  /// @param timeToFull the shortest time to full, or null if nothing is filling
+  /// @param lastCost the CPU time of the last poll
   public static PollInterval choose(
       Duration base,
       Duration shortest,
@@ -34,7 +34,7 @@ public record PollInterval(Duration interval, String reason) {
       wanted =
           new PollInterval(
               affordable,
-              "a look takes %d ms, and is to take 1 %% of the time".formatted(lastCost.toMillis()));
+              "a poll takes %d ms, and polling is limited to 1 %% of the time".formatted(lastCost.toMillis()));
     }
     if (wanted.interval().compareTo(shortest) < 0) {
       return new PollInterval(shortest, wanted.reason());
@@ -53,7 +53,7 @@ public record PollInterval(Duration interval, String reason) {
     return isUrgent(base, timeToFull)
         ? new PollInterval(
             timeToFull.dividedBy(POLLS_BEFORE_FULL),
-            "something may be full in " + Words.duration(timeToFull))
+            "space may run out in " + Words.duration(timeToFull))
         : new PollInterval(base, "as configured");
   }
 

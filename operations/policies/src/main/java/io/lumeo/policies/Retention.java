@@ -26,11 +26,11 @@ import org.jspecify.annotations.Nullable;
 public final class Retention {
   private Retention() {}
 
-  /// Judges the snapshots of one policy, each volume for itself.
+  /// Applies a policy's retention rules to each volume separately.
   ///
-  /// @param snapshots all that there are; those of others are kept, with the reason
-  /// @param clockMoved by how much the clock has lately moved against a steady one, in either
-  ///   direction; zero when it did not
+  /// @param snapshots all snapshots; those of other owners are kept, with a reason
+  /// @param clockMoved the recent jump of the wall clock against a monotonic clock, in either
+  ///     direction; zero if none
   public static RetentionPlan plan(
       Collection<SnapshotFacts> snapshots,
       RetentionPolicy policy,
@@ -48,7 +48,7 @@ public final class Retention {
     return new RetentionPlan(verdicts, warnings);
   }
 
-  /// The same with a clock that did not move.
+  /// Applies the rules, assuming no clock jump.
   public static RetentionPlan plan(
       Collection<SnapshotFacts> snapshots, RetentionPolicy policy, Instant now) {
     return plan(snapshots, policy, now, Duration.ZERO);
@@ -77,8 +77,8 @@ public final class Retention {
     return created != null && bucket.key(created.atZone(policy.zone())) == key;
   }
 
-  /// Why no further snapshot of `volume` may be made, or null. Snapshots that keep failing to be
-  /// deleted would fill the pool.
+  /// Returns why no more snapshots of `volume` may be created, or null. Without a limit, failing
+  /// deletions would fill the pool.
   public static @Nullable String reasonToStop(
       Collection<SnapshotFacts> snapshots, RetentionPolicy policy, String volume) {
     var count =
@@ -88,8 +88,8 @@ public final class Retention {
             .count();
     return count < policy.ceiling()
         ? null
-        : ("policy %s has %d snapshots of volume %s and its ceiling is %d; find out why they are"
-                + " not deleted, or raise the ceiling")
+        : ("policy %s has %d snapshots of volume %s and its limit is %d; find out why"
+            + " they are not deleted, or raise the limit")
             .formatted(policy.id(), count, volume, policy.ceiling());
   }
 
@@ -141,7 +141,7 @@ public final class Retention {
       var owner = snapshot.owner();
       var created = snapshot.createdAt();
       if (owner == null) {
-        keep(snapshot, "no policy made it");
+        keep(snapshot, "it was not created by a policy");
       } else if (!owner.equals(policy.id())) {
         keep(snapshot, "it belongs to policy " + owner);
       } else if (snapshot.is(SnapshotFacts.State.MODIFIED)) {
@@ -150,12 +150,12 @@ public final class Retention {
             "snapshot %s was renamed or made writable and will be released from its policy"
                 .formatted(snapshot.name()));
       } else if (created == null) {
-        keep(snapshot, "nobody can say when it was made");
+        keep(snapshot, "its creation time is unknown");
       } else if (created.isAfter(now)) {
         var ahead = Words.duration(Duration.between(now, created));
         keep(snapshot, "it is dated %s in the future".formatted(ahead));
         warnings.add(
-            "snapshot %s is dated %s in the future and is left alone; check the clock"
+            "snapshot %s is dated %s in the future and is kept; check the clock"
                 .formatted(snapshot.name(), ahead));
       }
     }
@@ -175,7 +175,7 @@ public final class Retention {
       }
     }
 
-    /// A snapshot that will soon be gone, or cannot be read, must not stand for a day.
+    /// A snapshot that is merging or unreadable must not represent a period.
     private void chooseCandidates() {
       for (var snapshot : snapshots) {
         var created = snapshot.createdAt();
@@ -185,7 +185,7 @@ public final class Retention {
         if (snapshot.canBeCountedOn()) {
           candidates.add(new Candidate(snapshot, created.atZone(policy.zone())));
         } else if (snapshot.is(SnapshotFacts.State.INVALID)) {
-          drop(snapshot, "its store overflowed and nothing can be read from it");
+          drop(snapshot, "its store overflowed and it is unreadable");
         }
       }
     }
@@ -200,7 +200,7 @@ public final class Retention {
         if (i < policy.last()) {
           keep(snapshot, "one of the last %d (%d)".formatted(policy.last(), i + 1));
         } else if (policy.last() > 0) {
-          drop(snapshot, "past the last %d".formatted(policy.last()));
+          drop(snapshot, "not among the last %d".formatted(policy.last()));
         }
       }
     }
@@ -290,7 +290,7 @@ public final class Retention {
       }
       if (spared > 0) {
         warnings.add(
-            "%s: %d snapshots are not deleted until it is known to be right"
+            "%s: deletion of %d snapshots is suspended until the time is confirmed"
                 .formatted(moved, spared));
       }
     }

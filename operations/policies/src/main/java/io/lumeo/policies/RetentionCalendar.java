@@ -38,10 +38,10 @@ public record RetentionCalendar(List<Day> days, @Nullable Instant truncatedAt) {
     }
   }
 
-  /// A snapshot that will be made.
+  /// A planned snapshot.
   ///
-  /// @param until when it is deleted, or null if not within the simulation
-  /// @param reasons why it is kept for so long: what is said of it last
+  /// @param until its deletion time, or null if beyond the simulation
+  /// @param reasons the last reasons for keeping it
   public record Snapshot(Instant at, @Nullable Instant until, List<String> reasons) {
     public Snapshot {
       reasons = List.copyOf(reasons);

@@ -2,10 +2,11 @@ package io.lumeo.policies;
 
 import java.util.List;
 
-/// The snapshots to keep and to delete, with reasons; a dry run shows it and a run executes it.
+/// The snapshots to keep and to delete, with reasons. A dry run shows the plan and a run executes
+/// it.
 ///
-/// @param verdicts one for every snapshot there is, by volume and from new to old
-/// @param warnings what a person should know, one sentence each
+/// @param verdicts one per snapshot, by volume and newest first
+/// @param warnings messages for the operator, one sentence each
 public record RetentionPlan(List<Verdict> verdicts, List<String> warnings) {
 
   public RetentionPlan {
@@ -23,7 +24,7 @@ public record RetentionPlan(List<Verdict> verdicts, List<String> warnings) {
     }
   }
 
-  /// What is to be deleted, oldest first, so that an interruption costs least.
+  /// The snapshots to delete, oldest first, so that an interruption does the least harm.
   public List<SnapshotFacts> deletions() {
     return verdicts.reversed().stream()
         .filter(verdict -> !verdict.keep())
@@ -31,7 +32,7 @@ public record RetentionPlan(List<Verdict> verdicts, List<String> warnings) {
         .toList();
   }
 
-  /// What stays.
+  /// The snapshots to keep.
   public List<SnapshotFacts> kept() {
     return verdicts.stream().filter(Verdict::keep).map(Verdict::snapshot).toList();
   }

@@ -10,16 +10,16 @@ import org.jspecify.annotations.Nullable;
 
 /// The retention rules for a volume's snapshots. A snapshot is kept if any rule keeps it.
 ///
-/// @param id the id of the policy whose snapshots these are; no other snapshot is ever touched
-/// @param zone whose calendar says when a day, a week or a month begins
-/// @param buckets of how many of the last hours, days, … that have any snapshot one is kept; each
-///   at least 1
-/// @param pick which one that is
-/// @param last how many of the newest are kept whatever their age, at least 0
-/// @param within everything younger than this is kept, or null
-/// @param minimum fewer than this are never left by a deletion, at least 1
-/// @param clockLimit when the clock has moved by more than this, nothing is deleted
-/// @param ceiling when there are this many, no more are made: what deletes them does not work
+/// @param id the owning policy; other snapshots are never touched
+/// @param zone the time zone of period boundaries
+/// @param buckets for each period type, the number of recent non-empty periods that keep one
+///     snapshot; each at least 1
+/// @param pick which snapshot of a period is kept
+/// @param last the number of newest snapshots kept regardless of age, at least 0
+/// @param within snapshots younger than this are kept; may be null
+/// @param minimum the number of snapshots that deletion always leaves, at least 1
+/// @param clockLimit a larger clock jump suspends deletion
+/// @param ceiling the snapshot count at which creation stops, because deletion is evidently failing
 public record RetentionPolicy(
     String id,
     ZoneId zone,
@@ -31,10 +31,10 @@ public record RetentionPolicy(
     Duration clockLimit,
     int ceiling) {
 
-  /// The most that any of the counts can be set to.
+  /// The upper bound of every count.
   public static final int MAX_KEPT = 100_000;
 
-  /// Which snapshot stands for a bucket.
+  /// Selects the snapshot that represents a period.
   public enum Pick {
     NEWEST,
     OLDEST
@@ -61,7 +61,7 @@ public record RetentionPolicy(
     most = Math.max(minimum, most);
     if (ceiling <= most) {
       throw new IllegalArgumentException(
-          "policy %s keeps up to %d and stops at a ceiling of %d; raise the ceiling"
+          "policy %s keeps up to %d snapshots, but its limit is %d; raise the limit"
               .formatted(id, most, ceiling));
     }
   }
@@ -82,38 +82,38 @@ public record RetentionPolicy(
     return of(id, Map.of(Bucket.DAY, 7, Bucket.WEEK, 4, Bucket.MONTH, 12));
   }
 
-  /// The newest of so many buckets in UTC, and never fewer than 2.
+  /// Keeps the newest snapshot of the given periods in UTC, and at least 2.
   public static RetentionPolicy of(String id, Map<Bucket, Integer> buckets) {
     return new RetentionPolicy(
         id, ZoneOffset.UTC, buckets, Pick.NEWEST, 0, null, 2, Duration.ofHours(6), 1000);
   }
 
-  /// The same by another zone's calendar.
+  /// Returns a copy with another time zone.
   public RetentionPolicy in(ZoneId zone) {
     return new RetentionPolicy(id, zone, buckets, pick, last, within, minimum, clockLimit, ceiling);
   }
 
-  /// The same, keeping the newest or the oldest of each bucket.
+  /// Returns a copy that keeps the newest or the oldest snapshot of each period.
   public RetentionPolicy picking(Pick pick) {
     return new RetentionPolicy(id, zone, buckets, pick, last, within, minimum, clockLimit, ceiling);
   }
 
-  /// The same, and the newest `last` whatever their age.
+  /// Returns a copy that also keeps the newest `last` snapshots.
   public RetentionPolicy withLast(int last) {
     return new RetentionPolicy(id, zone, buckets, pick, last, within, minimum, clockLimit, ceiling);
   }
 
-  /// The same, and everything younger than `within`.
+  /// Returns a copy that also keeps snapshots younger than `within`.
   public RetentionPolicy withWithin(Duration within) {
     return new RetentionPolicy(id, zone, buckets, pick, last, within, minimum, clockLimit, ceiling);
   }
 
-  /// The same, leaving at least `minimum`.
+  /// Returns a copy that keeps at least `minimum` snapshots.
   public RetentionPolicy withMinimum(int minimum) {
     return new RetentionPolicy(id, zone, buckets, pick, last, within, minimum, clockLimit, ceiling);
   }
 
-  /// The same, making none when there are `ceiling`.
+  /// Returns a copy with another snapshot limit.
   public RetentionPolicy withCeiling(int ceiling) {
     return new RetentionPolicy(id, zone, buckets, pick, last, within, minimum, clockLimit, ceiling);
   }

@@ -18,14 +18,14 @@ public record RunKey(String policy, Instant scheduledAt) {
     PolicyId.require(policy);
   }
 
-  /// What this run's snapshot of a volume is called: `web-nightly-20260329T010000Z`. Names are in
-  /// UTC, where no hour comes twice and the order of names is the order of time.
+  /// Returns the name of this run's snapshot of a volume: `web-nightly-20260329T010000Z`. Names use
+  /// UTC, so they are unique and sort chronologically.
   public String snapshotName(String volume) {
     return volume + "-" + policy + "-" + UTC.format(scheduledAt);
   }
 
-  /// The same without the repetition, if the policy is named after the volume:
-  /// `web-20260329T010000Z` for policy `web`, `web-daily-20260329T010000Z` for policy `web-daily`.
+  /// Returns a shorter name if the policy is named after the volume: `web-20260329T010000Z` for
+  /// policy `web`, `web-daily-20260329T010000Z` for policy `web-daily`.
   public Optional<String> shortSnapshotName(String volume) {
     return (policy + "-").startsWith(volume.toLowerCase(Locale.ROOT) + "-")
         ? Optional.of(volume + policy.substring(volume.length()) + "-" + UTC.format(scheduledAt))

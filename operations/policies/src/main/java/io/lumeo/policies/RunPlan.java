@@ -4,12 +4,11 @@ import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// The scheduler's decision: the run to start now, the runs to skip, and when to ask again.
+/// The scheduler's decision: the run to start now, the runs to skip, and the next due time.
 ///
-/// @param run the scheduled instant of the run to begin, or null when none is due
-/// @param skips what was scheduled and will not run, each to be noted and counted
-/// @param handledUpTo everything scheduled up to here is settled by this plan: what the next call
-///   is to be given
+/// @param run the scheduled instant of the run to start, or null if none is due
+/// @param skips the skipped runs, to be logged and counted
+/// @param handledUpTo the last instant that this decision covers; pass it to the next call
 /// @param lookAgainAt when the next run is due
 public record RunPlan(
     @Nullable Instant run, List<Skip> skips, Instant handledUpTo, Instant lookAgainAt) {
@@ -18,9 +17,9 @@ public record RunPlan(
     skips = List.copyOf(skips);
   }
 
-  /// Scheduled instants that pass without a run.
+  /// A range of skipped runs.
   ///
-  /// @param count how many they are, at least 1; when `more`, there are others in between
-  /// @param reason why, in one sentence
+  /// @param count their number, at least 1; a lower bound if `more` is set
+  /// @param reason one sentence
   public record Skip(Instant first, Instant last, int count, boolean more, String reason) {}
 }

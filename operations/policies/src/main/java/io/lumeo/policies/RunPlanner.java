@@ -26,11 +26,12 @@ public final class RunPlanner {
 
   private RunPlanner() {}
 
-  /// What is to be done at `now`. Call it at [RunPlan#lookAgainAt], or as often as you like: what
-  /// has been handled is not planned again.
+  /// Returns the decision at `now`. Call it at [RunPlan#lookAgainAt] or more often; handled runs
+  /// are not planned again.
   ///
-  /// @param handledUpTo that of the previous plan; for a new policy, when it was first seen
-  /// @param begun whether the run of a scheduled instant was ever begun; asked for few instants
+  /// @param handledUpTo the value from the previous decision; for a new policy, when it was first
+  ///     seen
+  /// @param begun tests whether the run of a scheduled instant was ever started
   public static RunPlan plan(
       Timetable timetable, Instant handledUpTo, Predicate<Instant> begun, Instant now) {
     var newest = timetable.newestDue(now);
@@ -58,7 +59,7 @@ public final class RunPlanner {
         && (catchUp == null || !now.isAfter(timetable.dueAt(scheduled).plus(catchUp)));
   }
 
-  /// What was scheduled after `from` and before `newest` and never begun.
+  /// Finds the runs between `from` and `newest` that never started.
   private static Optional<Skip> missed(
       Timetable timetable, Instant from, Instant newest, Predicate<Instant> begun) {
     @Nullable Instant first = null;
@@ -81,7 +82,7 @@ public final class RunPlanner {
       last = timetable.schedule().latest(newest.minusNanos(1), timetable.zone());
     }
     var reason =
-        "%s%d missed between %s and %s: the newest due run, of %s, stands for all"
+        "%s%d missed between %s and %s: superseded by the run of %s"
             .formatted(
                 more ? "more than " : "",
                 missed,
@@ -98,7 +99,7 @@ public final class RunPlanner {
       return Optional.empty();
     }
     var reason =
-        "the run of %s is %s late, and the policy catches up for %s"
+        "the run of %s is %s late, beyond the catch-up window of %s"
             .formatted(timetable.show(scheduled), Words.duration(late), Words.duration(catchUp));
     return Optional.of(new Skip(scheduled, scheduled, 1, false, reason));
   }

@@ -24,13 +24,13 @@ public final class SnapshotAdmission {
 
   private SnapshotAdmission() {}
 
-  /// Whether its system would make a thin snapshot or volume in `pool` now, by the pool's health
-  /// and [limits][PoolTraits.SnapshotLimits].
+  /// Checks whether the pool's health and [limits][PoolTraits.SnapshotLimits] allow a new thin
+  /// snapshot or volume.
   public static Admission thin(Pool pool) {
     if (blocksChanges(pool.health())) {
       return new Refused(
-          "pool %s takes no new snapshot: %s".formatted(pool.name(), pool.health().reason()),
-          List.of("bring the pool back to writing first"));
+          "cannot create a snapshot in pool %s: %s".formatted(pool.name(), pool.health().reason()),
+          List.of("set the pool to read-write first"));
     }
     var limits = pool.traits().snapshotLimits();
     if (limits == null) {
@@ -51,7 +51,7 @@ public final class SnapshotAdmission {
     var needed = Math.min(limits.metadataFreeBytes(), share);
     if (metadata.freeBytes() < needed) {
       return new Refused(
-          "pool %s has %s of metadata free and %s wants %s before it makes a snapshot"
+          "pool %s has %s of metadata free, but %s requires %s to create a snapshot"
               .formatted(
                   pool.name(),
                   Words.roughBytes(metadata.freeBytes()),
@@ -62,7 +62,7 @@ public final class SnapshotAdmission {
     return new Admitted();
   }
 
-  /// Whether it is for its data, not its metadata, that [#thin] refuses a pool which takes writes.
+  /// Returns whether data usage, rather than metadata usage, makes [#thin] reject a writable pool.
   public static boolean isDataOverThreshold(Pool pool) {
     return isOver(pool.data(), thresholdPercent(pool));
   }
@@ -86,18 +86,19 @@ public final class SnapshotAdmission {
   private static Refused overThreshold(
       String what, Pool pool, Usage usage, int threshold, String enforcer) {
     return new Refused(
-        "pool %s's %s is %s full, and over %d %%, where %s extends it, %s makes no snapshot"
+        ("pool %s's %s is %s full, above the %d %% auto-extend threshold of %s, so %s"
+            + " rejects new snapshots")
             .formatted(
                 pool.name(), what, Words.percent(usage.ratio()), threshold, enforcer, enforcer),
         List.of("extend the pool's " + what, "delete snapshots", "raise the threshold"));
   }
 
-  /// Whether the policy's minimum is free. Ask again after each deletion, since only then is the
-  /// freed space known.
+  /// Checks the policy's minimum free space. Call it again after each deletion, since only then is
+  /// the freed space known.
   ///
-  /// @param trashed snapshots of the same pool in the trash; they are deleted before any live one
-  /// @param snapshots all snapshots of the volume; only those that `policy` made and nobody needs
-  ///   are ever named
+  /// @param trashed the pool's snapshots in the trash; they are deleted before live ones
+  /// @param snapshots all snapshots of the volume; only unused ones owned by `policy` are proposed
+  ///     for deletion
   public static Admission minimumFree(
       Usage usage,
       MinimumFree rule,
@@ -110,21 +111,21 @@ public final class SnapshotAdmission {
       return new Admitted();
     }
     var reason =
-        "%s are free and the policy wants %s"
+        "%s is free, but the policy requires %s"
             .formatted(Words.roughBytes(usage.freeBytes()), rule.free().words());
     if (rule.action() == MinimumFree.Action.REFUSE) {
       return new Refused(reason, List.of("extend the pool", "delete snapshots"));
     }
     var gone = oldestInTrash(trashed, policy);
     if (gone != null) {
-      return new DeleteFirst(gone, reason + "; " + gone.name() + " is in the trash already");
+      return new DeleteFirst(gone, reason + "; " + gone.name() + " is already in the trash");
     }
     var oldest = oldestToSpare(snapshots, policy, now);
     return oldest == null
         ? new Refused(
-            reason + ", and it has no snapshot to spare",
-            List.of("extend the pool", "release holds, or lower the minimum that is kept"))
-        : new DeleteFirst(oldest, reason + "; " + oldest.name() + " is the oldest to spare");
+            reason + ", and no snapshot can be deleted",
+            List.of("extend the pool", "release holds, or lower minKeep"))
+        : new DeleteFirst(oldest, reason + "; " + oldest.name() + " is the oldest deletable snapshot");
   }
 
   private static @Nullable SnapshotFacts oldestInTrash(
@@ -161,18 +162,19 @@ public final class SnapshotAdmission {
     return Objects.requireNonNull(snapshot.createdAt());
   }
 
-  /// Whether a further classic snapshot of a volume may be made.
+  /// Checks whether a volume may have another classic snapshot.
   ///
-  /// @param existing how many it has
-  /// @param limit how many it may have, at least 1
-  /// @param storeBytes how large the new one's store is to be
-  /// @param group how full the volume group is
-  /// @param reserve what is to stay free in the group
+  /// @param existing its number of classic snapshots
+  /// @param limit the maximum number, at least 1
+  /// @param storeBytes the size of the new store
+  /// @param group the volume group's usage
+  /// @param reserve the space to leave free in the volume group
   public static Admission classic(
       String volume, int existing, int limit, long storeBytes, Usage group, Amount reserve) {
     if (existing >= limit) {
       return new Refused(
-          "%s has %d classic snapshots, and with one more each of its writes to a new place would become %d"
+          ("%s has %d classic snapshots; one more would turn each first write to a block"
+              + " into %d writes")
               .formatted(volume, existing, existing + 2),
           List.of("delete an older one", "use a thin volume", "raise the limit of " + limit));
     }
@@ -180,7 +182,7 @@ public final class SnapshotAdmission {
     var kept = reserve.of(group.sizeBytes());
     if (left < kept) {
       return new Refused(
-          "a store of %s would leave %s free in the group, less than the reserve of %s"
+          "a store of %s would leave %s free in the volume group, less than the reserve of %s"
               .formatted(
                   Words.roughBytes(storeBytes),
                   Words.roughBytes(Math.max(0, left)),
@@ -190,8 +192,8 @@ public final class SnapshotAdmission {
     return new Admitted();
   }
 
-  /// Why a volume cannot grow while it is in use, or null when it can: LVM resizes an active volume
-  /// that has classic snapshots in no version.
+  /// Returns why a volume cannot be extended online, or null. No LVM version resizes an active
+  /// volume that has classic snapshots.
   public static @Nullable String obstacleToGrowth(Inventory inventory, Volume volume) {
     if (!volume.active()) {
       return null;

@@ -7,15 +7,15 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/// The facts about a snapshot that retention decides by.
+/// The attributes of a snapshot that retention uses.
 ///
-/// @param volume the uuid of the volume it was taken of, from its own tag: what the system calls
-///   its origin is not an identity
-/// @param createdAt when it was taken, or null if unknown
-/// @param owner the id of the policy that made it, or null when none did
-/// @param holds the names of those who want it kept
-/// @param states what is being done with it, or has become of it
-/// @param classes what its maker called it (`daily`, `before-upgrade`); shown, and never decided by
+/// @param volume the uuid of the source volume, from the snapshot's tag, since the system's origin
+///     field is not a stable identity
+/// @param createdAt the creation time, or null if unknown
+/// @param owner the id of the policy that created it, or null
+/// @param holds the names of its holds
+/// @param states its current states
+/// @param classes display labels (`daily`, `before-upgrade`), which never affect retention
 public record SnapshotFacts(
     String uuid,
     String name,
@@ -52,7 +52,7 @@ public record SnapshotFacts(
         name, name, volume, at, owner, new TreeSet<>(), Set.of(), new TreeSet<>());
   }
 
-  /// Whether it will be there, and readable, if nobody deletes it.
+  /// Returns whether the snapshot stays readable and unchanged until it is deleted.
   boolean canBeCountedOn() {
     return !is(State.MERGING) && !is(State.INVALID) && !is(State.MODIFIED);
   }

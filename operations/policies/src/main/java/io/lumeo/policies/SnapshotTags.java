@@ -28,10 +28,10 @@ public final class SnapshotTags {
 
   private SnapshotTags() {}
 
-  /// The tags of a snapshot that a run makes.
+  /// Returns the tags of a snapshot created by a run.
   ///
-  /// @param volume the uuid of the volume it is taken of
-  /// @param classes what to call it, for people
+  /// @param volume the uuid of the source volume
+  /// @param classes display labels
   public static SortedSet<String> of(RunKey run, String volume, SortedSet<String> classes) {
     var tags = new TreeSet<String>();
     tags.add(OwnTags.MANAGED);
@@ -42,12 +42,12 @@ public final class SnapshotTags {
     return tags;
   }
 
-  /// The tags of a copy, on another host, of a snapshot that a run has made.
+  /// Returns the tags of a replicated snapshot.
   ///
-  /// @param id what the copies belong to, as snapshots belong to a policy
+  /// @param id the derived policy id that owns it at the destination
   public static SortedSet<String> ofCopy(SnapshotFacts snapshot, RunKey run, String id) {
     var tags = of(new RunKey(id, run.scheduledAt()), snapshot.volume(), snapshot.classes());
-    tags.remove(OwnTags.MANAGED); // whoever makes it says so
+    tags.remove(OwnTags.MANAGED); // added by the driver that creates it
     return tags;
   }
 
@@ -85,7 +85,7 @@ public final class SnapshotTags {
     return own;
   }
 
-  /// Whether it is a copy that came from a host.
+  /// Returns whether the snapshot was replicated from this host.
   public static boolean isFrom(String host, SortedSet<String> tags) {
     return OwnTags.copiedFromIn(tags).filter(from -> from.startsWith(host + ":")).isPresent();
   }
@@ -95,10 +95,10 @@ public final class SnapshotTags {
     return GROUP + size;
   }
 
-  /// Whether all snapshots of a run that took its volumes together are there. They say themselves
-  /// how many they are: which volumes the policy selects may have changed since.
+  /// Returns whether all snapshots of a consistency group exist. The size comes from their tags,
+  /// since the policy's selection may have changed.
   ///
-  /// @param tags of each that is there
+  /// @param tags the tags of each existing snapshot
   public static boolean isWholeGroup(Collection<SortedSet<String>> tags) {
     return !tags.isEmpty() && tags.stream().allMatch(of -> of.contains(ofGroup(tags.size())));
   }
@@ -110,16 +110,16 @@ public final class SnapshotTags {
     if (policy == null || scheduled == null) {
       return null;
     }
-    // Anybody can write a tag.
+    // Tags are untrusted input.
     return PolicyId.isOne(policy) && scheduled.matches("-?\\d{1,11}")
         ? new RunKey(policy, Instant.ofEpochSecond(Long.parseLong(scheduled)))
         : null;
   }
 
-  /// Reads a snapshot's facts from what the system says of it.
+  /// Reads a snapshot's retention attributes.
   ///
   /// @param merging whether it is being merged into its origin
-  /// @param underInspection whether a verification is looking into it
+  /// @param underInspection whether it is being verified
   public static SnapshotFacts read(Volume snapshot, boolean merging, boolean underInspection) {
     var tags = snapshot.tags();
     var states = EnumSet.noneOf(SnapshotFacts.State.class);

@@ -11,16 +11,15 @@ public record StoreSizing(long bytes, String reason) {
   /// At least 1 % of the origin, to survive a busy minute.
   private static final int LEAST_PERCENT = 1;
 
-  /// Sizes a store from what changes in its origin.
+  /// Sizes a store from its origin's change rate.
   ///
-  /// @param originBytes the size of the origin; no store needs to be larger, but for a table that
-  ///   LVM adds by itself
-  /// @param changedBytesPerHour how much of the origin is first overwritten per hour, or null if
-  ///   not measured yet
-  /// @param lifetime how long the snapshot is to live
-  /// @param safetyPercent how much of what is expected to make room for, 100 or more
-  /// @param otherwise what to take when the rate is not known
-  /// @param unitBytes what space is given out in
+  /// @param originBytes the origin's size, which is the upper bound apart from a table that LVM
+  ///     adds
+  /// @param changedBytesPerHour the bytes first overwritten per hour, or null if not measured yet
+  /// @param lifetime the snapshot's expected lifetime
+  /// @param safetyPercent the safety factor, at least 100
+  /// @param otherwise the size to use if the rate is unknown
+  /// @param unitBytes the allocation unit
   public static StoreSizing of(
       long originBytes,
       @Nullable Long changedBytesPerHour,
@@ -33,14 +32,14 @@ public record StoreSizing(long bytes, String reason) {
           otherwise.of(originBytes),
           originBytes,
           unitBytes,
-          "%s, as no rate of change is known yet".formatted(otherwise.words()));
+          "%s, because the change rate is not known yet".formatted(otherwise.words()));
     }
     var expected = ByteMath.scale(changedBytesPerHour, lifetime.toSeconds(), 3600);
     return clamped(
         ByteMath.percent(expected, safetyPercent),
         originBytes,
         unitBytes,
-        "%s change an hour, for %s, times %s"
+        "%s changed per hour for %s, with a safety factor of %s"
             .formatted(
                 Words.roughBytes(changedBytesPerHour),
                 Words.duration(lifetime),

@@ -8,14 +8,14 @@ import java.time.format.DateTimeFormatter;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/// A schedule with its zone, jitter and catch-up, for snapshots, trims, verifications and reports.
+/// A schedule with its zone, jitter and catch-up window, for snapshots, trims, verifications and
+/// reports.
 ///
-/// @param id of the policy, 1 to 63 of `a-z0-9._-`; it stays when the policy gets another name
-/// @param zone whose clocks the schedule is read by
-/// @param jitter every run is late by a part of this, at least 0; which part depends on the id and
-///   the instant alone, and it never reaches the next run
-/// @param catchUp how late a run that was missed may still be made up for, at least 0; null for as
-///   long as it is the newest, which is one period
+/// @param id the permanent policy id, 1 to 63 of `a-z0-9._-`
+/// @param zone the schedule's time zone
+/// @param jitter the maximum delay of a run, at least 0; the delay depends only on the id and the
+///     instant, and never reaches the next run
+/// @param catchUp how late a missed run may start, at least 0; null for one period
 public record Timetable(
     String id, CronSchedule schedule, ZoneId zone, Duration jitter, @Nullable Duration catchUp) {
   private static final DateTimeFormatter LOCAL =
@@ -30,13 +30,13 @@ public record Timetable(
     }
   }
 
-  /// A timetable in UTC that is on the minute and catches up for one period.
+  /// Creates a schedule in UTC without jitter that catches up for one period.
   public static Timetable of(String id, String expression) {
     return new Timetable(
         id, CronSchedule.parse(expression, id), ZoneOffset.UTC, Duration.ZERO, null);
   }
 
-  /// The same by another zone's clocks.
+  /// Returns a copy with another time zone.
   public Timetable in(ZoneId zone) {
     return new Timetable(id, schedule, zone, jitter, catchUp);
   }

@@ -7,8 +7,8 @@ import java.time.ZoneId;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/// The nights on which clocks are changed. Numbers are those of the users' reports that these tests
-/// answer, as the design's list of them has it.
+/// Tests daylight saving transitions. The numbers refer to the user reports listed in the design
+/// document.
 class CronDaylightSavingTest {
   private static final ZoneId BERLIN = ZoneId.of("Europe/Berlin");
   private static final ZoneId NEW_YORK = ZoneId.of("America/New_York");
@@ -110,7 +110,7 @@ class CronDaylightSavingTest {
             Instant.parse("2011-12-30T12:30:00Z"));
   }
 
-  /// Report 25: nobody could tell which zone a schedule was in.
+  /// Report 25: the time zone of a schedule was not shown.
   @Test
   void aScheduleHasAZoneAndShowsIt() {
     var utc = Timetable.of("nightly", "30 2 * * *");

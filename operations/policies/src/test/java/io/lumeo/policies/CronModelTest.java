@@ -13,7 +13,7 @@ import java.util.Random;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
-/// Schedules beside a model that looks at every minute.
+/// Compares schedules with a model that checks every minute.
 class CronModelTest {
   private static final Duration AROUND = Duration.ofHours(27);
 

@@ -27,20 +27,20 @@ class CronSyntaxTest {
           0 0 * * 8         |  9 | 8 is not a day of the week; use 0 to 7 or SUN to SAT
           0 0 * * MO        |  9 | MO is not a day of the week; use 0 to 7 or SUN to SAT
           0 0 * *           |  8 | the day of the week is missing; write minute, hour, day of the month, month and day of the week
-          0 0 * * * 2026    | 11 | there is more after the fifth field; seconds and years cannot be given
+          0 0 * * * 2026    | 11 | unexpected text after the fifth field; seconds and years are not supported
           5-1 * * * *       |  1 | the range ends at 1, before it begins at 5; write two ranges
-          */0 * * * *       |  3 | a step of 0 leads nowhere; use 1 or more
-          */60 * * * *      |  3 | a step of 60 leaves one value of 0 to 59; write that value
-          0 0 31 2 *        |  5 | no month that is allowed has a day 31, so it would never run; use L for the last day
-          0 0 31 4,6 MON    |  5 | no month that is allowed has a day 31, so it would never run; use L for the last day
-          1,,2 * * * *      |  3 | "," stands where a minute should
-          1,2- * * * *      |  5 | " " stands where a minute should
-          ? * * * *         |  1 | "?" stands where a minute should
-          5x * * * *        |  2 | "x" does not belong in the minute
+          */0 * * * *       |  3 | the step must be at least 1
+          */60 * * * *      |  3 | a step of 60 selects only one value from 0 to 59; use that value instead
+          0 0 31 2 *        |  5 | none of the selected months has a day 31, so it would never run; use L for the last day
+          0 0 31 4,6 MON    |  5 | none of the selected months has a day 31, so it would never run; use L for the last day
+          1,,2 * * * *      |  3 | unexpected ","; expected a minute
+          1,2- * * * *      |  5 | unexpected " "; expected a minute
+          ? * * * *         |  1 | unexpected "?"; expected a minute
+          5x * * * *        |  2 | unexpected "x" in the minute
           H(5 * * * *       |  4 | a range such as H(0-29) needs its end; "-" is missing
           H(5-9 * * * *     |  6 | the range of H is not closed; ")" is missing
           H(9-5) * * * *    |  3 | the range ends at 5, before it begins at 9; write two ranges
-          @fortnightly      |  1 | @fortnightly is not known; use @annually, @daily, @hourly, @midnight, @monthly, @weekly, @yearly
+          @fortnightly      |  1 | unknown shortcut @fortnightly; use @annually, @daily, @hourly, @midnight, @monthly, @weekly, @yearly
           0 0 * * FRI-      | 13 | a day of the week is missing at the end
           9999999 * * * *   |  1 | 999999 is not a minute; use 0 to 59
           """)
@@ -52,7 +52,7 @@ class CronSyntaxTest {
     assertThat(mistake.column()).isEqualTo(column);
     assertThat(mistake)
         .hasMessage(
-            "the schedule \"%s\" is wrong at column %d: %s", expression.strip(), column, problem);
+            "invalid schedule \"%s\" at column %d: %s", expression.strip(), column, problem);
   }
 
   @Test

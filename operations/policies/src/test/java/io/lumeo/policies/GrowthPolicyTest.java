@@ -61,8 +61,8 @@ class GrowthPolicyTest {
     assertThat(grow(decide(fast)))
         .returns(115 * GIB, Grow::toBytes)
         .returns(
-            "vg0/pool0 is 80 % full, at or over 80 %; 3 steps of 5 GiB and not 1, as it fills by 10"
-                + " GiB an hour",
+            "vg0/pool0 is 80 % full, at or over 80 %; 3 steps of 5 GiB instead of 1,"
+                + " because it fills at 10 GiB per hour",
             Grow::reason);
     // A burst gets three more steps, and not the whole group.
     var burst = pool(100, 80).rule(step(new Amount.Bytes(5 * GIB))).filling(4096 * GIB);
@@ -84,8 +84,8 @@ class GrowthPolicyTest {
     assertThat(decide(hot))
         .isEqualTo(
             new Nothing(
-                "vg0/pool0 is 85 % full, at or over 80 %, but it grew 3 min ago and waits 7 min"
-                    + " more"));
+                "vg0/pool0 is 85 % full, at or over 80 %, but it was extended 3 min ago;"
+                    + " the cool-down ends in 7 min"));
     assertThat(decide(hot.filling(200 * GIB))).isInstanceOf(Grow.class);
     assertThat(decide(pool(100, 85).grownAt(NOW.minus(Duration.ofMinutes(10)))))
         .isInstanceOf(Grow.class);
@@ -99,7 +99,7 @@ class GrowthPolicyTest {
     var capped = rule(RULE.step(), 110 * GIB, RULE.reserve());
     assertThat(grow(decide(pool(100, 85).rule(capped))))
         .returns(110 * GIB, Grow::toBytes)
-        .satisfies(grow -> assertThat(grow.reason()).endsWith("; cut at its maximum of 110 GiB"));
+        .satisfies(grow -> assertThat(grow.reason()).endsWith("; capped at its maximum of 110 GiB"));
     assertThat(decide(pool(110, 105).rule(capped)))
         .isEqualTo(
             new Blocked(
@@ -118,19 +118,19 @@ class GrowthPolicyTest {
     assertThat(grow(decide(pool(100, 85).free(60 * GIB))))
         .returns(110 * GIB, Grow::toBytes)
         .returns(
-            "vg0/pool0 is 85 % full, at or over 80 %; not to 120 GiB, as the group has 10 GiB free"
-                + " beyond its reserve of 5 %, and 20 GiB are needed",
+            "vg0/pool0 is 85 % full, at or over 80 %; cannot reach 120 GiB because the volume group"
+                + " has 10 GiB free beyond its reserve of 5 %, but needs 20 GiB",
             Grow::reason);
     assertThat(decide(pool(100, 85).free(50 * GIB)))
         .isEqualTo(
             new Blocked(
                 20 * GIB,
-                "vg0/pool0 is 85 % full, at or over 80 %; the group has 0 B free beyond its reserve"
-                    + " of 5 %, and 20 GiB are needed",
+                "vg0/pool0 is 85 % full, at or over 80 %; the volume group has 0 B free"
+                    + " beyond its reserve of 5 %, but needs 20 GiB",
                 List.of(
-                    "add a device of 20 GiB or more to the group",
-                    "name spare devices in its growth rule",
-                    "delete what is not needed in the group")));
+                    "add a device of at least 20 GiB to the volume group",
+                    "list spare devices in the growth rule",
+                    "delete unneeded volumes in the volume group")));
   }
 
   @Test
@@ -164,12 +164,12 @@ class GrowthPolicyTest {
         .isEqualTo(
             new AddDevices(
                 List.of("/dev/sdx", "/dev/sdy"),
-                "vg0/pool0 is 85 % full, at or over 80 %; the group has 0 B free beyond its reserve"
-                    + " of 5 %, and 20 GiB are needed"));
+                "vg0/pool0 is 85 % full, at or over 80 %; the volume group has 0 B free"
+                    + " beyond its reserve of 5 %, but needs 20 GiB"));
     assertThat(decide(spare.spares(new SpareDevice("/dev/sdx", GIB))))
         .isInstanceOfSatisfying(
             AddDevices.class, add -> assertThat(add.devices()).containsExactly("/dev/sdx"));
-    // A device that is smaller than what the group writes on it helps nobody.
+    // A device smaller than the volume group's metadata is useless.
     assertThat(decide(spare.spares(new SpareDevice("/dev/sdx", MIB)))).isInstanceOf(Blocked.class);
   }
 
@@ -206,7 +206,7 @@ class GrowthPolicyTest {
                 "vg0/web-nightly is 80 % full, at or over 80 %, and is at its maximum of 10 GiB",
                 List.of("delete the snapshot before it is lost, or take a newer one")));
     assertThat(decide(store.health(new Health(Health.State.INVALID, "it overflowed"))))
-        .isEqualTo(new Nothing("vg0/web-nightly has overflowed; extending it brings nothing back"));
+        .isEqualTo(new Nothing("vg0/web-nightly has overflowed; extending it would not recover it"));
   }
 
   @Test
@@ -231,8 +231,8 @@ class GrowthPolicyTest {
         .isEqualTo(
             new Blocked(
                 0,
-                "vg0/pool0 takes no changes: its metadata is full",
-                List.of("repair it first: see the handbook for its state")));
+                "vg0/pool0 cannot be modified: its metadata is full",
+                List.of("repair it first; see the manual")));
     // Growing is what brings this one back.
     assertThat(decide(pool(100, 100).health(new Health(Health.State.OUT_OF_SPACE, "full"))))
         .isInstanceOf(Grow.class);
@@ -245,9 +245,9 @@ class GrowthPolicyTest {
         .isEqualTo(
             new Blocked(
                 0,
-                "vg0/pool0 is extended by its own system at 70 %, and two that extend it would"
-                    + " extend it twice",
-                List.of("set its growth to delegate", "turn its system's own extension off")));
+                "vg0/pool0 is already auto-extended by the storage system at 70 % and"
+                    + " would be extended twice",
+                List.of("set the growth mode to delegate", "disable auto-extend in the storage system")));
     var asleep = new Pool.SelfExtension(70, 20, false, null);
     assertThat(decide(pool(100, 90).extendsItself(asleep))).isInstanceOf(Grow.class);
   }
@@ -257,7 +257,7 @@ class GrowthPolicyTest {
     assertThat(decide(delegated().extendsItself(new Pool.SelfExtension(80, 20, true, null))))
         .isEqualTo(
             new Delegated(
-                "vg0/pool0 is 90 % full and left to its system", null, List.of(), List.of()));
+                "vg0/pool0 is 90 % full; extension is delegated to the storage system", null, List.of(), List.of()));
   }
 
   @Test
@@ -265,7 +265,7 @@ class GrowthPolicyTest {
     assertThat(decide(delegated().target(GrowthTarget.SNAPSHOT_STORE)))
         .isEqualTo(
             new Delegated(
-                "vg0/pool0 is 90 % full and left to its system", null, List.of(), List.of()));
+                "vg0/pool0 is 90 % full; extension is delegated to the storage system", null, List.of(), List.of()));
   }
 
   @Test
@@ -304,19 +304,19 @@ class GrowthPolicyTest {
     assertThat(warnings(delegated()))
         .singleElement()
         .asString()
-        .startsWith("its system is not told to extend it");
+        .startsWith("auto-extend is disabled in the storage system");
     assertThat(warnings(delegated().extendsItself(new Pool.SelfExtension(70, 20, false, null))))
         .containsExactly(
-            "its system is told to extend it at 70 %, but nothing watches it; turn its monitoring"
-                + " on");
+            "auto-extend is set to 70 %, but the pool is not monitored; enable monitoring");
     assertThat(warnings(delegated().target(GrowthTarget.FILE_SYSTEM)))
-        .containsExactly("no system extends a file system by itself; set its growth to managed");
+        .containsExactly("file system growth cannot be delegated; set the growth mode to managed");
     var self = new Pool.SelfExtension(70, 20, true, null);
     assertThat(beyond(delegated().extendsItself(self).free(10 * GIB)))
         .containsExactly(
-            "its system's next step takes 20 GiB and the group has 10 GiB free; add a device");
+            "the next auto-extend step needs 20 GiB, but the volume group has 10 GiB free;"
+                + " add a device");
     assertThat(beyond(delegated().extendsItself(self).free(60 * GIB)))
-        .containsExactly("its system's next step takes 20 GiB and goes into the reserve of 5 %");
+        .containsExactly("the next auto-extend step needs 20 GiB and would use the reserve of 5 %");
     var capped =
         new GrowthRule(
             GrowthRule.Mode.DELEGATE,
@@ -328,8 +328,8 @@ class GrowthPolicyTest {
             RULE.leadTime());
     assertThat(beyond(delegated().rule(capped).extendsItself(self)))
         .containsExactly(
-            "its system's next step makes it 120 GiB, past its maximum of 110 GiB, and its system"
-                + " knows no maximum");
+            "the next auto-extend step grows it to 120 GiB, above its maximum of 110 GiB,"
+                + " which the storage system does not enforce");
     assertThat(
             beyond(
                 delegated()
@@ -343,8 +343,8 @@ class GrowthPolicyTest {
     assertThatThrownBy(() -> step(new Amount.Bytes(0))).hasMessageContaining("a step above 0");
     assertThatThrownBy(() -> step(new Amount.Percent(0))).hasMessageContaining("a step above 0");
     assertThatThrownBy(() -> rule(RULE.step(), 0L, RULE.reserve())).hasMessageContaining("maximum");
-    assertThatThrownBy(() -> new Amount.Bytes(-1)).hasMessageContaining("give 0 or more");
-    assertThatThrownBy(() -> new Amount.Percent(1001)).hasMessageContaining("give 0 to 1000");
+    assertThatThrownBy(() -> new Amount.Bytes(-1)).hasMessageContaining("must not be negative");
+    assertThatThrownBy(() -> new Amount.Percent(1001)).hasMessageContaining("between 0 and 1000");
     assertThat(GrowthRule.standard(GrowthTarget.POOL_METADATA).thresholdPercent()).isEqualTo(70);
   }
 
@@ -412,7 +412,7 @@ class GrowthPolicyTest {
     }
   }
 
-  /// Writers that come and go for ten days: never full while there is room, never past the cap.
+  /// Ten days of random writers: never full while space remains, and never above the maximum.
   @SeededTest(seeds = 10, nightly = 30)
   void aPoolThatIsLookedAtEveryMinuteIsNotFullWhileTheGroupHasRoom(Random random) {
     var size = 100 * GIB;
@@ -507,7 +507,7 @@ class GrowthPolicyTest {
     return given;
   }
 
-  /// One case, told by what is special about it.
+  /// A test case builder.
   private static final class Case {
     private GrowthTarget target = GrowthTarget.POOL_DATA;
     private GrowthRule rule = RULE;

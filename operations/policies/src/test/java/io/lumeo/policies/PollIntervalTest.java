@@ -23,7 +23,7 @@ class PollIntervalTest {
   @Test
   void itIsShorterWhenSomethingMayBeFullSoon() {
     assertThat(choose(Duration.ofMinutes(2), 20))
-        .isEqualTo(new PollInterval(Duration.ofSeconds(6), "something may be full in 2 min"));
+        .isEqualTo(new PollInterval(Duration.ofSeconds(6), "space may run out in 2 min"));
     assertThat(choose(Duration.ofSeconds(3), 20).interval()).isEqualTo(Duration.ofSeconds(2));
   }
 
@@ -32,7 +32,7 @@ class PollIntervalTest {
     assertThat(choose(Duration.ofDays(3), 400))
         .isEqualTo(
             new PollInterval(
-                Duration.ofSeconds(40), "a look takes 400 ms, and is to take 1 % of the time"));
+                Duration.ofSeconds(40), "a poll takes 400 ms, and polling is limited to 1 % of the time"));
     assertThat(choose(Duration.ofDays(3), 4000).interval()).isEqualTo(Duration.ofMinutes(1));
     assertThat(choose(Duration.ofMinutes(2), 4000).interval()).isEqualTo(Duration.ofSeconds(6));
   }

@@ -55,7 +55,7 @@ class RetentionCalendarTest {
     assertThat(days.getFirst().kept().getFirst().at()).isEqualTo("2026-03-02T17:00:00Z");
   }
 
-  /// What the calendar says of each snapshot is what becomes of it when the time has come.
+  /// The calendar must match the actual retention of each snapshot.
   @Test
   void itSaysWhatRetentionWillDo() {
     var timetable = Timetable.of("p", "0 */6 * * *");

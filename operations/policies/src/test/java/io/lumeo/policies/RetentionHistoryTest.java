@@ -23,8 +23,8 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
-/// Years of making and deleting, beside a model that never deleted anything and knows calendars by
-/// their printed names only.
+/// Simulates years of retention and compares it with a model that keeps the full history and
+/// identifies periods by name.
 class RetentionHistoryTest {
   private static final Map<Bucket, DateTimeFormatter> LABELS =
       Map.of(
@@ -143,7 +143,7 @@ class RetentionHistoryTest {
         assertThat(left).contains(newest);
       }
       if (made.size() % 13 == 0) {
-        // What a run would do is what the dry run said, and having done it nothing is left to do.
+        // A run matches its dry run and is idempotent.
         assertThat(Retention.plan(left, policy, now).deletions()).isEmpty();
       }
     }

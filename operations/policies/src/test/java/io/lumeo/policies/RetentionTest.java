@@ -17,8 +17,7 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/// Numbers are those of the users' reports that these tests answer, as the design's list of them
-/// has it.
+/// Tests retention. The numbers refer to the user reports listed in the design document.
 class RetentionTest {
   private static final ZoneId BERLIN = ZoneId.of("Europe/Berlin");
   private static final RetentionPolicy STANDARD = RetentionPolicy.standard("nightly");
@@ -176,7 +175,7 @@ class RetentionTest {
         .containsExactly("oldest of month 2026-03 (1 of 2 monthly)");
   }
 
-  /// Report 23: a job was renamed and its snapshots belonged to nobody.
+  /// Report 23: renaming a job orphaned its snapshots.
   @Test
   void onlyThePolicysOwnSnapshotsAreCandidatesWhateverTheirNames() {
     var mine = snapshot("called-quite-differently", "2026-03-01T02:00:00Z");
@@ -190,7 +189,7 @@ class RetentionTest {
             NOW);
     assertThat(names(plan.deletions())).containsExactly("called-quite-differently");
     assertThat(reasons(plan, "nightly-2026-03-01")).containsExactly("it belongs to policy hourly");
-    assertThat(reasons(plan, "nightly-2026-03-02")).containsExactly("no policy made it");
+    assertThat(reasons(plan, "nightly-2026-03-02")).containsExactly("it was not created by a policy");
   }
 
   /// Report 23: snapshots went on being made when deleting them failed.
@@ -202,8 +201,8 @@ class RetentionTest {
     var full = daily(LocalDate.parse("2026-02-01"), 30);
     assertThat(Retention.reasonToStop(full, policy, "web"))
         .isEqualTo(
-            "policy nightly has 30 snapshots of volume web and its ceiling is 30; find out why they"
-                + " are not deleted, or raise the ceiling");
+            "policy nightly has 30 snapshots of volume web and its limit is 30; find out"
+                + " why they are not deleted, or raise the limit");
     assertThat(Retention.reasonToStop(full, policy, "db")).isNull();
   }
 
@@ -218,7 +217,7 @@ class RetentionTest {
     assertThat(reasons(plan, "future")).containsExactly("it is dated 1747 d 12 h in the future");
     assertThat(plan.warnings())
         .containsExactly(
-            "snapshot future is dated 1747 d 12 h in the future and is left alone; check the clock");
+            "snapshot future is dated 1747 d 12 h in the future and is kept; check the clock");
   }
 
   /// Report 24: and nothing is pruned by a clock that has just moved.
@@ -261,7 +260,7 @@ class RetentionTest {
     assertThat(reasons(plan, "good")).containsExactly("newest of day 2026-03-19 (1 of 1 daily)");
     assertThat(names(plan.deletions())).containsExactly("invalid");
     assertThat(reasons(plan, "invalid"))
-        .containsExactly("its store overflowed and nothing can be read from it");
+        .containsExactly("its store overflowed and it is unreadable");
   }
 
   @Test
@@ -269,7 +268,7 @@ class RetentionTest {
     var plan =
         Retention.plan(
             List.of(facts("unknown", null, "nightly", Set.of(), Set.of())), STANDARD, NOW);
-    assertThat(reasons(plan, "unknown")).containsExactly("nobody can say when it was made");
+    assertThat(reasons(plan, "unknown")).containsExactly("its creation time is unknown");
   }
 
   @Test
@@ -337,7 +336,7 @@ class RetentionTest {
     assertThatThrownBy(() -> RetentionPolicy.of("nightly", Map.of(Bucket.DAY, 0)))
         .hasMessageContaining("give positive numbers");
     assertThatThrownBy(() -> STANDARD.withMinimum(0)).hasMessageContaining("positive numbers");
-    assertThatThrownBy(() -> STANDARD.withCeiling(12)).hasMessageContaining("raise the ceiling");
+    assertThatThrownBy(() -> STANDARD.withCeiling(12)).hasMessageContaining("raise the limit");
     assertThat(STANDARD.buckets().toString()).isEqualTo("{daily=7, weekly=4, monthly=12}");
   }
 

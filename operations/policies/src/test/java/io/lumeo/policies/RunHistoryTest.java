@@ -13,8 +13,7 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/// Years of runs with everything that happens to a machine: it is off, it crashes between doing and
-/// noting, its clock jumps.
+/// Simulates years of runs with downtime, crashes and clock jumps.
 class RunHistoryTest {
 
   @Test
@@ -103,7 +102,7 @@ class RunHistoryTest {
     return Duration.ofSeconds(random.nextInt(-days * 86_400, days * 86_400));
   }
 
-  /// What an agent does with plans, and all that it remembers.
+  /// A simulated agent and its persistent state.
   private static final class Agent {
     private final Timetable timetable;
     private final TreeSet<Instant> begun = new TreeSet<>();

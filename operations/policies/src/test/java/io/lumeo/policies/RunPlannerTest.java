@@ -59,8 +59,8 @@ class RunPlannerTest {
           assertThat(skip.last()).isEqualTo(Instant.parse("2026-03-05T02:00:00Z"));
           assertThat(skip.reason())
               .isEqualTo(
-                  "3 missed between 2026-03-03 02:00 UTC and 2026-03-05 02:00 UTC: the newest due"
-                      + " run, of 2026-03-06 02:00 UTC, stands for all");
+                  "3 missed between 2026-03-03 02:00 UTC and 2026-03-05 02:00 UTC:"
+                      + " superseded by the run of 2026-03-06 02:00 UTC");
         });
   }
 
@@ -78,7 +78,7 @@ class RunPlannerTest {
         .satisfies(skip -> {
           assertThat(skip.reason())
               .isEqualTo(
-                  "the run of 2026-03-03 02:00 UTC is 2 h late, and the policy catches up for 1 h");
+                  "the run of 2026-03-03 02:00 UTC is 2 h late, beyond the catch-up window of 1 h");
         });
   }
 
@@ -183,7 +183,7 @@ class RunPlannerTest {
   @Test
   void aTimetableThatCannotBeIsRefused() {
     assertThatThrownBy(() -> Timetable.of("Nightly!", "@daily"))
-        .hasMessageContaining("\"Nightly!\" cannot be a policy's id");
+        .hasMessageContaining("invalid policy id \"Nightly!\"");
     assertThatThrownBy(() -> jittered(Duration.ofSeconds(-1)))
         .hasMessageContaining("give durations of 0 or more");
   }

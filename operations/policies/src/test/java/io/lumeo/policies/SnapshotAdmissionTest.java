@@ -44,8 +44,8 @@ class SnapshotAdmissionTest {
     assertThat(SnapshotAdmission.thin(pool(71, 10, self, Health.ok())))
         .isEqualTo(
             new Refused(
-                "pool pool0's data is 71 % full, and over 70 %, where LVM extends it, LVM makes no"
-                    + " snapshot",
+                "pool pool0's data is 71 % full, above the 70 % auto-extend threshold of"
+                    + " LVM, so LVM rejects new snapshots",
                 List.of("extend the pool's data", "delete snapshots", "raise the threshold")));
     assertThat(SnapshotAdmission.thin(pool(10, 71, self, Health.ok())))
         .isInstanceOfSatisfying(
@@ -59,7 +59,7 @@ class SnapshotAdmissionTest {
     assertThat(SnapshotAdmission.thin(withMetadata(8 * MIB, 6 * MIB + 4096)))
         .isEqualTo(
             new Refused(
-                "pool pool0 has 2 MiB of metadata free and LVM wants 2 MiB before it makes a"
+                "pool pool0 has 2 MiB of metadata free, but LVM requires 2 MiB to create a"
                     + " snapshot",
                 List.of("extend the pool's metadata", "delete snapshots")));
     assertThat(SnapshotAdmission.thin(withMetadata(GIB, GIB - 4 * MIB))).isEqualTo(new Admitted());
@@ -125,7 +125,7 @@ class SnapshotAdmissionTest {
     assertThat(minimumFree(81, rule, List.of()))
         .isEqualTo(
             new Refused(
-                "19 GiB are free and the policy wants 20 %",
+                "19 GiB is free, but the policy requires 20 %",
                 List.of("extend the pool", "delete snapshots")));
   }
 
@@ -143,7 +143,8 @@ class SnapshotAdmissionTest {
         .isEqualTo(
             new DeleteFirst(
                 snapshots.get(3),
-                "10 GiB are free and the policy wants 20 GiB; oldest is the oldest to spare"));
+                "10 GiB is free, but the policy requires 20 GiB; oldest is the oldest"
+                    + " deletable snapshot"));
     snapshots.remove(3);
     assertThat(minimumFree(90, rule, snapshots))
         .isInstanceOfSatisfying(
@@ -152,7 +153,7 @@ class SnapshotAdmissionTest {
     assertThat(minimumFree(90, rule, snapshots))
         .isInstanceOfSatisfying(
             Refused.class,
-            refused -> assertThat(refused.reason()).endsWith("and it has no snapshot to spare"));
+            refused -> assertThat(refused.reason()).endsWith("and no snapshot can be deleted"));
   }
 
   @Test
@@ -174,7 +175,7 @@ class SnapshotAdmissionTest {
         .isEqualTo(
             new DeleteFirst(
                 trashed.getLast(),
-                "10 GiB are free and the policy wants 20 GiB; older is in the trash already"));
+                "10 GiB is free, but the policy requires 20 GiB; older is already in the trash"));
   }
 
   @Test
@@ -187,8 +188,8 @@ class SnapshotAdmissionTest {
     assertThat(SnapshotAdmission.classic("web", 2, limit, GIB, group, reserve))
         .isEqualTo(
             new Refused(
-                "web has 2 classic snapshots, and with one more each of its writes to a new place"
-                    + " would become 4",
+                "web has 2 classic snapshots; one more would turn each first write to a"
+                    + " block into 4 writes",
                 List.of("delete an older one", "use a thin volume", "raise the limit of 2")));
   }
 
@@ -199,8 +200,8 @@ class SnapshotAdmissionTest {
                 "web", 0, 2, 46 * GIB, new Usage(100 * GIB, 50 * GIB), new Amount.Percent(5)))
         .isEqualTo(
             new Refused(
-                "a store of 46 GiB would leave 4 GiB free in the group, less than the reserve of"
-                    + " 5 %",
+                "a store of 46 GiB would leave 4 GiB free in the volume group, less than"
+                    + " the reserve of 5 %",
                 List.of("add a device of 1 GiB or more")));
   }
 
@@ -223,17 +224,19 @@ class SnapshotAdmissionTest {
     var half = new Amount.Percent(20);
     var day = Duration.ofDays(1);
     assertThat(StoreSizing.of(100 * GIB, GIB, day, 150, half, 4 * MIB))
-        .isEqualTo(new StoreSizing(36 * GIB, "1 GiB change an hour, for 1 d, times 1.5"));
+        .isEqualTo(new StoreSizing(36 * GIB, "1 GiB changed per hour for 1 d, with a safety factor of 1.5"));
     assertThat(StoreSizing.of(100 * GIB, null, day, 150, half, 4 * MIB))
-        .isEqualTo(new StoreSizing(20 * GIB, "20 %, as no rate of change is known yet"));
+        .isEqualTo(new StoreSizing(20 * GIB, "20 %, because the change rate is not known yet"));
     assertThat(StoreSizing.of(100 * GIB, 50 * GIB, day, 150, half, 4 * MIB))
         .isEqualTo(
             new StoreSizing(
-                100 * GIB, "50 GiB change an hour, for 1 d, times 1.5; no more than its origin"));
+                100 * GIB, "50 GiB changed per hour for 1 d, with a safety factor of 1.5; no more"
+                    + " than its origin"));
     assertThat(StoreSizing.of(100 * GIB, 0L, day, 150, half, 4 * MIB))
         .isEqualTo(
             new StoreSizing(
-                GIB, "0 B change an hour, for 1 d, times 1.5; at least 1 % of its origin"));
+                GIB, "0 B changed per hour for 1 d, with a safety factor of 1.5; at least 1"
+                    + " % of its origin"));
     assertThat(
             StoreSizing.of(100 * GIB, 1234 * MIB + 1, day, 150, half, 4 * MIB).bytes() % (4 * MIB))
         .isZero();

@@ -2,12 +2,12 @@ package io.lumeo.reports;
 
 import java.util.List;
 
-/// The future capacity that a group needs, at P90.
+/// The future capacity that a volume group needs, at P90.
 ///
-/// @param host empty for all of them together
-/// @param group its name; empty for all of them
-/// @param needs by how far they are ahead, the nearest first
-/// @param unknown how much in it has too little history, and counts as full as it is now
+/// @param host empty for the total
+/// @param group the volume group's name; empty for the total
+/// @param needs the requirements, nearest first
+/// @param unknown the number of items with too little history; their current usage is assumed
 public record CapacityPlan(
     String host, String group, double haveBytes, List<Need> needs, int unknown) {
 
@@ -15,8 +15,8 @@ public record CapacityPlan(
     needs = List.copyOf(needs);
   }
 
-  /// What is needed then.
+  /// The requirement after a number of months.
   ///
-  /// @param missingBytes what has to be bought until then, 0 for nothing
+  /// @param missingBytes the shortfall, or 0
   public record Need(int months, double bytes, double missingBytes) {}
 }

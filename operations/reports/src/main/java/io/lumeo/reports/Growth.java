@@ -6,13 +6,13 @@ import org.jspecify.annotations.Nullable;
 
 /// A pool's usage history and forecast.
 ///
-/// @param sizeBytes what there is, which the use grows towards
-/// @param history in order of time
-/// @param forecast in order of time, after the history; empty without a forecast
-/// @param bytesPerDay the median forecast, negative when it shrinks
-/// @param full when it will be full, or null if not within sight
+/// @param sizeBytes the pool's capacity
+/// @param history in chronological order
+/// @param forecast in chronological order, after the history; empty without a forecast
+/// @param bytesPerDay the median growth; negative if usage shrinks
+/// @param full when the pool will be full, or null if beyond the forecast horizon
 /// @param confidence such as `high` or `insufficient data`
-/// @param basis the model and its error, in words
+/// @param basis a description of the model and its error
 public record Growth(
     long sizeBytes,
     List<Point> history,
@@ -33,10 +33,10 @@ public record Growth(
   /// The forecast for a moment: P10, P50 and P90.
   public record Band(Instant at, double low, double middle, double high) {}
 
-  /// The full date: P10, P50 and P90.
+  /// The date on which the pool is full: P10, P50 and P90.
   ///
-  /// @param middle null if not within sight
-  /// @param late null if not within sight
+  /// @param middle null if beyond the horizon
+  /// @param late null if beyond the horizon
   /// @param what such as `data` or `metadata`
   public record Full(
       Instant early, @Nullable Instant middle, @Nullable Instant late, String what) {}

@@ -60,7 +60,7 @@ final class GrowthChart {
   }
 
   private Element draw(String name) {
-    var chart = Svg.picture(WIDTH, HEIGHT, "Use of " + name + " over time").with("class", "chart");
+    var chart = Svg.picture(WIDTH, HEIGHT, "Usage of " + name + " over time").with("class", "chart");
     drawSizes(chart);
     drawDates(chart);
     drawForecast(chart);
@@ -135,7 +135,7 @@ final class GrowthChart {
     if (!growth.forecast().isEmpty()) {
       chart.add(Svg.rectangle(LEFT + 90, y - 11, 24, 12, "band"));
       chart.add(Svg.line(LEFT + 90, y - 5, LEFT + 114, y - 5, "foreseen"));
-      chart.add(Svg.text(LEFT + 120, y, "start", "foreseen, 8 chances in 10 within"));
+      chart.add(Svg.text(LEFT + 120, y, "start", "forecast, 80 % interval"));
     }
   }
 

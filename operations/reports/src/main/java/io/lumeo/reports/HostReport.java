@@ -14,10 +14,10 @@ import org.jspecify.annotations.Nullable;
 
 /// A host's section of a report.
 ///
-/// @param isReachable whether it answers now; if not, the rest is what was last seen
-/// @param seenAt when that was, or null if it never answered
-/// @param warnings what its own tools complained of
-/// @param notes one sentence each: over-provisioning, purchases, slow volumes
+/// @param isReachable whether the host responds; if not, the data is the last known state
+/// @param seenAt the time of that state, or null if the host never responded
+/// @param warnings warnings from the host's tools
+/// @param notes one sentence each: over-provisioning, capacity needs, slow volumes
 public record HostReport(
     String name,
     boolean isReachable,
@@ -67,12 +67,12 @@ public record HostReport(
         List.of());
   }
 
-  /// The same with notes.
+  /// Returns a copy with these notes.
   public HostReport withNotes(List<String> others) {
     return new HostReport(name, isReachable, seenAt, pools, volumes, policies, warnings, others);
   }
 
-  /// The same without its volumes.
+  /// Returns a copy without volumes.
   public HostReport withoutVolumes() {
     return new HostReport(name, isReachable, seenAt, pools, List.of(), policies, warnings, notes);
   }

@@ -58,7 +58,7 @@ sealed interface Html {
 
     private static void checkName(String name) {
       if (!NAME.matcher(name).matches()) {
-        throw new IllegalArgumentException("'" + name + "' is no name of an element or attribute");
+        throw new IllegalArgumentException("'" + name + "' is not a valid element or attribute name");
       }
     }
 
@@ -89,7 +89,7 @@ sealed interface Html {
   record Style(String css) implements Html {
     public Style {
       if (css.contains("<")) {
-        throw new IllegalArgumentException("a style sheet has no use for '<'");
+        throw new IllegalArgumentException("a style sheet must not contain '<'");
       }
     }
 

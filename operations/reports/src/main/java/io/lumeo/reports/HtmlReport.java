@@ -59,7 +59,7 @@ public final class HtmlReport extends ReportPage {
     this.zone = zone;
   }
 
-  /// The whole file.
+  /// Renders the complete HTML document.
   public static String of(ReportData data) {
     var page = new HtmlReport(data.zone());
     new ReportLayout(data, page).write();

@@ -18,7 +18,7 @@ public final class MarkdownReport extends ReportPage {
 
   private MarkdownReport() {}
 
-  /// The whole text.
+  /// Renders the complete Markdown document.
   public static String of(ReportData data) {
     var page = new MarkdownReport();
     new ReportLayout(data, page).write();
@@ -91,7 +91,7 @@ public final class MarkdownReport extends ReportPage {
         });
   }
 
-  /// In as many backticks as it takes.
+  /// Wraps the text in a code span with enough backticks.
   static String code(String words) {
     var plain = UNSEEN.matcher(words).replaceAll(" ");
     var fence = "`";

@@ -2,10 +2,10 @@ package io.lumeo.reports;
 
 import java.time.Instant;
 
-/// A `lumeo tune` result, as a report lists it.
+/// A `lumeo tune` result in a report.
 ///
 /// @param study such as `snapshot-cost`
-/// @param machine where: figures of different machines say nothing about each other
-/// @param with what it was measured with
-/// @param figures what came out, with units
+/// @param machine the host; results of different hosts are not comparable
+/// @param with the benchmark parameters
+/// @param figures the results, with units
 public record Measured(String study, String machine, String with, String figures, Instant at) {}

@@ -8,9 +8,9 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param lastSuccess null if there was none yet
 /// @param lastVerified null if there was none yet
-/// @param snapshots how many it keeps
-/// @param copies how far those on other hosts are
-/// @param verdicts what becomes of each of them and why, the newest first: the newest of them
+/// @param snapshots the number of snapshots
+/// @param copies the progress of each destination
+/// @param verdicts the retention decisions for the newest snapshots, newest first
 public record PolicyReport(
     String name,
     @Nullable Instant lastSuccess,
@@ -21,15 +21,15 @@ public record PolicyReport(
     List<Verdict> verdicts) {
   private static final int MOST_VERDICTS = 30;
 
-  /// Copies on another host.
+  /// The progress of one destination.
   ///
-  /// @param upTo everything up to then is there; null if nothing is yet
+  /// @param upTo the time up to which snapshots were transferred; null if none was
   public record Copies(String host, @Nullable Instant upTo) {}
 
-  /// What becomes of a snapshot at the next retention.
+  /// The decision of the next retention run for a snapshot.
   public record Verdict(String snapshot, boolean isKept, String reason) {
     String word() {
-      return isKept ? "kept" : "goes next";
+      return isKept ? "kept" : "to be deleted";
     }
   }
 

@@ -9,10 +9,10 @@ import org.jspecify.annotations.Nullable;
 
 /// A pool's section of a report.
 ///
-/// @param name with the name of the group it draws from
-/// @param kind what its system calls it: `thin pool`
-/// @param metadata null where there is none
-/// @param growth null when nothing is known of it
+/// @param name qualified with its volume group
+/// @param kind the system's term, such as `thin pool`
+/// @param metadata null if the pool has none
+/// @param growth null if unknown
 public record PoolReport(
     String name,
     String kind,
@@ -30,7 +30,7 @@ public record PoolReport(
           .thenComparing(PoolReport::fullness, Comparator.reverseOrder())
           .thenComparing(PoolReport::name);
 
-  /// Whether it has no space left for writes. A group that is all given out is not in trouble.
+  /// Returns whether no space is left for writes. A fully allocated volume group does not count.
   boolean isFull() {
     return health.state() == Health.State.OUT_OF_SPACE
         || (canFill() && data.sizeBytes() > 0 && data.freeBytes() == 0);

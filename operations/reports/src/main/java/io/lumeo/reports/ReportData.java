@@ -9,14 +9,13 @@ import java.util.stream.Stream;
 
 /// The content of a report, independent of its format.
 ///
-/// @param title such as `Storage of the week`
-/// @param from the beginning of the time it is about
+/// @param from the start of the reporting period
 /// @param until its end
-/// @param zone that times are written in
-/// @param concerns what needs a person, in any order
-/// @param done what was done in that time, in any order
-/// @param plans how large groups must become, the last of them all together
-/// @param measured what was measured of these machines, in any order
+/// @param zone the time zone for display
+/// @param concerns the open problems, in any order
+/// @param done the actions of the period, in any order
+/// @param plans the capacity plan of each volume group, followed by the total
+/// @param measured the benchmark results, in any order
 public record ReportData(
     String title,
     Instant from,
@@ -46,7 +45,7 @@ public record ReportData(
         .toList();
   }
 
-  /// Hosts that do not answer, then those with the gravest concerns, then by name.
+  /// Sorts unreachable hosts first, then by worst problem, then by name.
   List<HostReport> hostsWorstFirst() {
     return hosts.stream()
         .sorted(
@@ -56,7 +55,7 @@ public record ReportData(
         .toList();
   }
 
-  /// 0 for a host that needs no attention.
+  /// Returns 0 for a host without problems.
   private int gravity(HostReport host) {
     return concerns.stream()
         .filter(concern -> concern.host().equals(host.name()))

@@ -41,7 +41,7 @@ final class ReportLayout {
   void write() {
     page.heading(1, data.title());
     remark(
-        "From %s to %s, made %s (%s)."
+        "From %s to %s, generated %s (%s)."
             .formatted(time(data.from()), time(data.until()), time(data.madeAt()), data.zone()));
     summary();
     problems();
@@ -57,13 +57,13 @@ final class ReportLayout {
     var up = data.hosts().stream().filter(HostReport::isReachable).count();
     page.summary(
         List.of(
-            new Figure("%d of %d".formatted(up, data.hosts().size()), "hosts answer"),
+            new Figure("%d of %d".formatted(up, data.hosts().size()), "hosts reachable"),
             new Figure(count(Severity.CRITICAL), "critical"),
             new Figure(count(Severity.WARNING), "warnings"),
             firstToBeFull()));
   }
 
-  /// The most urgent that is known. A pool that is too new for a forecast may be full all the same.
+  /// Describes the most urgent pool. A pool that is too new for a forecast may still be full.
   private Figure firstToBeFull() {
     return data.pools()
         .filter(PoolReport::isFull)
@@ -77,7 +77,7 @@ final class ReportLayout {
                     new Figure(date(first.full().early()), first.pool().name() + " may be full")))
         .or(() -> withoutDate(Status.WARNING))
         .orElseGet(() ->
-            new Figure(data.isAllForeseen() ? "none" : "not known yet", "pool full within sight"));
+            new Figure(data.isAllForeseen() ? "none" : "not known yet", "pools forecast to fill up"));
   }
 
   /// The fullest pool that is at this level and has no date.
@@ -96,7 +96,7 @@ final class ReportLayout {
   }
 
   private void problems() {
-    page.heading(2, "What needs a person");
+    page.heading(2, "Action required");
     if (data.concerns().isEmpty()) {
       page.paragraph(withoutAlerts());
     }
@@ -108,7 +108,7 @@ final class ReportLayout {
     }
   }
 
-  /// An alert is raised only when its trouble has lasted, so a pool may be full without one.
+  /// An alert fires only after its condition has persisted, so a pool may be full without one.
   private Text withoutAlerts() {
     return data.pools()
         .filter(PoolReport::isFull)
@@ -124,7 +124,7 @@ final class ReportLayout {
                     new Text(
                         "No alert is raised, but %s is not healthy.".formatted(host.name()),
                         Style.BAD)))
-        .orElseGet(() -> new Text("Nothing needs a person.", Style.GOOD));
+        .orElseGet(() -> new Text("No action required.", Style.GOOD));
   }
 
   private void forecasts() {
@@ -132,9 +132,9 @@ final class ReportLayout {
     if (foreseen.isEmpty()) {
       return;
     }
-    page.heading(2, "First to be full");
+    page.heading(2, "Capacity forecast");
     remark(
-        "With one chance in ten it is full before the first date, with one in ten after the second.");
+        "Each pool has an 80 % probability of filling up between the two dates.");
     table(
         List.of("Host", "Pool", "Full", "Growth", "Confidence"),
         foreseen,
@@ -151,11 +151,10 @@ final class ReportLayout {
     if (data.plans().isEmpty()) {
       return;
     }
-    page.heading(2, "What to buy");
+    page.heading(2, "Capacity planning");
     remark(
-        "How large each pool must be to suffice in nine of ten cases, with a fifth of all that fills"
-            + " in it free.");
-    var titles = new ArrayList<>(List.of("Host", "Pool", "Has"));
+        "The size that each pool needs to keep 20 % headroom with 90 % probability.");
+    var titles = new ArrayList<>(List.of("Host", "Pool", "Size"));
     for (var need : data.plans().getFirst().needs()) {
       titles.add("In %d months".formatted(need.months()));
     }
@@ -166,7 +165,7 @@ final class ReportLayout {
     var row = new ArrayList<Text>();
     row.add(plan.host().isEmpty() ? plain("all") : name(plan.host()));
     row.add(plan.group().isEmpty() ? plain("all") : name(plan.group()));
-    var unknown = " (%d of its parts too new to foresee)".formatted(plan.unknown());
+    var unknown = " (%d of its parts too new to forecast)".formatted(plan.unknown());
     row.add(plain(Words.roughBytes(plan.haveBytes()) + (plan.unknown() == 0 ? "" : unknown)));
     for (var need : plan.needs()) {
       var missing = ": buy " + Words.roughBytes(need.missingBytes());
@@ -180,8 +179,8 @@ final class ReportLayout {
     if (!host.isReachable()) {
       var why =
           host.seenAt() == null
-              ? "It has never answered."
-              : "It does not answer. What follows was seen %s.".formatted(time(host.seenAt()));
+              ? "The host has never responded."
+              : "The host is unreachable. The data below is from %s.".formatted(time(host.seenAt()));
       page.paragraph(new Text(why, Style.BAD));
     }
     host.warnings().forEach(warning -> page.paragraph(new Text(warning, Style.WARN)));
@@ -190,7 +189,7 @@ final class ReportLayout {
       policies(host.policies());
     }
     if (!host.notes().isEmpty()) {
-      page.heading(4, "Worth knowing");
+      page.heading(4, "Notes");
       host.notes().forEach(note -> page.paragraph(plain(note)));
     }
     if (!host.volumes().isEmpty()) {
@@ -233,7 +232,7 @@ final class ReportLayout {
     if (growth.full() != null) {
       return full(growth.full());
     }
-    return growth.forecast().isEmpty() ? "no forecast yet" : "not full within sight";
+    return growth.forecast().isEmpty() ? "no forecast yet" : "not forecast to fill up";
   }
 
   private void policies(List<PolicyReport> policies) {
@@ -254,7 +253,7 @@ final class ReportLayout {
       if (!policy.verdicts().isEmpty()) {
         page.heading(4, policy.title());
         table(
-            List.of("Snapshot", "What becomes of it", "Because"),
+            List.of("Snapshot", "Retention", "Reason"),
             policy.verdicts(),
             one -> List.of(name(one.snapshot()), plain(one.word()), plain(one.reason())));
       }
@@ -280,10 +279,10 @@ final class ReportLayout {
     if (data.measured().isEmpty()) {
       return;
     }
-    page.heading(2, "What was measured");
-    remark("What tuning found, on scratch volumes of the same disks.");
+    page.heading(2, "Benchmark results");
+    remark("Measured on scratch volumes on the same disks.");
     table(
-        List.of("Study", "Machine", "With", "Found", "When"),
+        List.of("Benchmark", "Machine", "Parameters", "Results", "Date"),
         data.measured(),
         one ->
             List.of(
@@ -295,12 +294,12 @@ final class ReportLayout {
   }
 
   private void actions() {
-    page.heading(2, "What was done");
+    page.heading(2, "Activity");
     if (data.done().isEmpty()) {
-      remark("Nothing was done in this time.");
+      remark("No activity in this period.");
     }
     table(
-        List.of("When", "Host", "Who", "What", "To what", "Result", "In detail"),
+        List.of("Time", "Host", "Actor", "Action", "Target", "Result", "Details"),
         data.doneNewestFirst(),
         action ->
             List.of(
@@ -345,9 +344,9 @@ final class ReportLayout {
             .collect(Collectors.joining(", "));
   }
 
-  /// When something is full, from the earliest to the latest it may be.
+  /// Formats the range of dates on which a resource may be full.
   private String full(Growth.Full full) {
-    var late = full.late() == null ? "later than can be foreseen" : date(full.late());
+    var late = full.late() == null ? "beyond the forecast horizon" : date(full.late());
     var middle = full.middle() == null ? "" : ", most likely around " + date(full.middle());
     return "%s between %s and %s%s".formatted(full.what(), date(full.early()), late, middle);
   }

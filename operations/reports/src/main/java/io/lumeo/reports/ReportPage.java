@@ -59,6 +59,6 @@ abstract class ReportPage {
 
   record Figure(String value, String caption) {}
 
-  /// The growth of the pool `name`, with what is forecast and how sure that is.
+  /// The usage chart of a pool, with its forecast and confidence.
   record Chart(String name, Growth growth, String forecast, String confidence) {}
 }

@@ -2,13 +2,13 @@ package io.lumeo.reports;
 
 import java.time.Instant;
 
-/// A completed or refused action, as a report lists it.
+/// A completed or rejected action in a report.
 ///
-/// @param actor who wanted it: a person or a policy
+/// @param actor the requesting user or policy
 /// @param what such as `extend` or `snapshot create`
-/// @param target what it was done to
+/// @param target the affected object
 /// @param result such as `done`, `refused`, `failed`
-/// @param detail what changed, or why not
+/// @param detail the change, or the reason for the failure
 public record ReportedAction(
     Instant at,
     String host,

@@ -5,10 +5,10 @@ import io.lumeo.problem.Severity;
 import java.time.Instant;
 import java.util.List;
 
-/// A problem that needs a person's attention.
+/// A problem that a report lists as requiring action.
 ///
-/// @param host whose trouble it is; empty when it is no host's
-/// @param next what to do
+/// @param host the affected host, or empty
+/// @param next the suggested steps
 public record ReportedProblem(
     Severity severity,
     String host,

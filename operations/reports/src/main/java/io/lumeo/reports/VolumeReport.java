@@ -10,11 +10,11 @@ import org.jspecify.annotations.Nullable;
 
 /// A report's row for one volume or snapshot.
 ///
-/// @param name with the names of what it draws from
-/// @param data what it uses: of a classic snapshot, of its store; null if unknown
-/// @param mountPoint null when it is not mounted
-/// @param fileSystem use of the file system on it; null if unknown
-/// @param thresholds of a classic snapshot's store, else of the file system
+/// @param name qualified with its pool
+/// @param data its usage (store usage for a classic snapshot); null if unknown
+/// @param mountPoint null if it is not mounted
+/// @param fileSystem the file system's usage; null if unknown
+/// @param thresholds those of a classic snapshot's store, otherwise of the file system
 public record VolumeReport(
     String name,
     Volume.Kind kind,

@@ -31,7 +31,7 @@ class HtmlReportTest {
         .contains("2 of 3")
         .contains("91 GiB of 100 GiB (91 %)")
         .contains("341.3 MiB of 1 GiB (33.3 %)")
-        .contains("It has never answered.")
+        .contains("The host has never responded.")
         .contains("WARNING: Device /dev/sdc")
         .contains("data between 2026-03-19 and 2026-04-02, most likely around 2026-03-25")
         .contains("+614.4 MiB a day")
@@ -73,9 +73,9 @@ class HtmlReportTest {
   @Test
   void aReportOfNothingSaysSo() {
     assertThat(HtmlReport.of(SampleReport.empty()))
-        .contains("Nothing needs a person.", "Nothing was done in this time.", "0 of 0");
+        .contains("No action required.", "No activity in this period.", "0 of 0");
     assertThat(MarkdownReport.of(SampleReport.empty()))
-        .contains("Nothing needs a person.", "Nothing was done in this time.");
+        .contains("No action required.", "No activity in this period.");
   }
 
   @ParameterizedTest
@@ -122,9 +122,9 @@ class HtmlReportTest {
 
   @Test
   void anElementHasAnOrdinaryName() {
-    assertThatThrownBy(() -> Html.element("a b")).hasMessageContaining("is no name");
-    assertThatThrownBy(() -> Html.element("a").with("x=\"", "y")).hasMessageContaining("no name");
-    assertThatThrownBy(() -> new Html.Style("</style>")).hasMessageContaining("no use for");
+    assertThatThrownBy(() -> Html.element("a b")).hasMessageContaining("is not a valid");
+    assertThatThrownBy(() -> Html.element("a").with("x=\"", "y")).hasMessageContaining("not a valid");
+    assertThatThrownBy(() -> new Html.Style("</style>")).hasMessageContaining("must not contain");
   }
 
   @Test
@@ -134,7 +134,7 @@ class HtmlReportTest {
     chart.writeTo(text);
     assertThat(text.toString())
         .contains(
-            "aria-label=\"Use of vg0/pool0 over time\"",
+            "aria-label=\"Usage of vg0/pool0 over time\"",
             ">0 B<",
             ">50 GiB<",
             ">100 GiB<",

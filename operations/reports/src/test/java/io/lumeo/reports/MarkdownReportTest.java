@@ -34,7 +34,7 @@ class MarkdownReportTest {
         .contains("| nightly | 2026-03-07 11:00 (overdue) | – | – | 40 |")
         .contains("| 2026-03-09 06:00 on backup, nothing yet on far | 24 |")
         .contains("#### The newest 30 of 40 snapshots of nightly")
-        .contains("| nightly-29 | goes next | past the 7 daily that are kept |")
+        .contains("| nightly-29 | to be deleted | past the 7 daily that are kept |")
         .doesNotContain("nightly-30 ")
         .endsWith("\n");
   }
@@ -89,9 +89,9 @@ class MarkdownReportTest {
     for (var report :
         List.of(MarkdownReport.of(SampleReport.week()), HtmlReport.of(SampleReport.week()))) {
       assertThat(report)
-          .contains("What to buy", "In 12 months", "310 GiB: buy 110 GiB")
-          .contains("200 GiB (1 of its parts too new to foresee)")
-          .contains("What was measured", "write iops 812");
+          .contains("Capacity planning", "In 12 months", "310 GiB: buy 110 GiB")
+          .contains("200 GiB (1 of its parts too new to forecast)")
+          .contains("Benchmark results", "write iops 812");
     }
   }
 
@@ -101,12 +101,12 @@ class MarkdownReportTest {
     "96, 0, new is past its threshold: 96 %",
     "10, 96, new is past its threshold: 96 %",
     "85, 0, new is past its threshold: 85 %",
-    "10, 0, pool full within sight: not known yet"
+    "10, 0, pools forecast to fill up: not known yet"
   })
   void aPoolThatIsTooNewToForeseeIsNotCalledSafe(long used, long metadataUsed, String summary) {
     assertThat(reportOf(pool("new", used, metadataUsed, growth(List.of()))))
         .contains("- " + summary + "\n")
-        .doesNotContain("not full within sight");
+        .doesNotContain("not forecast to fill up");
   }
 
   @Test
@@ -114,14 +114,14 @@ class MarkdownReportTest {
     var degraded = Records.with(pool("new", 10, 0, growth(List.of())), "status", Status.WARNING);
     assertThat(reportOf(degraded))
         .contains("is not healthy")
-        .doesNotContain("Nothing needs a person");
+        .doesNotContain("No action required");
   }
 
   @Test
   void aFullPoolNeedsAPersonBeforeItsAlertIsRaised() {
     assertThat(reportOf(pool("new", 100, 0, growth(List.of()))))
         .contains("No alert is raised, but new is out of space.")
-        .doesNotContain("Nothing needs a person");
+        .doesNotContain("No action required");
   }
 
   @Test
@@ -132,7 +132,7 @@ class MarkdownReportTest {
     assertThat(reportOf(dated, pool("new", 96, 0, growth(List.of()))))
         .contains("new is past its threshold");
     assertThat(reportOf(dated, pool("new", 85, 0, growth(List.of())))).contains("old may be full");
-    assertThat(reportOf(steady)).contains("pool full within sight: none");
+    assertThat(reportOf(steady)).contains("pools forecast to fill up: none");
   }
 
   private static Growth growth(List<Growth.Band> forecast) {

@@ -23,7 +23,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.IntStream;
 
-/// A week of two hosts, one of which is in trouble and the other does not answer.
+/// A weekly report of two hosts: one with problems and one unreachable.
 final class SampleReport {
   static final long GIB = 1L << 30;
   static final Instant NOW = Instant.parse("2026-03-09T06:00:00Z");
@@ -34,7 +34,7 @@ final class SampleReport {
     return named("data", "nightly");
   }
 
-  /// The same with these names, which may be hostile.
+  /// Returns the report with these names, which may be hostile.
   static ReportData named(String volume, String policy) {
     return new ReportData(
         "Storage of the week",

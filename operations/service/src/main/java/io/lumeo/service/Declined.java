@@ -2,7 +2,7 @@ package io.lumeo.service;
 
 import java.io.IOException;
 
-/// Thrown when the user declines.
+/// Thrown when the user declines a confirmation prompt.
 public final class Declined extends IOException {
   private static final long serialVersionUID = 1;
 

@@ -3,8 +3,8 @@ package io.lumeo.service;
 import io.lumeo.storage.StorageFailure;
 import java.util.List;
 
-/// Rows from several hosts, some of which may not have answered.
+/// Rows collected from several hosts, some of which may be unreachable.
 ///
-/// @param answered the number of hosts that answered
-/// @param failures one for each other host
+/// @param answered the number of hosts that responded
+/// @param failures one for each unreachable host
 public record HostResults<T>(List<T> rows, int answered, List<StorageFailure> failures) {}

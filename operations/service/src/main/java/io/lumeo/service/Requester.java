@@ -6,23 +6,24 @@ import java.time.Duration;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/// The caller of a service: its terms for one request, and the callbacks that the service uses
-/// while it runs. The defaults suit an unattended caller. Called on the thread of the request.
+/// The caller of a service: its options for one request, and the callbacks that the service invokes
+/// while it runs. The defaults suit an unattended caller. Called on the request's thread.
 public interface Requester {
   /// Whether to validate and plan only.
   default boolean dryRun() {
     return false;
   }
 
-  /// Confirms an irreversible step, or throws to cancel it. Not called in a dry run.
+  /// Requests confirmation of an irreversible step. Not called in a dry run.
   ///
-  /// @param loss what is lost, as a clause
-  /// @return whether the consent is for exactly this loss, so that the plan must not be recomputed
+  /// @param loss describes the loss, as a clause in the future tense
+  /// @return whether the consent covers exactly this loss, so that the plan must not be recomputed
+  /// @throws IOException if the caller declines or cannot be prompted
   default boolean confirm(String loss) throws IOException {
     return false;
   }
 
-  /// Whether [#confirm] asks a person, instead of agreeing unseen.
+  /// Whether [#confirm] prompts the user instead of confirming automatically.
   default boolean prompts() {
     return false;
   }
@@ -54,7 +55,9 @@ public interface Requester {
     return Optional.empty();
   }
 
-  /// Throws if the caller may not read a snapshot of a volume other than the one that it changes.
+  /// Checks that the caller may read a snapshot of a volume other than the one being changed.
+  ///
+  /// @throws IOException if access is denied
   default void requireAccess(Address snapshot) throws IOException {}
 
   /// Reports whether the service audits the outcome from now on, so that the caller does not.

@@ -23,14 +23,17 @@ import java.util.function.BiFunction;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 
-/// The caller of one request and its access to systems, state and configuration. A command or a
-/// plug-in uses a `LocalContext`, and a server a `ServerContext`. For one thread.
+/// The context of one service request: the caller and its access to systems, state and
+/// configuration. Commands and plug-ins use a `LocalContext`, and servers a `ServerContext`. Not
+/// thread-safe.
 ///
 /// A `system` parameter is the SYSTEM of an address; the empty string is the default system.
 public interface ServiceContext {
   Requester requester();
 
   /// The caller as the audit log names it.
+  ///
+  /// @throws IOException if the user ID cannot be read
   Author author() throws IOException;
 
   TimeSource time();
@@ -38,52 +41,82 @@ public interface ServiceContext {
   RandomGenerator random();
 
   /// Opens a system for changes, without contacting it.
+  ///
+  /// @throws StorageFailure if the system is invalid or its driver cannot be opened
+  /// @throws IOException if the configuration is unreadable or invalid
   OpenSystem open(String system) throws StorageFailure, IOException;
 
   /// Opens a host of a configuration, without contacting it.
+  ///
+  /// @throws StorageFailure if the system is invalid or its driver cannot be opened
+  /// @throws IOException if the configuration is unreadable or invalid
   HostSetup open(Configuration configuration, HostSettings host) throws StorageFailure, IOException;
 
   /// Runs a query on a system and a recent inventory of it.
+  ///
+  /// @throws StorageFailure if the system cannot be read or the object does not exist
+  /// @throws IOException if the configuration is unreadable or invalid
   <T> T read(String system, SystemQuery<T> query) throws StorageFailure, IOException;
 
-  /// Reads a system that a configuration must list, as the subject of a policy must be.
+  /// Reads a system that must be listed in a configuration, as policies require.
+  ///
+  /// @throws StorageFailure if the system cannot be read or the object does not exist
+  /// @throws IOException if the configuration is unreadable or invalid
   NameResolver readConfigured(String system) throws StorageFailure, IOException;
 
   /// The hosts that the request selects.
+  ///
+  /// @throws IOException if a selected host is not configured
   List<HostSettings> hosts(Configuration configuration) throws IOException;
 
   /// Collects rows from the inventory and the forecasts of each selected host.
+  ///
+  /// @throws StorageFailure if the only selected host is unreachable
+  /// @throws IOException if the configuration or the state database cannot be read
   <T> HostResults<T> survey(
       Configuration configuration, BiFunction<Inventory, Supplier<ForecastSource>, List<T>> rows)
       throws StorageFailure, IOException;
 
   /// The configuration that covers a system.
+  ///
+  /// @throws IOException if the configuration is unreadable or invalid
   ConfigurationStore configurationStore(String system) throws IOException;
 
   /// Runs a query on the state database.
   ///
   /// @param component whose tables are needed, such as `runs`
+  /// @throws StorageFailure if the state query fails
+  /// @throws IOException if the configuration or the state database cannot be read
   <T> T withState(Configuration configuration, String component, StateQuery<T> query)
       throws StorageFailure, IOException;
 
   /// The change pipeline, which writes to the audit log of the configuration if there is one.
   ChangeService changes(Optional<Configuration> configuration);
 
-  /// Opens the state for runs in the caller's name.
+  /// Opens the state database and the audit log for runs on behalf of the caller.
+  ///
+  /// @throws IOException if either cannot be opened
   Workspace workspace(Optional<Configuration> configuration) throws IOException;
 
+  /// Whether an agent is running for this configuration.
+  ///
+  /// @throws IOException if the state database is inaccessible
   boolean hasAgent(Configuration configuration) throws IOException;
 
-  /// Refreshes what this process has cached about a host.
+  /// Refreshes this process's cached data about a host.
   void changed(String host);
 
   /// The name of a volume or snapshot in results.
   String displayName(NameResolver names, Volume volume);
 
-  /// The options with which the command of a remedy selects the same system.
+  /// The options that make a remedy's command select the same system.
+  ///
+  /// @throws IOException if the pool file options are incomplete
   List<String> commandOptions() throws IOException;
 
   /// The configuration of the default system, which must exist.
+  ///
+  /// @throws IOException if the configuration is unreadable or invalid
   default Configuration configuration() throws IOException {
     return configurationStore("").read();
   }
@@ -97,16 +130,20 @@ public interface ServiceContext {
   }
 
   /// Asks for [confirmation][Requester#confirm], unless this is a dry run.
+  ///
+  /// @throws IOException if the caller declines or cannot be prompted
   default void confirm(String loss) throws IOException {
     if (!dryRun()) {
       requester().confirm(loss);
     }
   }
 
-  /// Throws in a dry run, for work that cannot be planned.
+  /// Rejects a dry run of an operation that cannot be planned.
+  ///
+  /// @throws StorageException if this is a dry run
   default void requireNoDryRun(String what) throws StorageException {
     if (dryRun()) {
-      throw new StorageException.Unsupported(what + " has no dry run");
+      throw new StorageException.Unsupported(what + " does not support a dry run");
     }
   }
 
@@ -121,12 +158,20 @@ public interface ServiceContext {
   /// A query of a storage system.
   @FunctionalInterface
   interface SystemQuery<T> {
+    /// Runs the query.
+    ///
+    /// @throws StorageFailure if the system reports an error
+    /// @throws IOException if local I/O fails
     T run(StorageSystem system, NameResolver names) throws StorageFailure, IOException;
   }
 
   /// A query of the state database, which is empty if no agent has written it yet.
   @FunctionalInterface
   interface StateQuery<T> {
+    /// Runs the query.
+    ///
+    /// @throws StorageFailure if the state query fails
+    /// @throws IOException if the configuration or the state database cannot be read
     T run(Optional<Database> database) throws StorageFailure, IOException;
   }
 }

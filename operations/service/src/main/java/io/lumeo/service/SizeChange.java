@@ -3,12 +3,14 @@ package io.lumeo.service;
 import io.lumeo.block.StorageException;
 import io.lumeo.common.text.Words;
 
-/// A new size, or with a sign how much more or less: `20G`, `+5G`, `-1G`.
+/// An absolute or relative size: `20G`, `+5G`, `-1G`.
 ///
-/// @param sign -1, 0 or 1; 0 for a new size
+/// @param sign -1 or 1 for a relative size, 0 for an absolute one
 public record SizeChange(int sign, long bytes) {
 
-  /// The new size of what has `nowBytes`.
+  /// Returns the new size in bytes, given the current size.
+  ///
+  /// @throws StorageException if a relative change overflows or the result is not positive
   public long applyTo(long nowBytes) throws StorageException {
     if (sign == 0) {
       return bytes;
@@ -19,10 +21,10 @@ public record SizeChange(int sign, long bytes) {
         return changed;
       }
     } catch (ArithmeticException _) {
-      // Said below: it is as unacceptable as a negative size.
+      // Reported below, like a negative size.
     }
     throw new StorageException.InvalidArgument(
-        "%s%s from %s leaves no size there is; choose another"
+        "invalid size change %s%s: applied to %s, the result is out of range"
             .formatted(
                 sign < 0 ? "-" : "+", Words.flooredBytes(bytes), Words.flooredBytes(nowBytes)));
   }

@@ -1,8 +1,8 @@
 package io.lumeo.service;
 
-/// Handles Ctrl-C and SIGTERM. Safe for use by several threads.
+/// A stop request from Ctrl-C or SIGTERM. Thread-safe.
 public interface StopSignal {
-  /// Never comes: for what runs within a process that others end.
+  /// Never fires. For code that does not control the lifetime of its process.
   StopSignal NEVER =
       new StopSignal() {
         @Override
@@ -21,9 +21,9 @@ public interface StopSignal {
   /// call they just end the process.
   void arm();
 
-  /// Whether one has come.
+  /// Whether a signal has arrived.
   boolean isAsked();
 
-  /// Returns when one has come, or when the thread is interrupted.
+  /// Blocks until a signal arrives or the thread is interrupted.
   void await();
 }

@@ -7,17 +7,17 @@ import io.lumeo.agent.change.ChangeService;
 import io.lumeo.storage.Inventory;
 import java.io.IOException;
 
-/// The state database and the audit log, open for runs in a caller's name.
+/// The state database and the audit log, opened for runs on behalf of a caller.
 public interface Workspace extends AutoCloseable {
   /// The change pipeline, which only plans in a dry run.
   ChangeService changes();
 
   ChangeRecorder recorder();
 
-  /// The context of a run on a host that is not stopped from outside.
+  /// Returns the context for a run on a host. The run cannot be stopped externally.
   RunContext on(HostSetup host);
 
-  /// The same with forecasts for a current inventory of the host.
+  /// Returns a run context with forecasts for the host's current inventory.
   RunContext on(HostSetup host, Inventory inventory);
 
   @Override

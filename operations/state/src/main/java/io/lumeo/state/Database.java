@@ -17,13 +17,12 @@ import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.jdbi.v3.core.Handle;
 
-/// The state database, in a SQLite file or in PostgreSQL. Callers write SQL that both understand,
-/// and DDL in SQLite's dialect. Commits survive a crash of the process or the machine.
+/// The state database, stored in a SQLite file or in PostgreSQL. Callers write SQL that both
+/// accept, and DDL in SQLite's dialect. Commits survive a process or machine crash.
 ///
-/// One process owns it: opening for writing takes an exclusive lock, and [#write] admits one thread
-/// at a time. Other processes may [open it beside the owner][#openBeside] and add to shared tables
-/// in serialized transactions, but must not touch what the owner caches in memory. Safe for use by
-/// several threads.
+/// One process owns the database: opening it for writing takes an exclusive lock, and [#write]
+/// admits one thread at a time. Other processes may [share it][#openBeside] and add to shared
+/// tables in serialized transactions, but must not modify data that the owner caches. Thread-safe.
 public final class Database implements AutoCloseable {
   private static final int MOST_SPARE = 8;
   private static final String VERSIONS = "component_version";
@@ -36,10 +35,10 @@ public final class Database implements AutoCloseable {
 
   private volatile boolean isClosed;
 
-  /// The connections to the state.
+  /// A pool of database connections.
   ///
-  /// @param spare idle ones, kept because opening costs more than most queries, and closing a
-  ///   file's last one makes SQLite checkpoint its write-ahead log
+  /// @param spare idle connections, kept because opening costs more than most queries, and closing
+  ///     the last one makes SQLite checkpoint its write-ahead log
   private record Handles(
       Engine engine, Supplier<Handle> source, ConcurrentLinkedDeque<Handle> spare) {
     Handles(Engine engine, Supplier<Handle> source) {
@@ -72,7 +71,7 @@ public final class Database implements AutoCloseable {
 
   /// Opens a SQLite file as its owner.
   ///
-  /// @throws StateException as for any place
+  /// @throws StateException if another process owns it, or it cannot be opened
   public static Database open(Path file) throws StateException {
     return open(new SqliteFile(file));
   }
@@ -98,10 +97,10 @@ public final class Database implements AutoCloseable {
     };
   }
 
-  /// The pid of the state's owner on this machine, if there is one.
+  /// Returns the pid of the owning process on this machine, if any.
   ///
-  /// @throws StateException if that cannot be found out, or the owner is on another machine, which
-  ///   rules out opening beside it
+  /// @throws StateException if the owner cannot be determined or runs on another machine, which
+  ///     rules out shared access
   public static OptionalLong writerOf(StateLocation place) throws IOException {
     return switch (place) {
       case SqliteFile(var file) -> StateLock.holder(file);
@@ -117,15 +116,15 @@ public final class Database implements AutoCloseable {
     var holder = read(PostgresOwnership::holder);
     if (holder.isPresent() && !holder.get().isHere()) {
       throw new StateException(
-          "%s is in use by %s; do this there, or stop that one first"
+          "%s is in use by %s; run the command on that host, or stop that process first"
               .formatted(place, holder.get()));
     }
     return holder.stream().mapToLong(PostgresOwnership.Holder::process).findFirst();
   }
 
-  /// Whether the state exists.
+  /// Returns whether the database exists.
   ///
-  /// @throws StateException if that cannot be found out
+  /// @throws StateException if the server cannot be queried
   public static boolean isThere(StateLocation place) throws StateException {
     return switch (place) {
       case SqliteFile(var file) -> Files.exists(file);
@@ -152,9 +151,9 @@ public final class Database implements AutoCloseable {
     return Optional.empty();
   }
 
-  /// Opens a state for adding to it, beside its owner on this machine.
+  /// Opens the database for writing concurrently with its owner on this machine.
   ///
-  /// @throws StateException if it is not there or cannot be read, or is of another machine
+  /// @throws StateException if it is missing, unreadable, or owned by another machine
   public static Database openBeside(StateLocation place) throws IOException {
     var database = openWithoutCharge(place, false);
     try {
@@ -170,14 +169,14 @@ public final class Database implements AutoCloseable {
 
   /// Opens a SQLite file read-only.
   ///
-  /// @throws StateException as for any place
+  /// @throws StateException if it is missing or unreadable
   public static Database openToRead(Path file) throws StateException {
     return openToRead(new SqliteFile(file));
   }
 
-  /// Opens a state read-only, beside its writer.
+  /// Opens the database read-only, concurrently with its owner.
   ///
-  /// @throws StateException if it is not there or cannot be read
+  /// @throws StateException if it is missing or unreadable
   public static Database openToRead(StateLocation place) throws StateException {
     return openWithoutCharge(place, true);
   }
@@ -211,8 +210,8 @@ public final class Database implements AutoCloseable {
     return read(handle -> engine.hasTable(handle, VERSIONS));
   }
 
-  /// Imports the former SQLite file on the first use of a database. The file is moved aside, so
-  /// that nobody takes it for the state.
+  /// Imports the previous SQLite file when PostgreSQL is first used, then renames the file so that
+  /// it is not confused with the live state.
   private void importFormerFile(Path file, Postgres postgres) throws StateException {
     if (Files.notExists(file) || holdsAnything()) {
       return;
@@ -225,11 +224,11 @@ public final class Database implements AutoCloseable {
     } catch (IOException | RuntimeException e) {
       close();
       throw new StateException(
-          "cannot take %s along to %s: %s".formatted(file, place, rootMessage(e)), e);
+          "cannot import %s into %s: %s".formatted(file, place, rootMessage(e)), e);
     }
   }
 
-  /// An unused name beside a file.
+  /// Returns an unused name in the file's directory.
   private static Path aside(Path file) {
     return IntStream.iterate(1, number -> number + 1)
         .mapToObj(
@@ -262,7 +261,7 @@ public final class Database implements AutoCloseable {
         });
     if (applied > scripts.size()) {
       throw new StateException(
-          "%s holds version %d of %s, and this program knows %d; use the newer program"
+          "%s has schema version %d of %s, but this release supports only up to %d; upgrade Lumeo"
               .formatted(place, applied, component, scripts.size()));
     }
     for (var next = applied; next < scripts.size(); next++) {
@@ -279,9 +278,9 @@ public final class Database implements AutoCloseable {
     }
   }
 
-  /// Whether a component's tables exist. They do not until a writer has migrated it.
+  /// Returns whether a writer has created a component's tables.
   ///
-  /// @param component as its user calls it in [#migrate]
+  /// @param component the name passed to [#migrate]
   public boolean knows(String component) {
     return read(handle -> engine.hasTable(handle, VERSIONS) && version(handle, component) > 0);
   }
@@ -336,18 +335,18 @@ public final class Database implements AutoCloseable {
     engine.copyTo(target);
   }
 
-  /// Replaces a state with a copy. Nobody may use the state meanwhile.
+  /// Restores the database from a backup. It must not be in use.
   ///
-  /// @param copy a SQLite file as [#copyTo] writes it; it is gone afterwards
-  /// @param aside where to keep what was there, as a SQLite file
-  /// @return whether anything was there
-  /// @throws StateException if a process owns it, or it cannot be opened
+  /// @param copy a SQLite file written by [#copyTo]; it is consumed
+  /// @param aside where to save the existing database, as a SQLite file
+  /// @return whether a database existed
+  /// @throws StateException if a process owns the database, or it cannot be opened
   public static boolean restore(StateLocation place, Path copy, Path aside) throws IOException {
     var wasThere = isThere(place);
     switch (place) {
       case SqliteFile(var file) -> {
         if (wasThere) {
-          open(file).close(); // refused while somebody has it; then its log is in it
+          open(file).close(); // fails if it is in use; checkpoints the log
           Files.move(file, aside);
         }
         Files.move(copy, file);

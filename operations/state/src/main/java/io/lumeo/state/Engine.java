@@ -7,8 +7,8 @@ import org.jdbi.v3.core.Jdbi;
 import org.jdbi.v3.core.statement.ColonPrefixSqlParser;
 import org.jdbi.v3.core.statement.SqlParser;
 
-/// The database backend: what differs between SQLite and PostgreSQL. All else is SQL that both
-/// understand: `ON CONFLICT`, not `INSERT OR REPLACE`, and only common functions.
+/// The database backend, which hides the differences between SQLite and PostgreSQL. All other code
+/// uses portable SQL: `ON CONFLICT` instead of `INSERT OR REPLACE`, and only common functions.
 sealed interface Engine permits Sqlite, Postgres {
   /// Caches parsed statements for the whole process, since parsing costs more than running most of
   /// them.
@@ -22,9 +22,10 @@ sealed interface Engine permits Sqlite, Postgres {
   /// A new read connection, with snapshot isolation.
   Handle reader();
 
-  /// A new write connection.
+  /// Opens a write connection.
   ///
-  /// @throws java.io.UncheckedIOException of a [StateException] if another process is in charge
+  /// @throws java.io.UncheckedIOException wrapping a [StateException] if another process owns the
+  ///     database
   Handle writer();
 
   /// Runs `query` in a transaction with a consistent snapshot.
@@ -47,7 +48,7 @@ sealed interface Engine permits Sqlite, Postgres {
   /// Runs a DDL script in SQLite's dialect.
   void run(Handle handle, String script);
 
-  /// Writes all that was committed to a new SQLite file.
+  /// Writes all committed data to a new SQLite file.
   void copyTo(Path target);
 
   /// The error message for an unusable database.

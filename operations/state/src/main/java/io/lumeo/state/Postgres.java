@@ -30,7 +30,7 @@ final class Postgres implements Engine {
   private static final String READING =
       " -c default_transaction_read_only=on -c default_transaction_isolation=repeatable\\ read";
 
-  /// The server notices a dead client machine after a minute; until then nobody can take over.
+  /// The server detects a dead client after a minute; until then no other process can take over.
   private static final String WRITING =
       " -c tcp_keepalives_idle=30 -c tcp_keepalives_interval=10 -c tcp_keepalives_count=3";
 
@@ -211,7 +211,7 @@ final class Postgres implements Engine {
                 .mapTo(String.class)
                 .forEach(script -> here.createScript(script).execute());
             for (var table : Rows.tables(here)) {
-              here.execute("DELETE FROM " + table); // what a script has written is among the rows
+              here.execute("DELETE FROM " + table); // rows inserted by scripts are copied too
               Rows.copy(table, there, here);
             }
           }));
@@ -256,7 +256,8 @@ final class Postgres implements Engine {
 
   @Override
   public String errorMessage(String reason) {
-    return "%s cannot be used: %s; see that the server runs, and that the database is there and yours"
+    return ("cannot use %s: %s; check that the server is running and that the database exists"
+        + " and is accessible")
         .formatted(place, reason);
   }
 

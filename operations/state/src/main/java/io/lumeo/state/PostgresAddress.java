@@ -21,16 +21,16 @@ public record PostgresAddress(
   private static final int USUAL_PORT = 5432;
   private static final Set<String> KNOWN = Set.of("sslmode", "sslrootcert", "sslcert", "sslkey");
 
-  /// Text → address.
+  /// Parses a connection URL.
   ///
-  /// @throws IllegalArgumentException with the problem but never the text, which may hold a
-  ///   password
+  /// @throws IllegalArgumentException if it is invalid; the message omits the URL, which may
+  ///     contain a password
   public static PostgresAddress parse(String text) {
     URI uri;
     try {
       uri = new URI(text);
     } catch (URISyntaxException e) {
-      throw new IllegalArgumentException("is no address");
+      throw new IllegalArgumentException("is not a valid URL");
     }
     var database = Optional.ofNullable(uri.getPath()).orElse("").replaceFirst("^/", "");
     var user = Optional.ofNullable(uri.getUserInfo());
@@ -38,7 +38,7 @@ public record PostgresAddress(
       throw new IllegalArgumentException("does not look like postgresql://user@host/database");
     }
     if (user.filter(name -> name.contains(":")).isPresent()) {
-      throw new IllegalArgumentException("has a password in it, which everybody could read here");
+      throw new IllegalArgumentException("must not contain a password, because other users could read it");
     }
     return new PostgresAddress(
         uri.getHost().replaceAll("[\\[\\]]", ""),
@@ -55,7 +55,7 @@ public record PostgresAddress(
         var parts = option.split("=", 2);
         if (parts.length != 2 || !KNOWN.contains(parts[0])) {
           throw new IllegalArgumentException(
-              "has an option that is none of sslmode, sslrootcert, sslcert and sslkey");
+              "has an unsupported option; expected sslmode, sslrootcert, sslcert or sslkey");
         }
         options.put(parts[0], parts[1]);
       }

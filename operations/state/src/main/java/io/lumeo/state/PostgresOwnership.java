@@ -7,11 +7,11 @@ import java.util.Optional;
 import java.util.Set;
 import org.jdbi.v3.core.Handle;
 
-/// Exclusive ownership of a state in PostgreSQL: a session lock and a row that names the owner.
-/// Each owner gets a new turn number, so one that briefly lost the lock can tell whether another
-/// had it meanwhile, which makes its caches stale.
+/// Exclusive ownership of a PostgreSQL state database: a session lock and a row that names the
+/// owner. Each owner gets a new epoch, so a process that briefly lost the lock can detect an
+/// intervening owner, which makes its caches stale.
 ///
-/// For one thread at a time.
+/// Not thread-safe.
 final class PostgresOwnership {
   /// Bookkeeping tables, left out of copies.
   static final Set<String> TABLES = Set.of("state_charge", "state_script");
@@ -42,7 +42,7 @@ final class PostgresOwnership {
     if (!PostgresLock.OWNER.take(handle)) {
       var other = isPrepared(handle) ? last(handle) : Optional.<Holder>empty();
       throw new StateException(
-          "%s is in use by %s; stop that one first, or give this one another database"
+          "%s is in use by %s; stop that process, or use another database"
               .formatted(place, name(other)));
     }
     prepare(handle);
@@ -57,7 +57,7 @@ final class PostgresOwnership {
           thisHost());
     } else if (last.isEmpty() || last.get().turn() != turn) {
       throw new StateException(
-          "%s was lost for a moment, and %s was in charge of it meanwhile; start this one anew"
+          "the lock on %s was lost and %s took it over; restart this process"
               .formatted(place, name(last)));
     }
     PostgresLock.OWNER_PUBLISHED.take(handle);
@@ -67,7 +67,7 @@ final class PostgresOwnership {
     return holder.map(Holder::toString).orElse("another process");
   }
 
-  /// A user who may not make schemas can be given one.
+  /// Accepts an existing schema, since the user may lack permission to create one.
   private static void prepare(Handle handle) {
     if (!isTrue(handle, "SELECT to_regnamespace('lumeo') IS NOT NULL")) {
       handle.execute("CREATE SCHEMA IF NOT EXISTS lumeo");
@@ -108,7 +108,7 @@ final class PostgresOwnership {
     try {
       return Files.readString(Path.of("/proc/sys/kernel/hostname")).strip();
     } catch (IOException e) {
-      throw new StateException("this machine does not say its name: " + e.getMessage(), e);
+      throw new StateException("cannot read the host name: " + e.getMessage(), e);
     }
   }
 }

@@ -39,7 +39,7 @@ final class Sqlite implements Engine {
       return new Sqlite(file, false, lock);
     } catch (IOException e) {
       lock.close();
-      throw new StateException("cannot make %s: %s".formatted(file, e.getMessage()), e);
+      throw new StateException("cannot create %s: %s".formatted(file, e.getMessage()), e);
     }
   }
 
@@ -47,7 +47,7 @@ final class Sqlite implements Engine {
   static Sqlite beside(Path file, boolean readOnly) throws StateException {
     if (Files.notExists(file)) {
       throw new StateException(
-          "there is no state at %s; run the agent once, or name the right directory"
+          "state database %s does not exist; run the agent once, or specify the correct directory"
               .formatted(file));
     }
     if (!Files.isReadable(file)) {
@@ -150,7 +150,7 @@ final class Sqlite implements Engine {
 
   @Override
   public String errorMessage(String reason) {
-    return "%s is not a state file that can be read: %s; restore it from a backup or move it away"
+    return "cannot read state database %s: %s; restore it from a backup or move it away"
         .formatted(file, reason);
   }
 

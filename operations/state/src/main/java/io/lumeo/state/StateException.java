@@ -2,7 +2,8 @@ package io.lumeo.state;
 
 import java.io.IOException;
 
-/// Thrown when the state cannot be used; says which, why, and what to do, in one line.
+/// Thrown when the state database is unusable. The one-line message gives its location, the reason
+/// and advice.
 public final class StateException extends IOException {
   private static final long serialVersionUID = 1;
 

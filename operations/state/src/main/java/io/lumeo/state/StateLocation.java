@@ -17,8 +17,8 @@ public sealed interface StateLocation {
 
   /// A PostgreSQL database.
   ///
-  /// @param password is asked for whenever a connection is made
-  /// @param formerFile the SQLite file used before; the first owner imports it
+  /// @param password read for every new connection
+  /// @param formerFile the previous SQLite file; the first owner imports it
   record PostgresDatabase(PostgresAddress address, Password password, Path formerFile)
       implements StateLocation {
     @Override

@@ -12,7 +12,7 @@ import java.nio.file.StandardOpenOption;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
-/// The writer's lock of a state file: a lock file beside it that holds the owner's pid. The kernel
+/// The writer's lock of a state file: a lock file next to it that holds the owner's pid. The kernel
 /// drops the lock when that process ends, however it ends.
 ///
 /// It locks two bytes. A would-be owner takes the second, or is refused. It then writes its pid and
@@ -41,7 +41,7 @@ final class StateLock implements AutoCloseable {
       if (!holds(channel)) {
         channel.close();
         throw new StateException(
-            "%s is in use by process %s; stop that one first, or give this one another state directory"
+            "%s is in use by process %s; stop that process, or use another state directory"
                 .formatted(state, Files.readString(file).strip()));
       }
       channel.truncate(0);
@@ -55,7 +55,7 @@ final class StateLock implements AutoCloseable {
       throw e;
     } catch (IOException e) {
       throw new StateException(
-          "cannot lock %s: %s; check that its directory exists and is yours"
+          "cannot lock %s: %s; check that its directory exists and is writable"
               .formatted(file, e.getMessage()),
           e);
     }
@@ -75,7 +75,7 @@ final class StateLock implements AutoCloseable {
       try {
         isShown = channel.lock(SHOWN, 1, false).isValid();
       } catch (OverlappingFileLockException e) {
-        Thread.onSpinWait(); // somebody in this very process looks
+        Thread.onSpinWait(); // another thread of this process is probing
       }
     }
   }
@@ -101,7 +101,7 @@ final class StateLock implements AutoCloseable {
     try (var lock = channel.tryLock(SHOWN, 1, true)) {
       return lock != null;
     } catch (OverlappingFileLockException e) {
-      return false; // this very process has it
+      return false; // held by this process
     }
   }
 

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// What is so of a state wherever it is.
+/// The contract of the state database, for every backend.
 abstract class DatabaseContract {
   static final String TABLE = "CREATE TABLE note (id INTEGER PRIMARY KEY, text TEXT)";
 
@@ -23,7 +23,7 @@ abstract class DatabaseContract {
     place = newPlace();
   }
 
-  /// A place where nothing was ever remembered.
+  /// Returns an empty location.
   abstract StateLocation newPlace();
 
   static List<String> texts(Handle handle) {
@@ -94,7 +94,7 @@ abstract class DatabaseContract {
       database.migrate("notes", List.of(TABLE, "DROP TABLE note"));
       assertThatThrownBy(() -> database.migrate("notes", List.of(TABLE)))
           .isInstanceOf(StateException.class)
-          .hasMessageContaining("holds version 2 of notes, and this program knows 1");
+          .hasMessageContaining("has schema version 2 of notes, but this release supports only up to 1");
     }
   }
 
@@ -111,9 +111,8 @@ abstract class DatabaseContract {
     Database.open(place).close();
   }
 
-  /// In SQLite a transaction that has read would be refused at once when another process has
-  /// written since, had it not said first that it will write; in PostgreSQL two would count the
-  /// same.
+  /// Without an upfront write lock, SQLite would fail a transaction after a concurrent write, and
+  /// PostgreSQL would lose an update.
   @Test
   void whoWritesBesideTheOneInChargeWaitsForItAndItForThem() throws Exception {
     try (var inCharge = Database.open(place);

@@ -5,7 +5,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 
-/// A process of its own that asks again and again who writes a state file, until its input ends.
+/// A process that repeatedly probes the owner of a state file until its input ends.
 final class Onlooker {
   private Onlooker() {}
 
@@ -22,7 +22,7 @@ final class Onlooker {
         .start();
   }
 
-  /// What it does: one byte of output says that it has begun.
+  /// Prints one byte once it has started.
   public static void main(String[] arguments) throws IOException {
     var state = new SqliteFile(Path.of(arguments[0]));
     var asked = 0;

@@ -88,7 +88,7 @@ class PostgresIT extends DatabaseContract {
     try (var _ = Database.open(directory.resolve("state.db"))) {
       assertThatThrownBy(() -> Database.open(place))
           .isInstanceOf(StateException.class)
-          .hasMessageContainingAll("cannot take", "along to postgresql://", "is in use by process");
+          .hasMessageContainingAll("cannot import", "into postgresql://", "is in use by process");
     }
     Database.open(place).close();
   }
@@ -107,7 +107,7 @@ class PostgresIT extends DatabaseContract {
             .hasMessageContaining("is in use by process");
       }
       assertThatThrownBy(() -> database.write(handle -> handle.execute("DELETE FROM note")))
-          .hasMessageContainingAll("was in charge of it meanwhile", "start this one anew");
+          .hasMessageContainingAll("took it over", "restart this process");
       assertThat(database.<List<String>>read(DatabaseContract::texts)).containsExactly("on");
     }
   }
@@ -118,14 +118,14 @@ class PostgresIT extends DatabaseContract {
             + " WHERE datname = current_database() AND pid <> pg_backend_pid()");
   }
 
-  /// The record of what was done is in files of one machine.
+  /// The audit log is local to one machine.
   @Test
   void nothingIsDoneBesideAProcessOfAnotherMachine() throws IOException {
     try (var _ = Database.open(place)) {
       sql("UPDATE lumeo.state_charge SET process = 12, host = 'far'");
       assertThatThrownBy(() -> Database.writerOf(place))
           .isInstanceOf(StateException.class)
-          .hasMessageContaining("is in use by process 12 on far; do this there");
+          .hasMessageContaining("is in use by process 12 on far; run the command on that host");
       assertThatThrownBy(() -> Database.openBeside(place)).isInstanceOf(StateException.class);
       Database.openToRead(place).close();
     }
@@ -136,7 +136,7 @@ class PostgresIT extends DatabaseContract {
     var wrong = place(() -> Optional.of("hunter2"));
     assertThatThrownBy(() -> Database.open(wrong))
         .isInstanceOf(StateException.class)
-        .hasMessageContainingAll(wrong + " cannot be used: ", "password authentication failed")
+        .hasMessageContainingAll("cannot use " + wrong + ": ", "password authentication failed")
         .hasMessageNotContaining("hunter2");
     assertThatThrownBy(() ->
             Database.openToRead(

@@ -56,10 +56,10 @@ class SqliteTest extends DatabaseContract {
         file, "this is not a database, and long enough to be seen as none".repeat(40));
     assertThatThrownBy(() -> Database.open(file))
         .isInstanceOf(StateException.class)
-        .hasMessageContaining("is not a state file that can be read");
+        .hasMessageContaining("cannot read state database");
     assertThatThrownBy(() -> Database.openBeside(new SqliteFile(directory.resolve("none.db"))))
         .isInstanceOf(StateException.class)
-        .hasMessageContaining("there is no state at");
+        .hasMessageContaining("does not exist; run the agent once");
     assertThatThrownBy(() -> Database.open(directory.resolve("missing/state.db")))
         .isInstanceOf(StateException.class)
         .hasMessageContaining("cannot lock");

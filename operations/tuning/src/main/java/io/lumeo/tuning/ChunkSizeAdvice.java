@@ -100,16 +100,16 @@ final class ChunkSizeAdvice {
         "%s: %s".formatted(use.workload.label(), String.join(", ", figures)),
         choice.equals(best)
             ? "%s is the fastest".formatted(choice.chunk)
-            : "%s is within a tenth of %s, the fastest, and %s"
+            : "%s is within 10 %% of %s, the fastest, and %s"
                 .formatted(
                     choice.chunk,
                     best.chunk,
                     use.prefersLarge ? "needs less metadata" : "wastes less space"),
-        "scattered 4 KiB writes take %s times their size of the pool"
+        "scattered 4 KiB writes allocate %s times their size"
             .formatted(Words.number(choice.spaceRatio)),
         String.format(
             Locale.ROOT,
-            "a TiB of such chunks needs %s of metadata, so a pool can have %s",
+            "each TiB needs %s of metadata, which limits a pool to %s",
             roughBytes((double) (1L << 40) / choice.bytes * METADATA_BYTES_PER_CHUNK),
             roughBytes(LARGEST_METADATA_BYTES / METADATA_BYTES_PER_CHUNK * choice.bytes)));
   }

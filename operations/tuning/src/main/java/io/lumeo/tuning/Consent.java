@@ -4,6 +4,6 @@ package io.lumeo.tuning;
 @FunctionalInterface
 public interface Consent {
 
-  /// Whether what the question says may be done.
+  /// Returns whether the user approves the described action.
   boolean isGiven(String question);
 }

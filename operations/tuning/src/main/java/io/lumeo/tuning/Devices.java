@@ -15,7 +15,7 @@ final class Devices {
   /// Checks a path given by the user.
   static void check(String path) throws Refused {
     if (!isPath(path)) {
-      throw new Refused("'%s' is not the path of a device; name it as /dev/…".formatted(path));
+      throw new Refused("invalid device path '%s': expected /dev/…".formatted(path));
     }
   }
 
@@ -29,7 +29,8 @@ final class Devices {
         Leftover.run(host, "pvs", "--noheadings", "-o", "pv_name", "--select", "vg_name=" + group);
     if (devices.isEmpty() || !devices.stream().allMatch(Devices::isPath)) {
       throw new StorageFailure.CommandFailed(
-          "LVM on %s does not say which devices group %s has; if one is missing, bring it back first"
+          ("LVM on %s did not report the devices of volume group %s; restore any missing"
+              + " device first")
               .formatted(host.host(), group));
     }
     return devices;

@@ -4,10 +4,10 @@ import java.time.Duration;
 
 /// The size, time limit and rounds of a benchmark.
 ///
-/// @param regionBytes what each workload writes to or reads from, at least 1 MiB; far more than the
-///   cache of a disk tells the truth
-/// @param longest how long one workload may take; what it has not done by then it leaves
-/// @param rounds how often everything is measured; medians are taken
+/// @param regionBytes the region that each workload accesses, at least 1 MiB; it should far exceed
+///     the disk's cache
+/// @param longest the time after which a workload is stopped
+/// @param rounds the number of repetitions; medians are reported
 public record Effort(long regionBytes, Duration longest, int rounds) {
   private static final long LEAST_REGION_BYTES = 1 << 20;
 

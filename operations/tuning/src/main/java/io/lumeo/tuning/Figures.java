@@ -5,15 +5,13 @@ import java.util.TreeMap;
 
 /// The throughput and latency of one workload.
 ///
-/// @param iops requests per second
-/// @param bytesPerSecond all of them together
-/// @param latencySeconds what one took on average, from submission to completion
-/// @param slowestSeconds what 99 of 100 took at most; 0 when fio did not say
-/// @param bytes how much was written or read
+/// @param latencySeconds the mean time from submission to completion
+/// @param slowestSeconds the 99th percentile latency; 0 if fio did not report it
+/// @param bytes the bytes written or read
 record Figures(
     double iops, double bytesPerSecond, double latencySeconds, double slowestSeconds, long bytes) {
 
-  /// By the names that the baseline database keeps.
+  /// Returns the metrics under their stored names.
   ///
   /// @param direction `write` or `read`
   SortedMap<String, Double> named(String direction) {

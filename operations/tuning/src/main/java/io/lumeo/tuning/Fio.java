@@ -21,7 +21,7 @@ record Fio(HostCommands host) {
       host.expectSuccess(Command.of("fio", "--version"));
     } catch (StorageFailure.CommandFailed missing) {
       throw new StorageFailure.Unsupported(
-          "%s has no fio, which does the measuring; install fio first (%s)"
+          "fio is not available on %s; install fio first (%s)"
               .formatted(host.host(), missing.getMessage()));
     }
   }
@@ -41,7 +41,7 @@ record Fio(HostCommands host) {
     return FioReport.parse(result.stdout(), workload)
         .orElseThrow(() ->
             new StorageFailure.CommandFailed(
-                "fio on %s did not say what %s on %s came to: %s"
+                "fio on %s reported no result for %s on %s: %s"
                     .formatted(host.host(), workload.label(), device, result.complaint())));
   }
 

@@ -13,8 +13,8 @@ final class FioReport {
 
   private FioReport() {}
 
-  /// The figures of the first job, or nothing when this is no report of one, or the job met an
-  /// error or did nothing.
+  /// Returns the first job's metrics; empty if the output is invalid, or the job failed or did no
+  /// I/O.
   static Optional<Figures> parse(String output, Workload workload) {
     int begin = output.indexOf('{');
     int end = output.lastIndexOf('}');
@@ -60,7 +60,7 @@ final class FioReport {
         : number(side, "clat", "percentile", "99.000000") / MICROS;
   }
 
-  /// Zero where fio says nothing.
+  /// Returns 0 for a missing value.
   private static double number(@Nullable Object tree, String... path) {
     return Json.at(tree, path) instanceof Number number ? number.doubleValue() : 0;
   }

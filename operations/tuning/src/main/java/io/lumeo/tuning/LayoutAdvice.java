@@ -11,22 +11,22 @@ import java.util.Map;
 final class LayoutAdvice {
   private static final double WORTH_IT = 1.05;
 
-  /// From the simplest on.
   private static final List<String> SIMPLEST_FIRST =
       List.of("linear", "thin", "striped", "mirrored", "thin-fast-metadata");
 
   private static final Map<String, String> WORTH_KNOWING =
       Map.of(
           "linear",
-          "a linear volume is lost with any device that it lies on",
+          "a linear volume is lost if any of its devices fails",
           "striped",
-          "a striped volume is lost with any of its devices, and grows only by all of them",
+          "a striped volume is lost if any of its devices fails, and needs space on all of"
+              + " them to grow",
           "mirrored",
-          "a mirrored volume takes twice the space and outlives one device",
+          "a mirrored volume uses twice the space and survives one device failure",
           "thin",
-          "a thin volume shares the fate of its pool: watch how full it is",
+          "a thin volume depends on its pool; monitor the pool's usage",
           "thin-fast-metadata",
-          "the pool is lost with the device of its metadata: mirror that");
+          "the pool is lost if its metadata device fails; mirror that device");
 
   private record Use(String words, Workload workload, String figure) {}
 
@@ -80,7 +80,7 @@ final class LayoutAdvice {
         use.words,
         choice.layout,
         List.of(
-            "beside %s: %s".formatted(simplest.layout, String.join(", ", figures)),
+            "relative to %s: %s".formatted(simplest.layout, String.join(", ", figures)),
             WORTH_KNOWING.getOrDefault(choice.layout, "")));
   }
 }

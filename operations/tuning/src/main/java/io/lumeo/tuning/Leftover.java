@@ -11,14 +11,13 @@ import java.util.List;
 import java.util.UUID;
 import java.util.regex.Pattern;
 
-/// A scratch volume, pool or group with the tuning tag, from this study or a killed one. The
-/// command that created it set the tag.
+/// A scratch volume, pool or volume group, tagged at creation by this benchmark or a killed one.
 ///
-/// @param kind what it is, in the order in which they are removed
-/// @param name `group/volume`, or a group's name
-/// @param devices those of a group
+/// @param kind the type; types are declared in removal order
+/// @param name `group/volume`, or a volume group's name
+/// @param devices the devices of a volume group
 record Leftover(Kind kind, String uuid, String name, List<String> devices) {
-  /// On all that a study makes.
+  /// The tag on every object that a benchmark creates.
   static final String TAG = "lumeo.tune";
 
   private static final String SEPARATOR = "\t";
@@ -39,7 +38,7 @@ record Leftover(Kind kind, String uuid, String name, List<String> devices) {
     devices = List.copyOf(devices);
   }
 
-  /// All that bears the tag, in the order in which it is removed.
+  /// Lists all tagged objects in removal order.
   static List<Leftover> find(HostCommands host) throws StorageFailure {
     var found = new ArrayList<Leftover>();
     for (var line : report(host, "lvs", "lv_tags", "lv_uuid,lv_full_name,lv_layout,lv_role")) {
@@ -109,7 +108,7 @@ record Leftover(Kind kind, String uuid, String name, List<String> devices) {
         run(host, "lvs", "--noheadings", "-o", "lv_full_name", "--select", "pool_lv_uuid=" + uuid);
     if (!inside.isEmpty()) {
       throw new StorageFailure.Refused(
-          "the scratch pool %s is not removed: %s is in it, which no study made"
+          "cannot remove scratch pool %s: it contains %s, which no benchmark created"
               .formatted(name, String.join(", ", inside)));
     }
   }

@@ -5,10 +5,7 @@ import io.lumeo.lvm.HostCommands;
 import io.lumeo.storage.StorageFailure;
 import java.util.regex.Pattern;
 
-/// The exact usage of a scratch pool, from the kernel.
-///
-/// @param dataBytes of its data
-/// @param metadataBytes of its metadata
+/// The exact data and metadata usage of a scratch pool, from the kernel.
 record PoolUse(long dataBytes, long metadataBytes) {
   private static final int METADATA_BLOCK_BYTES = 4096;
   private static final Pattern STATUS =
@@ -19,7 +16,7 @@ record PoolUse(long dataBytes, long metadataBytes) {
     var found = STATUS.matcher(host.expectSuccess(command));
     if (!found.find()) {
       throw new StorageFailure.CommandFailed(
-          "the kernel of %s does not say how full pool %s is"
+          "the kernel on %s did not report the usage of pool %s"
               .formatted(host.host(), pool.fullName()));
     }
     return new PoolUse(

@@ -1,9 +1,6 @@
 package io.lumeo.tuning;
 
 /// A temporary volume or pool for a benchmark.
-///
-/// @param group the name of its group
-/// @param name its own
 record Scratch(String group, String name) {
   String fullName() {
     return group + "/" + name;
@@ -13,7 +10,7 @@ record Scratch(String group, String name) {
     return "/dev/" + fullName();
   }
 
-  /// The kernel's name for the pool that this is: dashes in names are doubled there.
+  /// The pool's device-mapper name, in which dashes are doubled.
   String poolDevice() {
     return group.replace("-", "--") + "-" + name.replace("-", "--") + "-tpool";
   }

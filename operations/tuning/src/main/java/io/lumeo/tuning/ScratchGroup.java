@@ -19,10 +19,10 @@ import java.util.Set;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 
-/// A volume group for scratch volumes, which are all removed on close, also after a failure. What a
-/// killed process leaves is found by its tag at the next start.
+/// A volume group for scratch volumes, which are all removed on close, even after a failure.
+/// Leftovers of a killed process are found by their tag at the next start.
 ///
-/// Used by one thread.
+/// Not thread-safe.
 final class ScratchGroup implements AutoCloseable {
   private static final Pattern GROUP = Pattern.compile("[A-Za-z0-9+_.][A-Za-z0-9+_.-]*");
   private static final String OWN_GROUP = "lumeo_tune";
@@ -30,7 +30,7 @@ final class ScratchGroup implements AutoCloseable {
   /// `blkid` found nothing on a device.
   private static final int NOTHING_FOUND = 2;
 
-  /// What is left free in a group that is there.
+  /// The space left free in an existing volume group.
   private static final int RESERVE_PERCENT = 5;
 
   private final HostCommands host;
@@ -51,9 +51,9 @@ final class ScratchGroup implements AutoCloseable {
     this.fast = fast;
   }
 
-  /// Prepares the group, if the user consents.
+  /// Prepares the volume group after the user confirms.
   ///
-  /// @param neededBytes what the study takes at most at one time
+  /// @param neededBytes the benchmark's peak space usage
   /// @throws Refused if a device is not empty
   static ScratchGroup open(HostCommands host, Place place, long neededBytes, Consent consent)
       throws StorageFailure {
@@ -63,31 +63,32 @@ final class ScratchGroup implements AutoCloseable {
     };
   }
 
-  // --- in a group that is there
+  // --- existing volume group
 
   private static ScratchGroup in(HostCommands host, String name, long neededBytes, Consent consent)
       throws StorageFailure {
     if (!GROUP.matcher(name).matches()) {
-      throw new Refused("'%s' is not the name of a group".formatted(name));
+      throw new Refused("invalid volume group name '%s'".formatted(name));
     }
     var sizes = lvm("vgs", "--noheadings", "--separator", "\t", "-o", "vg_size,vg_free", name);
     var result = host.run(sizes);
     if (!result.succeeded()) {
       throw result.stderr().contains("\"%s\" not found".formatted(name))
           ? new StorageFailure.NotFound(
-              "there is no group %s on %s; `vgs` lists those there are"
+              "volume group %s does not exist on %s; list volume groups with `vgs`"
                   .formatted(name, host.host()))
           : host.failed(sizes, result);
     }
     var words = result.stdout().strip().split("\t", -1);
     if (words.length != 2 || !Arrays.stream(words).allMatch(word -> word.matches("[0-9]{1,18}"))) {
       throw new StorageFailure.CommandFailed(
-          "LVM does not say how large group %s on %s is".formatted(name, host.host()));
+          "LVM did not report the size of volume group %s on %s".formatted(name, host.host()));
     }
     checkRoom(name, Long.parseLong(words[0]), Long.parseLong(words[1]), neededBytes);
     ask(
         consent,
-        "make scratch volumes of up to %s in group %s on %s and write to them as fast as they go"
+        ("create scratch volumes of up to %s in volume group %s on %s and write to them at"
+            + " full speed")
             .formatted(roughBytes(neededBytes), name, host.host()));
     return new ScratchGroup(host, name, Devices.of(host, name), Optional.empty());
   }
@@ -96,13 +97,14 @@ final class ScratchGroup implements AutoCloseable {
     long usable = free - size / 100 * RESERVE_PERCENT;
     if (needed > usable) {
       throw new OutOfSpace(
-          "the study needs %s and group %s has %s free, of which %d %% of the group stay free; measure less, or give it devices"
+          ("the benchmark needs %s, but volume group %s has %s free and %d %% of its size"
+              + " must stay free; reduce the benchmark size, or specify devices")
               .formatted(roughBytes(needed), name, roughBytes(free), RESERVE_PERCENT),
           needed - usable);
     }
   }
 
-  // --- on devices of its own
+  // --- dedicated devices
 
   private static ScratchGroup on(
       HostCommands host,
@@ -118,7 +120,7 @@ final class ScratchGroup implements AutoCloseable {
     }
     ask(
         consent,
-        "use %s on %s for scratch volumes; what is on %s is lost"
+        "use %s on %s for scratch volumes and destroy all data on %s"
             .formatted(String.join(", ", all), host.host(), all.size() == 1 ? "it" : "them"));
     var create = new ArrayList<>(List.of("-y", "--addtag", Leftover.TAG, OWN_GROUP));
     create.addAll(all);
@@ -140,7 +142,8 @@ final class ScratchGroup implements AutoCloseable {
     long usable = free.matches("[0-9]{1,18}") ? Long.parseLong(free) : 0;
     if (neededBytes > usable) {
       throw new OutOfSpace(
-          "the study needs %s and the devices have %s; measure less, or give it more devices"
+          ("the benchmark needs %s, but the devices have %s; reduce the benchmark size, or"
+              + " add devices")
               .formatted(roughBytes(neededBytes), roughBytes(usable)),
           neededBytes - usable);
     }
@@ -151,24 +154,24 @@ final class ScratchGroup implements AutoCloseable {
     Devices.check(device);
     if (!host.run(Command.of("test", "-b", device)).succeeded()) {
       throw new StorageFailure.NotFound(
-          "there is no block device %s on %s; `lsblk` lists those there are"
+          "block device %s does not exist on %s; list devices with `lsblk`"
               .formatted(device, host.host()));
     }
     var probe = host.run(Command.of("blkid", "-p", "-o", "export", "--", device));
     if (probe.exit() != NOTHING_FOUND) {
       throw new Refused(
-          "%s on %s is not empty: %s; if nobody needs that, `wipefs --all %s` first"
+          "%s on %s is not empty: %s; if the data is not needed, run `wipefs --all %s` first"
               .formatted(device, host.host(), probe.stdout().strip().replace('\n', ' '), device));
     }
   }
 
   private static void ask(Consent consent, String what) throws StorageFailure {
     if (!consent.isGiven(what)) {
-      throw new StorageFailure.Cancelled("nobody agreed to " + what + "; nothing was touched");
+      throw new StorageFailure.Cancelled("not confirmed: " + what + "; nothing was changed");
     }
   }
 
-  // --- what is made
+  // --- creation
 
   /// How many devices there are for data.
   int deviceCount() {
@@ -205,7 +208,7 @@ final class ScratchGroup implements AutoCloseable {
     return create("pool", options, devices);
   }
 
-  /// The same with its metadata on the fast device.
+  /// Creates a thin pool with its metadata on the fast device.
   Scratch poolWithFastMetadata(long bytes, long chunkBytes, long metadataBytes)
       throws StorageFailure {
     var metadata =
@@ -274,9 +277,9 @@ final class ScratchGroup implements AutoCloseable {
     return Command.of(LvmCommand.of(command, arguments));
   }
 
-  // --- what is removed
+  // --- removal
 
-  /// Removes all that was made and is there; the group stays.
+  /// Removes all scratch volumes but keeps the volume group.
   void clear() throws StorageFailure {
     removeAll(kind -> kind != Leftover.Kind.GROUP);
   }
@@ -302,7 +305,8 @@ final class ScratchGroup implements AutoCloseable {
     }
     if (!failures.isEmpty()) {
       throw new Partial(
-          "scratch volumes in group %s on %s could not be removed: %s; `lvs -S 'lv_tags={\"%s\"}'` shows them, and the next study removes them"
+          ("cannot remove the scratch volumes in volume group %s on %s: %s; `lvs -S"
+              + " 'lv_tags={\"%s\"}'` lists them, and the next benchmark removes them")
               .formatted(group, host.host(), failures.getFirst().getMessage(), Leftover.TAG),
           failures.getFirst());
     }
@@ -331,7 +335,8 @@ final class ScratchGroup implements AutoCloseable {
     found.forEach(leftover -> missing.remove(leftover.name()));
     if (!missing.isEmpty()) {
       throw new StorageFailure.CommandFailed(
-          "LVM on %s does not list %s, which a study made there; look for volumes with the tag %s"
+          ("LVM on %s does not list %s, which the benchmark created; check for volumes with"
+              + " the tag %s")
               .formatted(host.host(), String.join(", ", missing), Leftover.TAG));
     }
     return found;

@@ -28,7 +28,7 @@ final class SnapshotCostAdvice {
     return recommendations;
   }
 
-  /// The share of its writes that a volume keeps with so many snapshots, in the order of the kinds.
+  /// Returns, for each snapshot kind, the write rate with this many snapshots relative to none.
   private static List<Double> kept(List<TuningResult> results, int snapshots) {
     return KINDS.stream()
         .map(kind -> kept(results, kind, Workload.WRITE_AFTER_SNAPSHOT, snapshots))
@@ -49,7 +49,8 @@ final class SnapshotCostAdvice {
       var again = kept(results, kind, Workload.WRITE_AGAIN, snapshots);
       if (first.isPresent() && again.isPresent()) {
         reasons.add(
-            "with %d %s snapshot%s random writes to new places run at %s of the rate without, and to the same places again at %s"
+            ("with %d %s snapshot%s, random first writes run at %s the baseline rate, and"
+                + " rewrites at %s")
                 .formatted(
                     snapshots,
                     kind,
@@ -58,7 +59,7 @@ final class SnapshotCostAdvice {
                     Words.times(again.getAsDouble())));
       }
     }
-    reasons.add("a classic snapshot can overflow and is lost then; a thin one takes from its pool");
+    reasons.add("a classic snapshot is lost if it overflows; a thin snapshot allocates from its pool");
     return reasons;
   }
 

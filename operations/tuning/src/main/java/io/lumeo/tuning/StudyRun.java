@@ -12,8 +12,8 @@ import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/// Runs the workloads of one study, reports progress, honors cancellation, and collects results by
-/// parameters. Used by one thread.
+/// Runs the workloads of one benchmark, reports progress, honors cancellation, and collects results
+/// by parameters. Not thread-safe.
 final class StudyRun {
   private final String kind;
   private final Fio fio;
@@ -41,8 +41,8 @@ final class StudyRun {
 
   /// Measures a workload.
   ///
-  /// @param totalBytes how much of the region is written or read
-  /// @return what came out, which more can be added to
+  /// @param totalBytes the bytes to write or read
+  /// @return the metrics, to which the caller may add
   SortedMap<String, Double> run(
       Map<String, String> parameters, Workload workload, Scratch volume, long totalBytes)
       throws StorageFailure {
@@ -60,7 +60,7 @@ final class StudyRun {
   private void step(SortedMap<String, String> with) throws StorageFailure {
     if (progress.isCancelled()) {
       throw new StorageFailure.Cancelled(
-          "the study %s was stopped after %d of %d measurements; nothing of it is kept"
+          "benchmark %s was stopped after %d of %d measurements; no results were saved"
               .formatted(kind, done, total));
     }
     progress.report(kind + ": " + String.join(", ", with.values()), done, total);

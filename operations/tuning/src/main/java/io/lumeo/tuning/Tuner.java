@@ -14,10 +14,10 @@ import java.util.Map;
 import java.util.function.Function;
 
 /// Benchmarks a host's storage: creates scratch volumes, runs fio on them, and always removes them.
-/// What was measured is kept in the baseline database.
+/// Results are stored in the baseline database.
 ///
-/// One study at a time on a host: two would measure each other. Used by one thread; a [Progress]
-/// that says so stops a study after the measurement that is under way.
+/// Run one benchmark at a time per host, since two would interfere. Not thread-safe. Cancelling
+/// through [Progress] stops a benchmark after the current measurement.
 public final class Tuner {
   private static final String CHUNK_SIZE = "chunk-size";
   private static final String SNAPSHOT_COST = "snapshot-cost";
@@ -30,7 +30,7 @@ public final class Tuner {
 
   private static final long USUAL_CHUNK_BYTES = 64 << 10;
 
-  /// What LVM plans per chunk of a pool.
+  /// LVM's metadata estimate per chunk.
   private static final int METADATA_BYTES_PER_CHUNK = 64;
 
   /// For rounding to extents.
@@ -59,14 +59,18 @@ public final class Tuner {
     this.progress = progress;
   }
 
-  // --- what a killed study left
+  // --- leftovers
 
-  /// What studies have left on the host, by name: scratch volumes, pools and groups.
+  /// Lists the scratch volumes, pools and volume groups left by earlier benchmarks.
+  ///
+  /// @throws StorageFailure if an LVM command fails
   public List<String> leftovers() throws StorageFailure {
     return Leftover.find(host).stream().map(Leftover::name).toList();
   }
 
-  /// Removes it; refused by LVM for what is in use.
+  /// Removes the leftovers.
+  ///
+  /// @throws StorageFailure if one is in use or an LVM command fails
   public void removeLeftovers() throws StorageFailure {
     for (var leftover : Leftover.find(host)) {
       leftover.remove(host);
@@ -80,11 +84,11 @@ public final class Tuner {
       return;
     }
     var what =
-        "remove what an earlier study left on %s: %s"
+        "remove the leftovers of an earlier benchmark on %s: %s"
             .formatted(host.host(), String.join(", ", left));
     if (!consent.isGiven(what)) {
       throw new StorageFailure.Busy(
-          "an earlier study has left %s on %s, or is still running; let them be removed first"
+          "an earlier benchmark left %s on %s, or is still running; remove them first"
               .formatted(String.join(", ", left), host.host()));
     }
     removeLeftovers();
@@ -108,14 +112,14 @@ public final class Tuner {
     return Math.max(LEAST_METADATA_BYTES, poolBytes / chunkBytes * METADATA_BYTES_PER_CHUNK);
   }
 
-  // --- which chunks
+  // --- chunk size
 
-  /// Compares thin pools with chunks of different sizes.
+  /// Compares thin pools with different chunk sizes.
   ///
   /// @param chunkBytes the candidates: multiples of 64 KiB up to 1 GiB
   /// @throws StorageFailure.Refused if a device is not empty
-  /// @throws StorageFailure.OutOfSpace if there is not enough room
-  /// @throws StorageFailure.Cancelled if nobody agreed, or somebody stopped it
+  /// @throws StorageFailure.OutOfSpace if there is not enough free space
+  /// @throws StorageFailure.Cancelled if the user declines or cancels
   public Study chunkSize(Place place, List<Long> chunkBytes, Effort effort) throws StorageFailure {
     checkChunks(chunkBytes);
     begin();
@@ -140,7 +144,7 @@ public final class Tuner {
         || !chunkBytes.stream()
             .allMatch(chunk -> chunk > 0 && chunk % (64 << 10) == 0 && chunk <= 1 << 30)) {
       throw new StorageFailure.Refused(
-          "chunks are multiples of 64 KiB up to 1 GiB, and there are two or more to compare");
+          "specify at least two chunk sizes, in multiples of 64 KiB up to 1 GiB");
     }
   }
 
@@ -163,9 +167,9 @@ public final class Tuner {
     study.run(with, Workload.WRITE_AFTER_SNAPSHOT, whole, some);
   }
 
-  // --- what snapshots cost
+  // --- snapshot cost
 
-  /// Measures what snapshots of both kinds cost the random writes of a volume: none, one, two.
+  /// Measures random writes with zero, one and two snapshots of each kind.
   ///
   /// @throws StorageFailure as [#chunkSize]
   public Study snapshotCost(Place place, Effort effort) throws StorageFailure {
@@ -195,7 +199,7 @@ public final class Tuner {
     Scratch make() throws StorageFailure;
   }
 
-  /// The volume is written to once before, so that no first write is among what is compared.
+  /// Fills the volume first, so that provisioning does not affect the comparison.
   private static void writes(
       StudyRun study, String kind, Scratch volume, long region, VolumeMaker snapshot)
       throws StorageFailure {
@@ -211,7 +215,7 @@ public final class Tuner {
     }
   }
 
-  // --- which layout
+  // --- layout
 
   /// Compares linear, striped and mirrored volumes as far as there are devices for them, a thin
   /// volume, and one whose pool has its metadata on a faster device.

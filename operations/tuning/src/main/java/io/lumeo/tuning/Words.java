@@ -2,7 +2,7 @@ package io.lumeo.tuning;
 
 import java.util.Locale;
 
-/// Formats ratios, sizes and rates for people.
+/// Formats ratios, sizes and rates for display.
 final class Words {
   private Words() {}
 
@@ -21,7 +21,7 @@ final class Words {
     return bytes % (1 << 20) == 0 ? (bytes >> 20) + "m" : (bytes >> 10) + "k";
   }
 
-  /// The other way round.
+  /// Parses the output of [#chunk].
   static long chunkBytes(String chunk) {
     long number = Long.parseLong(chunk.substring(0, chunk.length() - 1));
     return chunk.endsWith("m") ? number << 20 : number << 10;

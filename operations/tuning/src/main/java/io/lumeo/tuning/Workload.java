@@ -6,11 +6,11 @@ enum Workload {
   FIRST_WRITE_RANDOM("first-write-random", "randwrite", 4096, 16),
   /// 256 KiB writes through an empty volume from its beginning to its end.
   FIRST_WRITE_SEQUENTIAL("first-write-sequential", "write", 256 << 10, 4),
-  /// 4 KiB writes all over what is written already.
+  /// Random 4 KiB overwrites of existing data.
   OVERWRITE_RANDOM("overwrite-random", "randwrite", 4096, 16),
-  /// The same just after a snapshot: what is overwritten must be kept for it.
+  /// Random overwrites right after a snapshot, which trigger copy-on-write.
   WRITE_AFTER_SNAPSHOT("write-after-snapshot", "randwrite", 4096, 16),
-  /// The same places once more: what the snapshot needs has been kept.
+  /// Rewrites of the same blocks, which need no further copy-on-write.
   WRITE_AGAIN("write-again", "randwrite", 4096, 16),
   WRITE_SEQUENTIAL("write-sequential", "write", 256 << 10, 4),
   READ_RANDOM("read-random", "randread", 4096, 16),
@@ -32,7 +32,7 @@ enum Workload {
     return label;
   }
 
-  /// fio's word for it.
+  /// The value of fio's `--rw` option.
   String pattern() {
     return pattern;
   }

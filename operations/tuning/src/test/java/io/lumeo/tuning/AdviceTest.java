@@ -11,7 +11,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
-/// What is recommended follows from the figures alone.
+/// Tests recommendations from fixed measurements.
 class AdviceTest {
 
   private static TuningResult result(
@@ -53,11 +53,11 @@ class AdviceTest {
     assertThat(advice.getFirst().reasons())
         .containsExactly(
             "write-after-snapshot: 64k 950/s, 256k 1000/s, 1m 200/s",
-            "64k is within a tenth of 256k, the fastest, and wastes less space",
-            "scattered 4 KiB writes take 16 times their size of the pool",
-            "a TiB of such chunks needs 1 GiB of metadata, so a pool can have 15.8 TiB");
+            "64k is within 10 % of 256k, the fastest, and wastes less space",
+            "scattered 4 KiB writes allocate 16 times their size",
+            "each TiB needs 1 GiB of metadata, which limits a pool to 15.8 TiB");
     assertThat(advice.getLast().reasons())
-        .contains("1m is within a tenth of 256k, the fastest, and needs less metadata")
+        .contains("1m is within 10 % of 256k, the fastest, and needs less metadata")
         .contains("first-write-sequential: 64k 47.7 MiB/s, 256k 95.4 MiB/s, 1m 94.4 MiB/s");
   }
 
@@ -110,10 +110,10 @@ class AdviceTest {
     assertThat(advice).extracting(Recommendation::choice).containsExactly("thin", "thin");
     assertThat(advice.getFirst().reasons())
         .contains(
-            "with 1 classic snapshot random writes to new places run at 0.25× of the rate without,"
-                + " and to the same places again at 0.90×",
-            "with 1 thin snapshot random writes to new places run at 0.50× of the rate without,"
-                + " and to the same places again at 1.00×");
+            "with 1 classic snapshot, random first writes run at 0.25× the baseline rate,"
+                + " and rewrites at 0.90×",
+            "with 1 thin snapshot, random first writes run at 0.50× the baseline rate, and"
+                + " rewrites at 1.00×");
     assertThat(advice.getLast().reasons().getFirst()).startsWith("with 2 classic snapshots");
   }
 
@@ -167,7 +167,8 @@ class AdviceTest {
     assertThat(advice.getFirst().reasons())
         .containsExactly(
             "beside linear: linear 1.00×, thin 0.90×, striped 2.05×, mirrored 2.10×",
-            "a striped volume is lost with any of its devices, and grows only by all of them");
+            "a striped volume is lost if any of its devices fails, and needs space on all"
+                + " of them to grow");
   }
 
   @Test

@@ -14,8 +14,8 @@ import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/// A host as far as studies know one: groups, volumes and devices in memory, and a fio that is
-/// faster with large chunks. What was there before must be there afterwards.
+/// A fake host with in-memory volume groups, volumes and devices, and a fio that is faster with
+/// large chunks.
 final class ScratchHost implements ScriptedCommands.Script {
   private static final Pattern UUID = Pattern.compile("[lv]v_uuid=(\\S+)|vg_uuid=(\\S+)");
 
@@ -50,7 +50,7 @@ final class ScratchHost implements ScriptedCommands.Script {
     volumes.put("v-root", new Volume("v-root", "vg", "root", "linear", "public", "", false));
   }
 
-  /// What a study must leave alone and what it must have removed.
+  /// Returns whether the host is back in its initial state.
   boolean isAsBefore() {
     return volumes.keySet().equals(Set.of("v-root"))
         && groups.keySet().equals(Set.of("g-vg"))

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Studies measure on scratch volumes and leave a host as it was, whatever happens.
+/// Tests that benchmarks use scratch volumes and always restore the host.
 class TunerTest {
   private static final Instant NOW = Instant.parse("2026-11-27T03:00:00Z");
   private static final List<Long> CHUNKS = List.of(64L << 10, 256L << 10);
@@ -90,8 +90,8 @@ class TunerTest {
     assertThat(host.isAsBefore()).isTrue();
     assertThat(questions)
         .containsExactly(
-            "make scratch volumes of up to 120 MiB in group vg on scripted and write to them as"
-                + " fast as they go");
+            "create scratch volumes of up to 120 MiB in volume group vg on scripted and"
+                + " write to them at full speed");
   }
 
   @Test
@@ -115,8 +115,8 @@ class TunerTest {
     assertThat(host.isAsBefore()).isTrue();
     assertThat(questions.getFirst())
         .isEqualTo(
-            "use /dev/sdc, /dev/sdd, /dev/sde on scripted for scratch volumes; what is on them is"
-                + " lost");
+            "use /dev/sdc, /dev/sdd, /dev/sde on scripted for scratch volumes and destroy"
+                + " all data on them");
   }
 
   @Test
@@ -125,10 +125,10 @@ class TunerTest {
     assertThat(tuner().layout(place, LITTLE).results())
         .extracting(result -> result.parameters().get("layout"))
         .containsOnly("linear", "thin");
-    assertThat(questions.getFirst()).endsWith("what is on it is lost");
+    assertThat(questions.getFirst()).endsWith("destroy all data on it");
   }
 
-  // --- what is asked and refused
+  // --- confirmation and validation
 
   @Test
   void nothingIsTouchedUnlessSomebodyAgrees() {
@@ -137,7 +137,7 @@ class TunerTest {
       assertThatThrownBy(
               () -> tuner(commands, false, Progress.none()).chunkSize(place, CHUNKS, LITTLE))
           .isInstanceOf(StorageFailure.Cancelled.class)
-          .hasMessageContaining("nothing was touched");
+          .hasMessageContaining("nothing was changed");
       assertThat(commands.ran())
           .noneMatch(command ->
               List.of("vgcreate", "lvcreate", "pvremove").contains(command.arguments().get(1)));
@@ -163,12 +163,12 @@ class TunerTest {
         .isInstanceOf(StorageFailure.Refused.class);
     assertThatThrownBy(() -> tuner().layout(on("/dev/none"), LITTLE))
         .isInstanceOf(StorageFailure.NotFound.class)
-        .hasMessageContaining("no block device /dev/none");
+        .hasMessageContaining("block device /dev/none does not exist");
     assertThatThrownBy(() -> tuner().layout(new Place.Group("-x y"), LITTLE))
         .isInstanceOf(StorageFailure.Refused.class);
     assertThatThrownBy(() -> tuner().layout(new Place.Group("none"), LITTLE))
         .isInstanceOf(StorageFailure.NotFound.class)
-        .hasMessage("there is no group none on scripted; `vgs` lists those there are");
+        .hasMessage("volume group none does not exist on scripted; list volume groups with `vgs`");
     assertThatThrownBy(() -> new Place.Devices(List.of(), Optional.empty()))
         .isInstanceOf(IllegalArgumentException.class);
   }
@@ -182,7 +182,7 @@ class TunerTest {
     host.vgFree = Long.toString(5L << 30);
     assertThatThrownBy(() -> tuner().chunkSize(VG, CHUNKS, LITTLE))
         .isInstanceOf(StorageFailure.OutOfSpace.class)
-        .hasMessageContaining("of which 5 % of the group stay free");
+        .hasMessageContaining("5 % of its size must stay free");
     assertThat(host.isAsBefore()).isTrue();
   }
 
@@ -214,7 +214,7 @@ class TunerTest {
         .hasMessageContaining("install fio");
   }
 
-  // --- stopping, and what is left
+  // --- cancellation and leftovers
 
   @Test
   void aStudyThatIsStoppedLeavesNothingAndKeepsNothing() {
@@ -249,7 +249,7 @@ class TunerTest {
         .containsExactly("vg/lumeo_tune_snap3", "vg/lumeo_tune_thin2", "vg/lumeo_tune_pool1");
     tuner().snapshotCost(VG, LITTLE);
     assertThat(questions.getFirst())
-        .startsWith("remove what an earlier study left on scripted: vg/lumeo_tune_snap3,");
+        .startsWith("remove the leftovers of an earlier benchmark on scripted: vg/lumeo_tune_snap3,");
     assertThat(host.isAsBefore()).isTrue();
   }
 
@@ -281,12 +281,12 @@ class TunerTest {
     add("v94", "precious", "thin,sparse", "public", "lumeo_tune_pool1", false);
     assertThatThrownBy(() -> tuner().removeLeftovers())
         .isInstanceOf(StorageFailure.Refused.class)
-        .hasMessageContaining("vg/precious is in it, which no study made");
+        .hasMessageContaining("it contains vg/precious, which no benchmark created");
     assertThat(host.volumes).containsKeys("v91", "v94");
   }
 
-  /// A host on which anything fails at any time ends as it was, or says what is left, and the next
-  /// study removes it.
+  /// After any failure the host is either restored, or the leftovers are reported and the next
+  /// benchmark removes them.
   @SeededTest
   void anUnreliableHostIsLeftAsItWasOrTheRestIsFound(Random random) throws StorageFailure {
     for (int i = 0; i < 5; i++) {

@@ -9,12 +9,12 @@ import java.util.HexFormat;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
-/// One OIDC log-in: its state, nonce and PKCE values.
+/// One OIDC login attempt: its state, nonce and PKCE values.
 ///
-/// All are derived from one secret that the browser keeps, so abandoned log-ins cost the server no
+/// All are derived from one secret that the browser keeps, so abandoned logins use no server
 /// memory.
 ///
-/// @param secret for the browser that began it, and for nobody else
+/// @param secret known only to the browser that started the login
 public record Attempt(String secret) {
   private static final int SECRET_BYTES = 32;
   private static final Pattern SECRET = Pattern.compile("[0-9a-f]{64}");
@@ -23,18 +23,18 @@ public record Attempt(String secret) {
   ///   nothing
   public Attempt {
     if (!SECRET.matcher(secret).matches()) {
-      throw new IllegalArgumentException("this is no secret of an attempt");
+      throw new IllegalArgumentException("malformed login attempt secret");
     }
   }
 
-  /// A new one.
+  /// Starts an attempt with a random secret.
   public static Attempt begin(SecureRandom random) {
     var bytes = new byte[SECRET_BYTES];
     random.nextBytes(bytes);
     return new Attempt(HexFormat.of().formatHex(bytes));
   }
 
-  /// The one whose secret a browser shows, if it shows one.
+  /// Restores an attempt from a browser's secret; empty if it is malformed.
   public static Optional<Attempt> of(String secret) {
     return SECRET.matcher(secret).matches() ? Optional.of(new Attempt(secret)) : Optional.empty();
   }
@@ -76,7 +76,7 @@ public record Attempt(String secret) {
           .withoutPadding()
           .encodeToString(digest.digest(text.getBytes(StandardCharsets.UTF_8)));
     } catch (NoSuchAlgorithmException e) {
-      throw new AssertionError("every Java has SHA-256", e);
+      throw new AssertionError("SHA-256 is unavailable", e);
     }
   }
 

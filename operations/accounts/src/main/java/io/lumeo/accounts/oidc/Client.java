@@ -22,9 +22,12 @@ public record Client(
     List<String> scopes,
     String groups) {
 
-  /// Read whenever it is used, so that a new one needs no new start.
+  /// Supplies the client secret on each use, so that rotation needs no restart.
   @FunctionalInterface
   public interface Secret {
+    /// Reads the secret.
+    ///
+    /// @throws IOException if it cannot be read
     String read() throws IOException;
   }
 }

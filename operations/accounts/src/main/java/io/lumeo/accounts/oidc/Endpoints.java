@@ -8,12 +8,12 @@ import org.jspecify.annotations.Nullable;
 
 /// The endpoints in a provider's discovery document.
 ///
-/// @param authorization where people log in
-/// @param token where a code is redeemed
-/// @param keys it signs with, as a JWK set
+/// @param authorization the login page
+/// @param token redeems authorization codes
+/// @param keys the JWK set of signing keys
 /// @param userInfo the UserInfo endpoint, or null
-/// @param end where people log out, or null
-/// @param takesBasic whether the client secret goes in a Basic header, not in the body
+/// @param end the logout endpoint, or null
+/// @param takesBasic whether the client secret is sent in a Basic header instead of the body
 record Endpoints(
     URI authorization,
     URI token,
@@ -31,7 +31,7 @@ record Endpoints(
   private static Endpoints read(Map<String, Object> document, URI issuer) throws Unavailable {
     if (!issuer.toString().equals(document.get("issuer"))) {
       throw new Unavailable(
-          "%s says that it is '%s'; the configuration must name it so"
+          "%s reports the issuer '%s'; the configured issuer must match exactly"
               .formatted(issuer, document.get("issuer")));
     }
     return new Endpoints(
@@ -61,9 +61,9 @@ record Endpoints(
           return address;
         }
       } catch (IllegalArgumentException e) {
-        throw new Unavailable("%s has no address as its '%s'".formatted(issuer, name), e);
+        throw new Unavailable("%s reports an invalid URL for '%s'".formatted(issuer, name), e);
       }
     }
-    throw new Unavailable("%s names no '%s' that can be asked".formatted(issuer, name));
+    throw new Unavailable("%s reports no usable '%s'".formatted(issuer, name));
   }
 }

@@ -46,7 +46,7 @@ final class IdTokens {
   private final JWKSource<SecurityContext> keys;
 
   /// @param keys the provider's JWK set, refetched when a token names an unknown key. Tokens come
-  ///   straight from the provider, so nobody else can trigger that
+  ///     directly from the provider, so clients cannot trigger that
   IdTokens(Client client, URI keys, ProviderRequests http, InstantSource clock) throws Unavailable {
     this.client = client;
     this.clock = clock;
@@ -59,7 +59,7 @@ final class IdTokens {
               .rateLimited(false)
               .build();
     } catch (MalformedURLException e) {
-      throw new Unavailable("%s is no address of keys".formatted(keys), e);
+      throw new Unavailable("invalid JWK set URL %s".formatted(keys), e);
     }
   }
 
@@ -73,10 +73,10 @@ final class IdTokens {
       requireMadeForUs(claims);
       return claims;
     } catch (KeySourceException e) {
-      throw new Unavailable("%s does not show its keys".formatted(client.issuer()), e);
+      throw new Unavailable("cannot fetch the signing keys of %s".formatted(client.issuer()), e);
     } catch (ParseException | BadJOSEException | JOSEException e) {
       throw new Refused(
-          "the token of %s does not hold: %s".formatted(client.issuer(), e.getMessage()), e);
+          "invalid ID token from %s: %s".formatted(client.issuer(), e.getMessage()), e);
     }
   }
 
@@ -103,7 +103,7 @@ final class IdTokens {
     var party = claims.getClaim("azp");
     if (party == null ? claims.getAudience().size() > 1 : !party.equals(client.id())) {
       throw new Refused(
-          "the token of %s does not hold: it was made for another".formatted(client.issuer()));
+          "invalid ID token from %s: it was issued for another client".formatted(client.issuer()));
     }
   }
 }

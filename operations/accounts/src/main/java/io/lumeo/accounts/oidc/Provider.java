@@ -25,15 +25,15 @@ import org.jspecify.annotations.Nullable;
 ///
 /// ```text
 ///   browser            this server             provider
-///      │ ── begin ───────▶ │ ── discovery ────────▶ │   once an hour
+///      │ ── login ───────▶ │ ── discovery ────────▶ │   once an hour
 ///      │ ◀─ where to go ── │                        │
 ///      │ ── state, nonce, challenge ──────────────▶ │   the person logs in there
 ///      │ ◀─ state, code ─────────────────────────── │
-///      │ ── identify ────▶ │ ── code, verifier ───▶ │
+///      │ ── callback ────▶ │ ── code, verifier ───▶ │
 ///      │                   │ ◀─ signed token ────── │
 /// ```
 ///
-/// No request is sent, and little is loaded, before the first log-in. Thread-safe.
+/// No request is sent, and little is loaded, before the first login. Thread-safe.
 public final class Provider {
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
@@ -65,14 +65,15 @@ public final class Provider {
     this.http = new ProviderRequests(timeout, client.authority());
   }
 
-  /// Its address.
+  /// The issuer URL.
   public URI issuer() {
     return client.issuer();
   }
 
-  /// The URL to redirect the browser to for log-in.
+  /// The URL to redirect the browser to for login.
   ///
   /// @param back the redirect URI, which must be registered with the provider
+  /// @throws ProviderException if discovery fails
   public URI begin(Attempt attempt, URI back) throws ProviderException {
     var query = new LinkedHashMap<String, String>();
     query.put("response_type", "code");
@@ -86,10 +87,11 @@ public final class Provider {
     return address(find().endpoints().authorization(), query);
   }
 
-  /// The provider's log-out URL to redirect the browser to; empty if it has none.
+  /// The provider's logout URL to redirect the browser to; empty if it has none.
   ///
   /// @param token of the [Identity] that logs out, if it is still known
   /// @param back where the provider sends the browser afterwards; it must know that address
+  /// @throws ProviderException if discovery fails
   public Optional<URI> end(@Nullable String token, URI back) throws ProviderException {
     var end = find().endpoints().end();
     if (end == null) {
@@ -115,23 +117,23 @@ public final class Provider {
         .collect(Collectors.joining(" "));
   }
 
-  /// Finishes a log-in.
+  /// Finishes a login.
   ///
   /// @param back the same address as before
   /// @throws Refused if the reply does not match this attempt, or the provider rejects the user
   public Identity identify(Attempt attempt, ProviderReply reply, URI back)
       throws ProviderException {
     if (!attempt.isAnsweredBy(reply.state())) {
-      throw new Refused("this log-in was not begun in this browser, or long ago; begin again");
+      throw new Refused("this login has expired or was started in another browser; try again");
     }
     var code = reply.code();
     if (code == null) {
-      throw new Refused("%s lets nobody in: %s".formatted(issuer(), shown(reply.error())));
+      throw new Refused("%s rejected the login: %s".formatted(issuer(), shown(reply.error())));
     }
     var found = find();
     var response = redeem(code, attempt, back, found.endpoints());
     if (!(response.get("id_token") instanceof String token)) {
-      throw new Unavailable("%s gives no 'id_token' for a code".formatted(issuer()));
+      throw new Unavailable("%s returned no 'id_token'".formatted(issuer()));
     }
     var claims = new HashMap<>(found.tokens().check(token, attempt).getClaims());
     if (groups(claims).isEmpty()) {
@@ -143,7 +145,7 @@ public final class Provider {
   private static String shown(@Nullable Object error) {
     return error instanceof String text && ERROR.matcher(text).matches()
         ? text
-        : "it does not say why";
+        : "no reason given";
   }
 
   // Discovery
@@ -190,11 +192,11 @@ public final class Provider {
     var response = http.send("POST", endpoints.token(), headers, form(body));
     if (response.status() == 400 && "invalid_grant".equals(response.json().get("error"))) {
       throw new Refused(
-          "%s does not know this code, or no longer; begin again".formatted(issuer()));
+          "%s rejected the authorization code as invalid or expired; try again".formatted(issuer()));
     }
     if (response.status() == 400 || response.status() == 401) {
       throw new Unavailable(
-          "%s does not take this server for its client '%s': %s"
+          "%s rejected the client '%s': %s"
               .formatted(issuer(), client.id(), shown(response.json().get("error"))));
     }
     return response.requireOk().json();
@@ -204,7 +206,7 @@ public final class Provider {
     try {
       return client.secret() == null ? null : client.secret().read();
     } catch (IOException e) {
-      throw new Unavailable("this server cannot read its secret for %s".formatted(issuer()), e);
+      throw new Unavailable("cannot read the client secret for %s".formatted(issuer()), e);
     }
   }
 
@@ -233,12 +235,12 @@ public final class Provider {
     var headers = Map.of("Authorization", "Bearer " + access);
     var userInfo = http.send("GET", endpoints.userInfo(), headers, "").requireOk().json();
     if (!String.valueOf(claims.get("sub")).equals(userInfo.get("sub"))) {
-      throw new Refused("%s speaks of two different people".formatted(issuer()));
+      throw new Refused("%s returned different subjects in the ID token and the user info".formatted(issuer()));
     }
     return userInfo;
   }
 
-  /// What people call themselves; the subject is often only a number.
+  /// Prefers a readable name, since the subject is often only a number.
   private static String name(Map<String, Object> claims) {
     return Stream.of("preferred_username", "email", "sub")
         .map(claims::get)

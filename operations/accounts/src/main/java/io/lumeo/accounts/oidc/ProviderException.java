@@ -3,7 +3,7 @@ package io.lumeo.accounts.oidc;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/// A failed OpenID Connect log-in.
+/// A failed OpenID Connect login.
 public abstract sealed class ProviderException extends IOException {
   private static final long serialVersionUID = 1;
 
@@ -15,7 +15,7 @@ public abstract sealed class ProviderException extends IOException {
     super(message);
   }
 
-  /// The provider is unreachable or breaks the protocol, so nobody can log in by it now.
+  /// Thrown when the provider is unreachable or violates the protocol.
   public static final class Unavailable extends ProviderException {
     private static final long serialVersionUID = 1;
 

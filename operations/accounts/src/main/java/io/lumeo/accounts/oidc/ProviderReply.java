@@ -2,11 +2,11 @@ package io.lumeo.accounts.oidc;
 
 import org.jspecify.annotations.Nullable;
 
-/// The parameters of a provider's redirect back.
+/// The parameters of the provider's redirect to this server.
 ///
-/// @param state that it was sent there with
+/// @param state the echoed `state` parameter
 /// @param code the authorization code, or null
-/// @param error why there is no code, in the protocol's words, or null
+/// @param error the OAuth error code, or null
 public record ProviderReply(String state, @Nullable String code, @Nullable String error) {
   /// Never the code: records end up in logs.
   @Override

@@ -31,7 +31,7 @@ final class ProviderRequests {
   private final @Nullable Path authority;
 
   /// @param timeout per request, until the last byte of the response
-  /// @param authority that alone may have signed the provider's certificate, or null
+  /// @param authority the only trusted CA, or null for the system's trust store
   ProviderRequests(Duration timeout, @Nullable Path authority) {
     this.timeout = timeout;
     this.authority = authority;
@@ -44,14 +44,14 @@ final class ProviderRequests {
       try {
         return JSONObjectUtils.parse(body);
       } catch (ParseException e) {
-        throw new Unavailable("%s answers with something else than JSON".formatted(from), e);
+        throw new Unavailable("%s returned invalid JSON".formatted(from), e);
       }
     }
 
     /// This response, if its status is 200.
     Response requireOk() throws Unavailable {
       if (status != OK) {
-        throw new Unavailable("%s answers with status %d".formatted(from, status));
+        throw new Unavailable("%s returned status %d".formatted(from, status));
       }
       return this;
     }
@@ -76,12 +76,12 @@ final class ProviderRequests {
           new String(response.body().readAllBytes(), StandardCharsets.UTF_8));
     } catch (SocketTimeoutException e) {
       throw new Unavailable(
-          "%s has not answered within %d ms".formatted(address, timeout.toMillis()), e);
+          "request to %s timed out after %d ms".formatted(address, timeout.toMillis()), e);
     } catch (ConnectException | UnknownHostException e) {
       throw new Unavailable(
-          "%s cannot be asked: the host is unknown or accepts no connection".formatted(address), e);
+          "cannot connect to %s: unknown host or connection refused".formatted(address), e);
     } catch (IOException e) {
-      throw new Unavailable("%s cannot be asked: %s".formatted(address, e.getMessage()), e);
+      throw new Unavailable("request to %s failed: %s".formatted(address, e.getMessage()), e);
     }
   }
 
@@ -98,7 +98,7 @@ final class ProviderRequests {
       context.init(null, trust.getTrustManagers(), null);
       return context;
     } catch (IOException | GeneralSecurityException e) {
-      throw new Unavailable("this server cannot read whose certificates it is to believe", e);
+      throw new Unavailable("cannot read the CA certificate of the OpenID provider", e);
     }
   }
 }

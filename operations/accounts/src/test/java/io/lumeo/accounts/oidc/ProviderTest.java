@@ -34,7 +34,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// Logging in by a provider that is as it should be, and by one that is not.
+/// Tests login against correct and faulty providers.
 class ProviderTest {
   private static final URI BACK = URI.create("https://storage.example.com:9000/log-in");
   private static final Duration PATIENCE = Timeouts.HANG;
@@ -73,7 +73,7 @@ class ProviderTest {
     return new Provider(client, () -> time.instant().plus(late), patience);
   }
 
-  /// Goes where the browser is sent, and brings back what it is given.
+  /// Follows the redirect like a browser and returns the callback.
   private ProviderReply visit(Attempt attempt) throws Exception {
     try (var browser = HttpClient.newHttpClient()) {
       var request = HttpRequest.newBuilder(provider.begin(attempt, BACK)).build();
@@ -157,7 +157,7 @@ class ProviderTest {
     assertThat(logIn().name()).isEqualTo("7");
   }
 
-  // Browsers that are led astray
+  // Forged callbacks
 
   @Test
   void anAnswerToAnotherAttemptIsNone() throws Exception {
@@ -165,7 +165,7 @@ class ProviderTest {
 
     assertThatThrownBy(() -> provider.identify(Attempt.begin(random), others, BACK))
         .isInstanceOf(Refused.class)
-        .hasMessageContaining("not begun in this browser");
+        .hasMessageContaining("started in another browser");
     assertThat(other.asked(OpenIdProvider.TOKEN)).isZero();
   }
 
@@ -176,7 +176,7 @@ class ProviderTest {
     provider.identify(attempt, reply, BACK);
     assertThatThrownBy(() -> provider.identify(attempt, reply, BACK))
         .isInstanceOf(Refused.class)
-        .hasMessageContaining("does not know this code");
+        .hasMessageContaining("rejected the authorization code");
 
     var stolen = visit(Attempt.begin(random)).code();
     var thief = Attempt.begin(random);
@@ -193,10 +193,10 @@ class ProviderTest {
         .isInstanceOf(Refused.class)
         .hasMessageEndingWith("access_denied");
     other.refuses("Call%20555-1234");
-    assertThatThrownBy(this::logIn).hasMessageEndingWith("it does not say why");
+    assertThatThrownBy(this::logIn).hasMessageEndingWith("no reason given");
   }
 
-  // Tokens that do not hold
+  // Invalid tokens
 
   @ParameterizedTest
   @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "RS256")
@@ -204,7 +204,7 @@ class ProviderTest {
     other.signs(signing);
     assertThatThrownBy(this::logIn)
         .isInstanceOf(Refused.class)
-        .hasMessageContaining("does not hold");
+        .hasMessageContaining("invalid ID token");
   }
 
   private void assertRefused(String claim, @Nullable Object value, @Nullable Object right) {
@@ -212,7 +212,7 @@ class ProviderTest {
     assertThatThrownBy(this::logIn)
         .as("%s: %s", claim, value)
         .isInstanceOf(Refused.class)
-        .hasMessageContaining("does not hold");
+        .hasMessageContaining("invalid ID token");
     other.says(claim, right);
   }
 
@@ -247,7 +247,7 @@ class ProviderTest {
     other.saysWhenAsked("sub", "8");
     assertThatThrownBy(this::logIn)
         .isInstanceOf(Refused.class)
-        .hasMessageContaining("two different");
+        .hasMessageContaining("different subjects");
   }
 
   @Test
@@ -258,7 +258,7 @@ class ProviderTest {
     assertThat(other.asked(OpenIdProvider.KEYS)).isEqualTo(2);
   }
 
-  // Providers that are not well
+  // Faulty providers
 
   private void assertUnavailable(String why) {
     assertThatThrownBy(this::logIn).isInstanceOf(Unavailable.class).hasMessageContaining(why);
@@ -279,7 +279,7 @@ class ProviderTest {
   private Throwable timeoutOfALogIn() {
     return assertThatThrownBy(this::logIn)
         .isInstanceOf(Unavailable.class)
-        .hasMessageContaining("has not answered within 300 ms")
+        .hasMessageContaining("timed out after 300 ms")
         .rootCause()
         .isInstanceOf(SocketTimeoutException.class)
         .actual();
@@ -289,19 +289,19 @@ class ProviderTest {
   void aProviderThatFailedIsNotAskedForFiveSeconds() {
     time = InstantSource.fixed(Instant.now());
     other.babbles(OpenIdProvider.DISCOVERY, "down");
-    assertUnavailable("something else than JSON");
+    assertUnavailable("invalid JSON");
     late = Duration.ofMillis(4999);
-    assertUnavailable("something else than JSON");
+    assertUnavailable("invalid JSON");
     assertThat(other.asked(OpenIdProvider.DISCOVERY)).isEqualTo(1);
     late = Duration.ofSeconds(5);
-    assertUnavailable("something else than JSON");
+    assertUnavailable("invalid JSON");
     assertThat(other.asked(OpenIdProvider.DISCOVERY)).isEqualTo(2);
   }
 
   @Test
   void aProviderThatIsGoneIsSaidToBe() {
     other.close();
-    assertUnavailable("cannot be asked");
+    assertUnavailable("cannot connect to");
   }
 
   @ParameterizedTest
@@ -319,7 +319,7 @@ class ProviderTest {
   @Test
   void anEndlessAnswerIsCutOff() {
     other.babbles(OpenIdProvider.DISCOVERY, " ".repeat(2 << 20));
-    assertUnavailable("cannot be asked");
+    assertUnavailable(" failed: ");
   }
 
   @Test
@@ -335,10 +335,10 @@ class ProviderTest {
       late = late.plusSeconds(5);
     }
     other.babbles(OpenIdProvider.DISCOVERY, document.formatted("https://evil.example", "", ""));
-    assertUnavailable("says that it is 'https://evil.example'");
+    assertUnavailable("reports the issuer 'https://evil.example'");
     late = late.plusSeconds(5);
     other.babbles(OpenIdProvider.DISCOVERY, "{}");
-    assertUnavailable("says that it is 'null'");
+    assertUnavailable("reports the issuer 'null'");
   }
 
   @Test
@@ -346,7 +346,7 @@ class ProviderTest {
     other.close();
     other = OpenIdProvider.startWithTls(directory);
     provider = provider("groups", PATIENCE);
-    assertUnavailable("cannot be asked");
+    assertUnavailable(" failed: ");
 
     authority = directory.resolve(OpenIdProvider.CERTIFICATE);
     provider = provider("groups", PATIENCE);
@@ -354,13 +354,13 @@ class ProviderTest {
 
     authority = directory.resolve("none");
     provider = provider("groups", PATIENCE);
-    assertUnavailable("whose certificates it is to believe");
+    assertUnavailable("cannot read the CA certificate");
   }
 
   @Test
   void aServerThatTheProviderDoesNotKnowSaysSo() {
     provider = provider(() -> "another", "groups", PATIENCE);
-    assertUnavailable("does not take this server for its client 'lumeo': invalid_client");
+    assertUnavailable("rejected the client 'lumeo': invalid_client");
     provider = provider(null, "groups", PATIENCE);
     assertUnavailable("invalid_client");
     provider =

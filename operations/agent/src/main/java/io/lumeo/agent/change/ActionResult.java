@@ -32,9 +32,9 @@ public sealed interface ActionResult {
     public String words() {
       return switch (outcome.result()) {
         case DONE -> joined(outcome.effects(), "done");
-        case UNCHANGED -> joined(outcome.effects(), "it was so already");
+        case UNCHANGED -> joined(outcome.effects(), "no change was needed");
         case DELAYED -> joined(outcome.pending(), "it will be done later");
-        case UNDONE -> joined(outcome.effects(), "it was taken back");
+        case UNDONE -> joined(outcome.effects(), "the plan was rolled back");
       };
     }
 

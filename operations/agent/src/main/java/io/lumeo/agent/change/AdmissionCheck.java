@@ -9,9 +9,11 @@ import io.lumeo.storage.plan.Change;
 public interface AdmissionCheck {
 
   /// Checks a change before it is planned.
+  ///
+  /// @throws StorageFailure if the system cannot be queried
   Verdict judge(StorageSystem system, Change change) throws StorageFailure;
 
-  /// Whether it may be made.
+  /// The result of an admission check.
   sealed interface Verdict {}
 
   /// The change is allowed.

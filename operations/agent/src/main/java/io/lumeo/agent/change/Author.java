@@ -2,14 +2,14 @@ package io.lumeo.agent.change;
 
 /// The actor, source and reason of a change.
 ///
-/// @param actor as the audit record calls people and policies: `uid:0`, `policy:databases`
-/// @param source where the request came from: `schedule`, `local`, an address
-/// @param reason what its audit lines begin with
+/// @param actor the user or policy as named in the audit log: `uid:0`, `policy:databases`
+/// @param source the origin of the request: `schedule`, `local`, an address
+/// @param reason the prefix of its audit messages
 public record Author(String actor, String source, String reason) {
-  /// A person.
+  /// The author of a manual change.
   ///
-  /// @param name for people
+  /// @param name the user's display name
   public static Author byHand(String actor, String name, String source) {
-    return new Author(actor, source, "by hand, by " + name);
+    return new Author(actor, source, "requested by " + name);
   }
 }

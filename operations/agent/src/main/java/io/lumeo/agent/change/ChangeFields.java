@@ -16,10 +16,10 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// The fields that the audit record keeps of a change by hand: its target as it was, and the values
-/// that were asked for. Both are known before the change, so recording costs no second inventory.
+/// The audit log fields of a manual change: the target's previous state and the requested values.
+/// Both are known before the change, so recording needs no second inventory.
 ///
-/// @param seen what the plan was made from, if that is known
+/// @param seen the inventory that the plan is based on, if known
 record ChangeFields(Change change, Optional<Inventory> seen) {
   private static final int LONGEST = 500;
 

@@ -107,7 +107,7 @@ public final class ChangeRecorder {
     return new ChangeRecorder(audit, database, ConcurrentHashMap.newKeySet(), null);
   }
 
-  /// The same recorder for manual runs: its lines name the person instead of a schedule.
+  /// Returns a recorder for manual runs, whose entries name the user instead of a schedule.
   ///
   /// @param person the actor name: `uid:0`
   public ChangeRecorder askedBy(String person) {
@@ -138,11 +138,11 @@ public final class ChangeRecorder {
     return open;
   }
 
-  /// Records the start of an inspection or a copy, which has no plan since it changes nothing for
-  /// good.
+  /// Records the start of an inspection or a copy, which has no plan because it changes nothing
+  /// permanently.
   ///
-  /// @param object what is read, in one word; only one read of it is tracked at a time
-  /// @throws IOException if that is not durable; then it must not be done
+  /// @param object the id of the object; only one read of it is tracked at a time
+  /// @throws IOException if the entry is not durable; the read must then not start
   public Open beginRead(Intent intent, String object, String reason) throws IOException {
     var open = new Open(named(intent), "look-" + object, "", "", -1);
     underWay.add(open.plan());
@@ -236,7 +236,7 @@ public final class ChangeRecorder {
     end(open, fields == null ? done : fields.addedTo(done, outcome));
   }
 
-  /// Records the outcome of a plan whose end nobody saw.
+  /// Records the outcome of an interrupted plan.
   void end(Open open, AuditResult result, String reason) throws IOException {
     end(open, outcomeLine(open, result, reason));
   }
@@ -282,7 +282,7 @@ public final class ChangeRecorder {
     audit.append(line(intent, result, reason));
   }
 
-  /// The same for an attempt that failed, with the commands that were run.
+  /// Records a failed attempt with the commands that were run.
   void note(Intent intent, String reason, ChangeService.Execution failed) throws IOException {
     var line = line(intent, AuditResult.FAILED, reason);
     audit.append(line.ran(failed.commands(), failed.took(), Optional.empty()));
@@ -348,7 +348,7 @@ public final class ChangeRecorder {
       database.write(change);
     } catch (RuntimeException e) {
       throw new IOException(
-          "the state file %s takes no changes: %s; nothing is done until it does"
+          "cannot write to the state file %s: %s; changes are blocked until it is writable"
               .formatted(database, e.getMessage()),
           e);
     }

@@ -9,8 +9,7 @@ import io.lumeo.storage.plan.PlanView;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/// A request to [ChangeService]: which system, who asks, what for, and on what terms. For one
-/// thread.
+/// A request to [ChangeService]: the system, author, change and options. Not thread-safe.
 public final class ChangeRequest {
   final StorageSystem system;
   final Author author;
@@ -24,6 +23,10 @@ public final class ChangeRequest {
   /// Builds the change from the system's [outline][StorageSystem#outline], e.g. by resolving names.
   @FunctionalInterface
   public interface Wish {
+    /// Builds the change.
+    ///
+    /// @throws StorageFailure if it cannot be built from this inventory
+    /// @throws IOException if other input cannot be read
     Change of(Inventory inventory) throws StorageFailure, IOException;
   }
 
@@ -32,16 +35,18 @@ public final class ChangeRequest {
   public interface Confirmation {
     /// Confirms a plan.
     ///
-    /// @return whether a person has agreed to this very plan: no other is then made in its place
+    /// @return whether a user approved this exact plan, which disables replanning
+    /// @throws StorageFailure to reject the plan
+    /// @throws IOException if the confirmation cannot be obtained
     boolean confirm(PlanView plan) throws StorageFailure, IOException;
   }
 
-  /// A change that is known already. The first plan is made from the system's last look.
+  /// Creates a request for a fixed change. The first plan uses the system's cached inventory.
   public ChangeRequest(StorageSystem system, Author author, Change change) {
     this(system, author, change, null);
   }
 
-  /// A change that depends on what the system holds. The wish is asked again for every plan.
+  /// Creates a request whose change depends on the inventory. The factory is called for every plan.
   public ChangeRequest(StorageSystem system, Author author, Wish wish) {
     this(system, author, null, wish);
   }
@@ -85,7 +90,7 @@ public final class ChangeRequest {
     var found = planned.plan().sequence();
     if (sequence != null && sequence != found) {
       throw new StorageFailure.Moved(
-          "%s has changed since the plan was made: it was at sequence %d and is at %d; look at the plan again"
+          "%s has changed since the plan was created (sequence %d, now %d); review the plan again"
               .formatted(system.name(), sequence, found));
     }
     return (confirmation != null && confirmation.confirm(planned.view())) || sequence != null;

@@ -8,7 +8,7 @@ import java.util.Optional;
 
 /// The plan of a [ChangeRequest] and its outcome.
 ///
-/// @param inventory what the plan was made from, if the request had a wish
+/// @param inventory the inventory that the plan is based on, if the request had a change factory
 /// @param outcome empty in a dry run
 public record ChangeResult(Plan plan, Optional<Inventory> inventory, Optional<Outcome> outcome) {
   /// The plan as a dry run prints it. What it takes away is known only with an inventory.

@@ -58,9 +58,12 @@ public final class ChangeService {
   /// Opens the audit record for one change.
   @FunctionalInterface
   public interface RecorderSource {
+    /// Opens the recorder.
+    ///
+    /// @throws IOException if the audit log cannot be opened
     OpenRecorder open() throws IOException;
 
-    /// Whether the next change of a system is left to somebody else to record.
+    /// Whether another component records the next change of a system.
     default boolean skips(StorageSystem system) {
       return false;
     }
@@ -97,12 +100,13 @@ public final class ChangeService {
     this.isDry = isDry;
   }
 
-  /// The same, recording with a recorder that stays open.
+  /// Returns a copy that uses an open recorder.
   public ChangeService recordedIn(ChangeRecorder recorder) {
     return recordedIn(recorder, _ -> false);
   }
 
-  /// The same, except for the systems that it [skips][RecorderSource#skips].
+  /// Returns a copy that uses an open recorder, except for the systems that it
+  /// [skips][RecorderSource#skips].
   public ChangeService recordedIn(ChangeRecorder recorder, Predicate<StorageSystem> skipped) {
     return recordedIn(
         new RecorderSource() {
@@ -123,17 +127,17 @@ public final class ChangeService {
         });
   }
 
-  /// The same, recording with a recorder that is opened only when there is a line to write.
+  /// Returns a copy that opens its recorder on demand.
   public ChangeService recordedIn(RecorderSource source) {
     return new ChangeService(time, listeners, source, gate, isDry);
   }
 
-  /// The same, with the owner's rules. The system's own guards always hold.
+  /// Returns a copy with an admission check. The system's own checks always apply.
   public ChangeService guardedBy(AdmissionCheck rules) {
     return new ChangeService(time, listeners, recorders, rules, isDry);
   }
 
-  /// The same; if `dry`, it plans and changes nothing.
+  /// Returns a copy that only plans if `dry` is set.
   public ChangeService dryRun(boolean dry) {
     return new ChangeService(time, listeners, recorders, gate, dry);
   }
@@ -146,11 +150,12 @@ public final class ChangeService {
     listeners.add(listener);
   }
 
-  /// Makes a change and throws on failure. Since the caller sees errors, only applied plans and
-  /// refusals by the owner's rules are recorded, under a verb derived from the change.
+  /// Applies a change and throws on failure. Since the caller sees errors, only applied plans and
+  /// admission rejections are recorded, under a verb derived from the change.
   ///
-  /// @throws StorageFailure also if it cannot be recorded: `Refused` before, `Partial` afterwards
-  /// @throws IOException from the request's wish or confirmation only
+  /// @throws StorageFailure if the change fails or cannot be recorded: `Refused` before, `Partial`
+  ///     afterwards
+  /// @throws IOException only from the request's change factory or confirmation
   public ChangeResult change(ChangeRequest request) throws StorageFailure, IOException {
     var system = request.system;
     var wish = request.wish;
@@ -169,7 +174,7 @@ public final class ChangeService {
           continue;
         }
         throw new StorageFailure.Moved(
-            "others keep changing the size of the volume; look at it and resize again");
+            "the volume is being resized concurrently; check its size and retry");
       }
       var planned = new ChangeResult(plan, seen, Optional.empty());
       if (isDry) {
@@ -196,12 +201,14 @@ public final class ChangeService {
     }
   }
 
-  /// The same for a change that needs no wish and no confirmation. Not for a dry run.
+  /// Applies a fixed change without confirmation. Not for a dry run.
+  ///
+  /// @throws StorageFailure if the change fails or cannot be recorded
   public Outcome change(StorageSystem system, Author author, Change change) throws StorageFailure {
     try {
       return change(new ChangeRequest(system, author, change)).outcome().orElseThrow();
     } catch (IOException e) {
-      throw new AssertionError("only a wish or a confirmation throws this", e);
+      throw new AssertionError("only a change factory or a confirmation throws this", e);
     }
   }
 
@@ -238,12 +245,16 @@ public final class ChangeService {
     }
   }
 
-  /// Records that a rule forbids what a run wanted.
+  /// Records that a rule rejected an action.
+  ///
+  /// @throws IOException if the audit log cannot be written
   public ActionResult refuse(Intent intent, String reason) throws IOException {
     return note(intent, new ActionResult.Refused(reason), reason);
   }
 
-  /// Records that a run leaves something to somebody else.
+  /// Records that a run skipped an action that is handled elsewhere.
+  ///
+  /// @throws IOException if the audit log cannot be written
   public ActionResult skip(Intent intent, String reason) throws IOException {
     return note(intent, new ActionResult.Done(Outcome.Result.UNCHANGED, reason), reason);
   }
@@ -251,6 +262,9 @@ public final class ChangeService {
   /// A change that has no plan, such as one of the nodes of a cluster.
   @FunctionalInterface
   public interface Unplanned<T> {
+    /// Applies the change.
+    ///
+    /// @throws StorageFailure if it fails
     T run() throws StorageFailure;
   }
 
@@ -278,7 +292,7 @@ public final class ChangeService {
     } catch (IOException e) {
       throw isBegun
           ? new StorageFailure.Partial(
-              "%s has ended, and its end could not be recorded: %s"
+              "%s finished, but its outcome could not be recorded: %s"
                   .formatted(intent.verb(), e.getMessage()),
               e)
           : notRecorded(e);
@@ -286,12 +300,16 @@ public final class ChangeService {
   }
 
   /// Finishes an interrupted plan. Not for a dry run.
+  ///
+  /// @throws StorageFailure if the plan cannot be finished or recorded
   public Outcome finish(StorageSystem system, Author author, UnfinishedPlan half, Progress progress)
       throws StorageFailure {
     return settle(system, author, "plan.finish", half.plan(), () -> system.finish(half, progress));
   }
 
   /// Undoes an interrupted plan. Not for a dry run.
+  ///
+  /// @throws StorageFailure if the plan cannot be rolled back or recorded
   public Outcome undo(StorageSystem system, Author author, UnfinishedPlan half, Progress progress)
       throws StorageFailure {
     return settle(system, author, "plan.undo", half.plan(), () -> system.undo(half, progress));
@@ -306,7 +324,8 @@ public final class ChangeService {
     return applyOrThrow(system, author, intent.as(verb), plan, Optional.empty(), work);
   }
 
-  /// A plan from the last look is safe: the system looks again under its lock before it applies.
+  /// Planning from the cached inventory is safe: the system rechecks under its lock before
+  /// applying.
   private static Plan plan(
       StorageSystem system, Change change, AdmissionCheck.Verdict verdict, boolean isLookFresh)
       throws StorageFailure {
@@ -317,8 +336,8 @@ public final class ChangeService {
     return verdict instanceof AdmissionCheck.Warned(var reason) ? warned(plan, reason) : plan;
   }
 
-  /// Whether a volume was resized between the wish and its plan. The wish may have added to the
-  /// size that it saw, and then the other's addition would be lost.
+  /// Whether a volume was resized between building the change and planning it. A relative resize
+  /// would then lose the concurrent one.
   private static boolean isResizeStale(StorageSystem system, Plan plan, Inventory seen)
       throws StorageFailure {
     var uuid =
@@ -365,7 +384,8 @@ public final class ChangeService {
           .outcome();
     } catch (EndNotRecorded e) {
       throw new StorageFailure.Partial(
-          "plan %s has ended, and its end could not be recorded: %s; an agent will note that when it starts"
+          ("plan %s finished, but its outcome could not be recorded: %s; the agent will"
+              + " record this when it starts")
               .formatted(plan.id(), e.getMessage()),
           e);
     } catch (IOException e) {
@@ -469,7 +489,7 @@ public final class ChangeService {
   }
 
   private StorageFailure notRecorded(IOException e) {
-    var refusal = "nothing was done, as it could not be recorded: ";
+    var refusal = "the change was rejected because it cannot be audited: ";
     var shortage = Optional.ofNullable(recorders).flatMap(RecorderSource::shortage);
     return shortage.isPresent()
         ? new StorageFailure.OutOfSpace(refusal + shortage.get() + "; free some space there", 0)
@@ -482,14 +502,14 @@ public final class ChangeService {
     Outcome run() throws StorageFailure;
   }
 
-  /// What happened when a driver applied or finished a plan. What the driver threw is kept, so that
-  /// the outcome is recorded before it is thrown on.
+  /// The result of a driver applying or finishing a plan. The driver's exception is kept, so that
+  /// the outcome is recorded before it is rethrown.
   ///
-  /// @param commands those of the plan that were really run
+  /// @param commands the plan's commands that were actually run
   record Execution(
       ActionResult result, @Nullable Exception thrown, List<Executed> commands, Duration took) {
 
-    /// The same with more effects, if it has an outcome.
+    /// Returns a copy with additional effects, if it has an outcome.
     Execution alsoWith(List<String> effects) {
       if (!(result instanceof ActionResult.Done(var outcome, var reclaimedBytes))) {
         return this;

@@ -6,12 +6,11 @@ import java.util.Set;
 /// The actor, verb and targets of an action, for the audit log.
 ///
 /// @param actor `policy:databases`, `growth:thin-pools`, `uid:0`
-/// @param source where that came from: `schedule`, `poll`, `local`, an address; or who wanted it
-///   now
-/// @param verb what: `snapshot.create`, `grow.pool-data`
-/// @param system the name of the host
-/// @param targets the uuids of what it is about
-/// @param name of the first target, for people who read the log; empty if it is not known
+/// @param source the trigger: `schedule`, `poll`, `local`, an address or a user
+/// @param verb the action: `snapshot.create`, `grow.pool-data`
+/// @param system the host name
+/// @param targets the UUIDs of the affected objects
+/// @param name the display name of the first target; empty if unknown
 public record Intent(
     String actor, String source, String verb, String system, List<String> targets, String name) {
   private static final Set<String> TIMERS = Set.of("schedule", "poll");
@@ -29,17 +28,17 @@ public record Intent(
     return new Intent(actor, "schedule", verb, system, List.of(target));
   }
 
-  /// The same with the name of its first target.
+  /// Returns a copy with the name of its first target.
   public Intent called(String targetName) {
     return new Intent(actor, source, verb, system, targets, targetName);
   }
 
-  /// The same under another verb.
+  /// Returns a copy with another verb.
   Intent as(String other) {
     return new Intent(actor, source, other, system, targets, name);
   }
 
-  /// The same intent, requested by a person instead of the schedule.
+  /// Returns a copy triggered by a user instead of the schedule.
   Intent by(String person) {
     return TIMERS.contains(source) ? new Intent(actor, person, verb, system, targets, name) : this;
   }

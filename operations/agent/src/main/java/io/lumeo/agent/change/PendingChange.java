@@ -71,7 +71,8 @@ public final class PendingChange {
     for (var open : intents) {
       if (isAbandoned(open.entry()) && !hasEndedSince(audit, open.entry())) {
         var reason =
-            "its end was not seen: the process that wrote record %d has ended; see whether the change was made"
+            ("outcome unknown: the process that wrote record %d has exited; check whether"
+                + " the change was applied")
                 .formatted(open.sequence());
         audit.append(open.entry().outcome(AuditResult.PARTIAL, reason));
       }

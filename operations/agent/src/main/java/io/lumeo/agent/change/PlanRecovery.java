@@ -25,7 +25,7 @@ public final class PlanRecovery {
   private final AgentState state;
   private final ChangeRecorder recorder;
 
-  /// How much was settled.
+  /// How much was recovered.
   public enum Settled {
     /// There was nothing to do.
     NOTHING,
@@ -49,14 +49,20 @@ public final class PlanRecovery {
     return settle(null) != Settled.IN_PART;
   }
 
-  /// The same with a fresh inventory, if there is one.
+  /// Recovers using a fresh inventory, if one is given.
+  ///
+  /// @throws StorageFailure if the host cannot be queried
+  /// @throws IOException if the audit log cannot be written
   public Settled settle(@Nullable Inventory seen) throws StorageFailure, IOException {
     return settleAll(
         () -> seen == null ? host.system().unfinished() : host.system().unfinished(seen));
   }
 
-  /// Recovers plans on a host that others look after. The clones of inspections are left alone: the
-  /// locks that tell a live one from an abandoned one are not in this state.
+  /// Recovers plans on a host that another installation manages. Inspection clones are skipped,
+  /// because the locks that distinguish live from abandoned ones are not in this state.
+  ///
+  /// @throws StorageFailure if the host cannot be queried
+  /// @throws IOException if the audit log cannot be written
   public void settleAsGuest() throws StorageFailure, IOException {
     var _ = settleAll(this::unfinishedButInspections);
   }
@@ -127,12 +133,12 @@ public final class PlanRecovery {
     state.changes().announce(plan, !isDone);
     if (isDone) {
       var reason =
-          "what was begun at %s was brought to an end: %s".formatted(half.begunAt(), words);
+          "recovered the plan started at %s: %s".formatted(half.begunAt(), words);
       recorder.end(open, reason, execution, null);
     } else {
       var steps = String.join(", ", plan.steps().stream().map(Plan.Step::title).toList());
       var reason =
-          "the plan %s, begun at %s to %s, could be neither finished nor undone: %s"
+          "cannot resume or roll back plan %s, started at %s to %s: %s"
               .formatted(plan.id(), half.begunAt(), steps, words);
       recorder.note(intent, reason, execution);
       state
@@ -149,7 +155,7 @@ public final class PlanRecovery {
         return open;
       }
     }
-    return recorder.begin(intent, plan, "it was begun and not ended");
+    return recorder.begin(intent, plan, "the plan was interrupted");
   }
 
   /// Closes changes that the system finished but the agent died before recording.
@@ -158,15 +164,15 @@ public final class PlanRecovery {
     for (var change : open) {
       long sequence = inventory.pool(change.pool()).map(Pool::sequence).orElse(-1L);
       if (change.isRead()) {
-        recorder.endRead(change, AuditResult.FAILED, "its end was not seen; look again");
+        recorder.endRead(change, AuditResult.FAILED, "outcome unknown; run it again");
       } else if (sequence == change.sequence()) {
         recorder.end(
-            change, AuditResult.FAILED, "its end was not seen, and nothing was changed since");
+            change, AuditResult.FAILED, "interrupted before anything was changed");
       } else {
         recorder.end(
             change,
             AuditResult.PARTIAL,
-            "its end was not seen; the system has nothing of it left to finish, and the pool is at sequence %d"
+            "outcome unknown; no steps remain to be resumed, and the pool is at sequence %d"
                 .formatted(sequence));
       }
     }

@@ -47,7 +47,7 @@ public final class TrimGain {
     }
     var bytes = Math.max(0, before.getAsLong() - after.getAsLong());
     return new ActionResult.Done(
-        outcome.alsoWith(Quantity.BYTES.text((double) bytes) + " given back"),
+        outcome.alsoWith(Quantity.BYTES.text((double) bytes) + " reclaimed"),
         OptionalLong.of(bytes));
   }
 

@@ -9,10 +9,10 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// Something that can fill up, and its usage: a pool's data or metadata, a classic snapshot's
-/// store, or a file system.
+/// The usage of a resource that can fill up: a pool's data or metadata, a classic snapshot's store,
+/// or a file system.
 ///
-/// @param series of its used bytes
+/// @param series the series of its used bytes
 public record Capacity(SeriesKey series, Full what, Usage usage) {
   /// All of an inventory.
   public static List<Capacity> of(Inventory inventory) {

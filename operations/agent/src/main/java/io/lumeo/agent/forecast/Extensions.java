@@ -14,8 +14,8 @@ import java.util.List;
 import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
 
-/// Finds what has grown between two inventories of a host, whoever extended it: a growth rule, LVM,
-/// or a person. Pure.
+/// Detects objects that grew between two inventories of a host, whether a growth rule, LVM or a
+/// user extended them. Pure.
 public final class Extensions {
   private final Inventory now;
   private final List<Notice> found = new ArrayList<>();
@@ -91,7 +91,7 @@ public final class Extensions {
             .formatted(what, now.system(), Words.bytes(fromBytes), Words.bytes(toBytes));
     var text =
         new AlertText(
-            title, "Nothing is to be done, unless it grows faster than expected.", List.of());
+            title, "No action is required unless it grows faster than expected.", List.of());
     found.add(Notice.info("Extended", labels, text, now.takenAt()));
   }
 }

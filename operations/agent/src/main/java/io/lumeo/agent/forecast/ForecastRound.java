@@ -86,7 +86,7 @@ public final class ForecastRound implements PeriodicJob {
         inventory.system(), look(inventory, samples, audit, rules, configuration.get(), now));
   }
 
-  /// The first poll takes a moment, and whoever just started the agent is waiting for it.
+  /// Checks more often at startup, when a user is waiting for the first poll.
   private boolean isBeginning(Instant now) {
     if (began == null) {
       began = now;

@@ -5,17 +5,18 @@ import io.lumeo.forecasts.Full;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
-/// When one pool or volume is full, as REST and the command line show it.
+/// The time-to-full forecast of one pool or volume, for REST and the command line.
 ///
-/// @param target what of it: `data`, `data-with-group`, `metadata`, `file-system`, `snapshot-store`
-/// @param sizeBytes at which it is full
-/// @param growthBytesPerDay negative when it shrinks; null when too little was measured
-/// @param fullAt when it is as likely as not to be full; null when that is not foreseen
-/// @param fullFrom when it is in one of ten cases
-/// @param fullTo when it is in nine of ten
-/// @param backTestError by how many bytes the method was off when it had to foresee what was known
-/// @param isAverted whether something extends it in time
-/// @param basis how that was found
+/// @param target the resource: `data`, `data-with-group`, `metadata`, `file-system`,
+///     `snapshot-store`
+/// @param sizeBytes the capacity
+/// @param growthBytesPerDay negative when usage shrinks; null with too little data
+/// @param fullAt the median (P50) time at which it is full; null if it is not expected to fill
+/// @param fullFrom the P10 time
+/// @param fullTo the P90 time
+/// @param backTestError the mean absolute backtest error in bytes
+/// @param isAverted whether an automatic extension prevents it from filling
+/// @param basis a description of the method and data
 public record ForecastView(
     String system,
     String object,

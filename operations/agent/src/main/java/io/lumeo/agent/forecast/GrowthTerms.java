@@ -71,8 +71,7 @@ public record GrowthTerms(List<GrowthSettings> growth) {
     return new ExtensionRoom(size, group.data().freeBytes(), reserve, cap).reachableBytes();
   }
 
-  /// The file systems and snapshot stores, by uuid, that Lumeo extends before they are full, and
-  /// has room to.
+  /// The UUIDs of the file systems and snapshot stores that Lumeo can extend before they are full.
   Set<String> extendedVolumes(Inventory inventory, Instant now) {
     return GrowthItem.of(inventory.system(), inventory, growth, ForecastSource.none()).stream()
         .filter(item -> inventory.volume(item.uuid()).isPresent())

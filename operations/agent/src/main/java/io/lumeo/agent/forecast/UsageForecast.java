@@ -17,15 +17,15 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/// The usage and forecast of one pool or volume. A value.
+/// The usage and forecast of one pool or volume. Immutable.
 ///
-/// @param uuid of the pool or volume
-/// @param usedBytes at the last poll
-/// @param limitBytes at which it is full
-/// @param outlook of what is used
-/// @param levels what it passes on the way, from mild to grave; being full is the last
-/// @param averted whether something extends it in time
-/// @param first whether it is what its host runs out of first
+/// @param uuid the UUID of the pool or volume
+/// @param usedBytes the usage at the last poll
+/// @param limitBytes the capacity
+/// @param outlook the usage forecast
+/// @param levels the thresholds in order of increasing severity; the last is full
+/// @param averted whether an automatic extension prevents it from filling
+/// @param first whether it is the first resource of its host to fill up
 public record UsageForecast(
     String uuid,
     Full what,
@@ -36,7 +36,7 @@ public record UsageForecast(
     boolean averted,
     boolean first) {
 
-  /// The rule that warns on the way; of what a group can still give none does.
+  /// The alert rule of each resource; there is none for data including the volume group.
   private static final Map<Full, ProblemCode> WARNED_BY =
       Map.of(
           Full.DATA, ProblemCode.POOL_DATA_FULL,
@@ -82,9 +82,9 @@ public record UsageForecast(
     return fillings;
   }
 
-  /// What makes room, as commands that the planner has accepted or as sentences.
+  /// The remedies that free or add space, as planned commands or advice.
   ///
-  /// @param base for the inventory that this was foreseen from
+  /// @param base an advisor for the inventory that this forecast is based on
   public List<Remedy> remedies(Advisor base) {
     var problem = WARNED_BY.get(what);
     var advisor =
@@ -118,7 +118,7 @@ public record UsageForecast(
     return new Level(step.severity().word(), share, used.reaches(share * date.limitBytes()));
   }
 
-  /// The forecast's method, data and error, in words.
+  /// Describes the forecast's method, data and error.
   public String basis() {
     return GrowthReport.basis(outlook);
   }

@@ -26,12 +26,12 @@ import java.util.function.Predicate;
 /// Finishes a [Migration], whose locks the caller holds. For one use.
 ///
 /// ```text
-/// writer gone -> fence -> last snapshot, carried -> unchanged? -> clone -> tag -> name -> unchanged? -> tidy
+/// writer gone -> fence -> transfer last snapshot -> unchanged? -> clone -> tag -> name -> unchanged? -> tidy
 ///                  ^-------- a failure takes the fence away --------^
 /// ```
 ///
 /// The new volume's name is the commit. Before it nothing counts, and another attempt starts over
-/// with what has arrived; after it another attempt only does the rest, and never carries again. The
+/// with what has arrived; after it another attempt only does the rest, and never transfers again. The
 /// old volume's [tag][Migration#departureTag] tells that even when the new one is gone.
 public final class Cutover {
   private static final Duration BETWEEN_LOOKS = Duration.ofSeconds(1);
@@ -42,7 +42,7 @@ public final class Cutover {
   private final Consumer<Stage> stages;
   private long carriedBytes;
 
-  /// What a finish is doing, in their order. It leaves out those that it does not need.
+  /// The stages of a cutover, in order. Unneeded stages are skipped.
   public enum Stage {
     CHECKING,
     CATCHING_UP,
@@ -56,16 +56,16 @@ public final class Cutover {
     TIDYING
   }
 
-  /// A finished migration.
+  /// The result of a cutover.
   ///
-  /// @param volume the new one
-  /// @param old the one that it was, unless that was deleted meanwhile
-  /// @param lastSnapshot of the old one, by which moving back carries only the difference
-  /// @param carriedBytes while the old one was fenced
-  /// @param unselecting the ids of the policies that were for the old one and are not for the new
-  /// @param left what could not be deleted, in sentences
-  /// @param here the source as it was last seen
-  /// @param there the same of the target
+  /// @param volume the new volume
+  /// @param old the old volume, unless it was deleted meanwhile
+  /// @param lastSnapshot the old volume's last snapshot, the base for migrating back incrementally
+  /// @param carriedBytes the bytes transferred while the old volume was fenced
+  /// @param unselecting the ids of the policies that selected the old volume but not the new one
+  /// @param left messages about objects that could not be deleted
+  /// @param here the last inventory of the source
+  /// @param there the last inventory of the target
   public record Finished(
       Volume volume,
       Optional<Volume> old,
@@ -76,7 +76,7 @@ public final class Cutover {
       Inventory here,
       Inventory there) {}
 
-  /// @param stages hears of each as it begins
+  /// @param stages receives each stage as it starts
   public Cutover(MigrationRun run, Progress progress, Consumer<Stage> stages) {
     this.run = run;
     this.migration = run.migration();
@@ -84,9 +84,11 @@ public final class Cutover {
     this.stages = stages;
   }
 
-  /// Refuses what [#finish] would refuse at once. Nothing is changed.
+  /// Checks the preconditions of [#finish] without changing anything.
   ///
   /// @param mayBeInUse whether the writer will be stopped or waited for
+  /// @throws StorageFailure if a precondition fails
+  /// @throws IOException if the audit log cannot be written
   public void rehearse(boolean mayBeInUse) throws StorageFailure, IOException {
     var here = run.here();
     var there = run.there();
@@ -105,13 +107,15 @@ public final class Cutover {
     }
   }
 
-  /// Moves the volume for good. The caller then removes the policy.
+  /// Moves the volume permanently. The caller then removes the policy.
   ///
-  /// @param stop stops the writer, on the host that has the volume
-  /// @param patience how long the writer is waited for
-  /// @throws Busy if the volume is in use, or was written to before the new one had its name
-  /// @throws StorageFailure.Refused if it was written to afterwards, or the new one is gone
-  /// @throws StorageFailure.Cancelled if a cancel comes before the volume is fenced
+  /// @param stop stops the writer on the source host
+  /// @param patience how long to wait for the writer
+  /// @throws Busy if the volume is in use, or was written to before the commit
+  /// @throws StorageFailure.Refused if it was written to afterwards, or the new volume is gone
+  /// @throws StorageFailure.Cancelled if cancelled before the volume is fenced
+  /// @throws IOException if the audit log cannot be written
+  /// @throws InterruptedException if the thread is interrupted
   public Finished finish(Optional<Hook> stop, Duration patience)
       throws StorageFailure, IOException, InterruptedException {
     return run.recorded(
@@ -134,7 +138,7 @@ public final class Cutover {
     return side.volumes().stream().anyMatch(one -> one.tags().contains(migration.tag()));
   }
 
-  /// As much as possible is carried while the writer still runs.
+  /// Transfers as much as possible while the writer still runs.
   private void stopWriter(Inventory here, Optional<Hook> stop, Duration patience)
       throws StorageFailure, IOException, InterruptedException {
     if (isInUse()) {
@@ -161,7 +165,7 @@ public final class Cutover {
     }
     while (isInUse && Duration.ofNanos(time.nanos() - began).compareTo(patience) < 0) {
       if (progress.isCancelled()) {
-        throw new StorageFailure.Cancelled("waiting was stopped; the volume has not moved");
+        throw new StorageFailure.Cancelled("cancelled while waiting; the volume has not moved");
       }
       giveWayToCancel();
       time.newWakeup().await(BETWEEN_LOOKS);
@@ -176,7 +180,7 @@ public final class Cutover {
   private void giveWayToCancel() throws StorageFailure {
     if (MigrationLocks.isCancelWaiting(run.context(), migration)) {
       throw new StorageFailure.Cancelled(
-          "somebody is cancelling the migration; the volume has not moved");
+          "the migration is being cancelled; the volume has not moved");
     }
   }
 
@@ -194,11 +198,11 @@ public final class Cutover {
               .map(FileSystem::mountPoint)
               .map(place -> "%s is mounted at %s".formatted(name, place))
               .orElse("%s is in use".formatted(name));
-      throw new Busy("%s; stop what uses it, and finish again".formatted(use));
+      throw new Busy("%s; stop using it, then retry".formatted(use));
     }
   }
 
-  /// Makes the new volume under a name that nobody looks for.
+  /// Creates the new volume under a temporary name.
   private Volume draftBehindFence(boolean hasDrafts) throws StorageFailure, IOException {
     try {
       stages.accept(Stage.FENCING);
@@ -252,7 +256,7 @@ public final class Cutover {
     }
   }
 
-  /// Whoever came before the new name is seen afterwards.
+  /// Renames the volume, then checks for clients that opened it before.
   ///
   /// @return the volume as it was before
   private Volume fence() throws StorageFailure {
@@ -267,7 +271,7 @@ public final class Cutover {
     return volume;
   }
 
-  /// Takes the snapshot that stays, and proves that the copy with this uuid holds the same.
+  /// Takes the final snapshot, and verifies that the copy with this UUID matches it.
   private Volume lastSnapshot(CopyTarget there, String copy) throws StorageFailure {
     var copied = there.inventory().volume(copy).flatMap(whole -> OwnTags.copiedIn(whole.tags()));
     checkUnused();
@@ -280,7 +284,8 @@ public final class Cutover {
     var before = copied.flatMap(here::volume);
     if (before.isEmpty() || differ(last, before.get())) {
       throw new Busy(
-          "%s was written to while its last snapshot was carried, so it has not moved; stop what uses it, and finish again"
+          ("%s was written to during the final transfer, so it has not moved; stop using"
+              + " it, then retry")
               .formatted(migration.source().name()));
     }
     return last;
@@ -308,7 +313,7 @@ public final class Cutover {
     return draft;
   }
 
-  /// What follows the commit; all of it can be repeated.
+  /// Runs the idempotent steps after the commit.
   private Finished conclude() throws StorageFailure {
     stages.accept(Stage.CONFIRMING);
     run.activate(arrived(run.there()));
@@ -345,13 +350,16 @@ public final class Cutover {
   /// The new volume may have been in use for days, if a finish was killed.
   private StorageFailure writtenAfterCommit(String old) throws StorageFailure {
     return new StorageFailure.Refused(
-        "%s has moved, but %s may have been written to since; %s; to do without it, cancel the migration, which leaves both volumes"
+        ("%s has moved, but %s may have been written to since; %s; to ignore those writes,"
+            + " cancel the migration, which keeps both volumes")
             .formatted(
                 migration.source().name(),
                 old,
                 isNewUntouched()
-                    ? "to carry that, cancel the migration, delete the new volume and move the old one anew"
-                    : "so may the new volume, so delete neither before you have compared them"));
+                    ? "to transfer those writes, cancel the migration, delete the new"
+                        + " volume and migrate the old one again"
+                    : "the new volume may also have changed, so compare them before"
+                        + " deleting either"));
   }
 
   private boolean isNewUntouched() throws StorageFailure {
@@ -379,7 +387,8 @@ public final class Cutover {
         .arrivedIn(there)
         .orElseThrow(() ->
             new StorageFailure.Refused(
-                "%s; the old volume may be out of date, so it is not carried again; cancel the migration, which keeps it"
+                ("%s; the old volume may be out of date, so it is not transferred again;"
+                    + " cancel the migration, which keeps it")
                     .formatted(run.goneSince())));
   }
 

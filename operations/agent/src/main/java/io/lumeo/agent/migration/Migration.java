@@ -21,9 +21,9 @@ import java.util.Optional;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 
-/// A policy that copies one volume to another pool until somebody finishes or cancels it.
+/// A policy that replicates one volume to another pool until a user finishes or cancels it.
 ///
-/// How far it has come is read from the names and tags on both sides, and kept nowhere else.
+/// Its progress is derived from the names and tags on both sides and is not stored elsewhere.
 public record Migration(PolicySettings policy, MigrationSettings settings) {
   private static final int MARK_LENGTH = 6;
   private static final int LONGEST_STEM = 16;
@@ -34,21 +34,25 @@ public record Migration(PolicySettings policy, MigrationSettings settings) {
     return policy.migration().map(settings -> new Migration(policy, settings));
   }
 
-  /// Those that are under way.
+  /// The migrations in progress.
   public static List<Migration> allOf(Configuration configuration) {
     return configuration.policies().stream().flatMap(policy -> of(policy).stream()).toList();
   }
 
-  /// The one with this id.
+  /// Finds a migration by id.
+  ///
+  /// @throws NotFound if there is none
   public static Migration withId(Configuration configuration, String id) throws NotFound {
     return allOf(configuration).stream()
         .filter(migration -> migration.id().equals(id))
         .findFirst()
         .orElseThrow(
-            () -> new NotFound("no migration '%s' is under way".formatted(Words.printable(id))));
+            () -> new NotFound("migration '%s' does not exist".formatted(Words.printable(id))));
   }
 
-  /// Refuses to move a volume on while a migration of this configuration still brings it.
+  /// Checks that a volume is not the target of an unfinished migration.
+  ///
+  /// @throws StorageFailure if it is
   public static void checkArrivalFinished(Configuration configuration, Volume volume)
       throws StorageFailure {
     for (var bringing : allOf(configuration)) {
@@ -94,7 +98,7 @@ public record Migration(PolicySettings policy, MigrationSettings settings) {
     return policy.volumes().getFirst();
   }
 
-  /// Where it goes.
+  /// The replication target.
   public CopySettings copies() {
     return policy.copies().getFirst();
   }

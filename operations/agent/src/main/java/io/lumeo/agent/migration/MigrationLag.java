@@ -11,16 +11,18 @@ import java.util.Comparator;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/// How far the copy of a [Migration] is behind its volume.
+/// The replication lag of a [Migration].
 ///
-/// @param isFinishing whether a finish has begun and not ended
-/// @param copiedUpTo when the newest snapshot was taken that has a whole copy; null if none has
-/// @param toCarryBytes what the newest snapshot differs by from that; null if there is none. What
-///   was written since then is not known
+/// @param isFinishing whether a cutover has started and not ended
+/// @param copiedUpTo the creation time of the newest fully replicated snapshot, or null
+/// @param toCarryBytes the difference between that and the newest snapshot, excluding later writes;
+///     null if there is no snapshot
 public record MigrationLag(
     boolean isFinishing, @Nullable Instant copiedUpTo, @Nullable Long toCarryBytes) {
 
-  /// Looks at both sides. Nothing is changed.
+  /// Measures the lag without changing anything.
+  ///
+  /// @throws StorageFailure if a host cannot be queried
   public static MigrationLag of(Migration migration, HostSetup source, HostSetup target)
       throws StorageFailure {
     var here = source.system().outline();

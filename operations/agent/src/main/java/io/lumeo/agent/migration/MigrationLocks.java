@@ -11,12 +11,12 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
 
-/// The locks by which the runs of a [Migration]'s policy and a person's work on it take turns, in
-/// one process or in several. For one thread.
+/// The locks that serialize a [Migration]'s scheduled runs and manual operations, within and across
+/// processes. Not thread-safe.
 ///
-/// There is one for its snapshots, one for the retention of its copies and one for copying, so that
-/// a long copy delays no snapshot. A run takes its own or does nothing; a person waits for all. A
-/// fourth is held by a cancel, which so tells a waiting finish to give way.
+/// Snapshots, retention of copies and copying each have a lock, so that a long copy delays no
+/// snapshot. A scheduled run takes its own lock or is skipped; a manual operation waits for all. A
+/// cancel holds a fourth lock, which makes a waiting cutover abort.
 public final class MigrationLocks implements AutoCloseable {
   /// When a run that found its lock taken tries again.
   public static final Duration RETRY = Duration.ofMinutes(1);
@@ -53,10 +53,11 @@ public final class MigrationLocks implements AutoCloseable {
     return List.of(ofSnapshots(migration), migration.copies().id(), ofCopying(migration));
   }
 
-  /// Takes what a run needs that makes or deletes a policy's snapshots on a host: nothing, unless
-  /// they are a migration's.
+  /// Acquires the lock for a run that creates or deletes a policy's snapshots. Only migrations need
+  /// one.
   ///
-  /// @return empty if the run must not be made now
+  /// @return empty if the run must be skipped
+  /// @throws StorageFailure if the lock file cannot be used
   public static Optional<MigrationLocks> forRun(RunContext context, ResolvedPolicy policy)
       throws StorageFailure {
     var own = Migration.of(policy.settings());
@@ -71,19 +72,22 @@ public final class MigrationLocks implements AutoCloseable {
     return Optional.of(new MigrationLocks(context.configuration()));
   }
 
-  /// The same for a run that a person has asked for.
+  /// Acquires the lock for a manual run.
+  ///
+  /// @throws StorageFailure if the lock is held or its file cannot be used
   public static MigrationLocks forRunByHand(RunContext context, ResolvedPolicy policy)
       throws StorageFailure {
     return forRun(context, policy)
         .orElseThrow(() ->
             new StorageFailure.Busy(
-                "somebody is working on the migration of policy '%s'; try again later"
+                "the migration of policy '%s' is locked by another operation; try again later"
                     .formatted(policy.id())));
   }
 
-  /// Takes one lock for a run, which may have been planned before the migration ended.
+  /// Tries to acquire one lock for a run, which may have been planned before the migration ended.
   ///
-  /// @return empty if somebody has it, or the migration has ended
+  /// @return empty if the lock is held or the migration has ended
+  /// @throws StorageFailure if the lock file cannot be used
   public static Optional<MigrationLocks> take(RunContext context, Migration migration, String name)
       throws StorageFailure {
     var taken = new MigrationLocks(context.configuration());

@@ -38,11 +38,11 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
-/// A person's work on a [Migration]: checks it, carries snapshots as the agent would, cancels it.
+/// The manual operations on a [Migration]: validation, snapshot transfer and cancellation.
 /// [Cutover] finishes it. [Migrator] holds the locks meanwhile.
 ///
-/// @param context of the host that has the volume
-/// @param changes with the owner's guards
+/// @param context the context of the source host
+/// @param changes the change service, with the configured admission checks
 public record MigrationRun(
     Migration migration,
     RunContext context,
@@ -50,7 +50,10 @@ public record MigrationRun(
     ChangeService changes,
     Author author) {
 
-  /// Refuses what would keep the migration from ending. Nothing is changed.
+  /// Checks that the migration can finish, without changing anything.
+  ///
+  /// @throws StorageFailure if it cannot
+  /// @throws IOException if the audit log cannot be written
   public void check() throws StorageFailure, IOException {
     check(here(), there());
   }
@@ -61,13 +64,13 @@ public record MigrationRun(
     var volume = volume(here);
     if (volume.kind() != Volume.Kind.THIN) {
       throw new StorageFailure.Unsupported(
-          "%s is not thin, so nobody can tell which of its blocks have changed; copy its files"
+          "%s is not thin, so its changed blocks cannot be tracked; copy its files instead"
               .formatted(here.nameOf(volume)));
     }
     var first = migration.source().name().text();
     if (!volume.name().equals(first) && !migration.isFenced(here, volume)) {
       throw new StorageFailure.Refused(
-          "%s was renamed during its migration; call it %s again"
+          "%s was renamed during its migration; rename it back to %s"
               .formatted(here.nameOf(volume), first));
     }
     checkElsewhere(here, volume, there);
@@ -89,11 +92,13 @@ public record MigrationRun(
       throws StorageFailure.Refused {
     if (volume.pool().equals(there.pool().uuid())) {
       throw new StorageFailure.Refused(
-          "%s is in that pool already; name another".formatted(here.nameOf(volume)));
+          "%s is already in that pool; choose another pool".formatted(here.nameOf(volume)));
     }
   }
 
   /// Takes a snapshot, as a run of the policy does.
+  ///
+  /// @throws StorageFailure if the snapshot cannot be created
   public Volume snapshot() throws StorageFailure {
     return snapshot(here());
   }
@@ -102,13 +107,15 @@ public record MigrationRun(
     var volume = volume(here);
     var run = new RunKey(migration.id(), context.now().truncatedTo(ChronoUnit.SECONDS));
     var tags = SnapshotTags.of(run, volume.uuid(), new TreeSet<>());
-    tags.remove(OwnTags.MANAGED); // whoever makes it says so
+    tags.remove(OwnTags.MANAGED); // the system adds it
     return snapshot(context.host(), here, volume, here.snapshotName(volume, context.now()), tags);
   }
 
-  /// Completes the copy that was cut short, if one was; then takes a snapshot and carries that.
+  /// Resumes any interrupted copy, then takes a snapshot and transfers it.
   ///
-  /// @return the last copy, with all the bytes that were carried
+  /// @return the last copy, with the total bytes transferred
+  /// @throws StorageFailure if a snapshot or transfer fails
+  /// @throws IOException if the audit log cannot be written
   public Copied catchUp(Progress progress) throws StorageFailure, IOException {
     long resumed = 0;
     var here = here();
@@ -131,7 +138,7 @@ public record MigrationRun(
         last.warnings());
   }
 
-  /// The two looks only give names; the copier takes its own.
+  /// The inventories only supply names; the copier reads its own.
   private Copied carry(Volume snapshot, Inventory here, CopyTarget there, Progress progress)
       throws StorageFailure, IOException {
     var id = migration.copies().id();
@@ -152,6 +159,9 @@ public record MigrationRun(
   /// copies. A new volume that may be in use stays, and so does the fence then.
   ///
   /// @return what stays behind, in sentences
+  /// @throws StorageFailure if a step fails, or the volume is fenced and the target is unreachable
+  /// @throws IOException if the audit log cannot be written
+  /// @throws InterruptedException if the thread is interrupted
   public List<String> cancel() throws StorageFailure, IOException, InterruptedException {
     return recorded(
         "migration.cancel",
@@ -253,21 +263,21 @@ public record MigrationRun(
     return make(host, change, volume.uuid());
   }
 
-  /// Returns what a change has made of the volume with the uuid `from`.
+  /// Applies a change and returns the volume that it created from the one with UUID `from`.
   Volume make(HostSetup host, Change change, String from) throws StorageFailure {
     var touched = copyRun().applier().complete(host.system(), change).volumes();
     return host.system().outline().volumes().stream()
         .filter(made -> touched.contains(made.uuid()) && !made.uuid().equals(from))
         .findFirst()
         .orElseThrow(
-            () -> new NotFound("what was made on %s is gone; try again".formatted(host.name())));
+            () -> new NotFound("the new volume on %s no longer exists; try again".formatted(host.name())));
   }
 
   void apply(HostSetup host, Change change) throws StorageFailure {
     copyRun().applier().complete(host.system(), change);
   }
 
-  /// The same for a change that not every system knows or needs.
+  /// Applies a change, unless the system does not support it.
   void applyIfSupported(HostSetup host, Change change) throws StorageFailure {
     try {
       apply(host, change);
@@ -383,8 +393,8 @@ public record MigrationRun(
     return delete(host, host.system().outline(), unwanted);
   }
 
-  /// The newest goes first, as it may be built on the one before. One that is in use, or that
-  /// somebody else holds, stays.
+  /// Deletes newest first, since each may depend on the previous one. Volumes that are in use or
+  /// have other holds are kept.
   private List<String> delete(HostSetup host, Inventory seen, Predicate<Volume> unwanted)
       throws StorageFailure {
     var hold = new TreeSet<>(List.of(OwnTags.hold(migration.copies().id())));

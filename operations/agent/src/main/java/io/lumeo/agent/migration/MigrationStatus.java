@@ -20,7 +20,7 @@ public record MigrationStatus(
     @Nullable Instant copiedUpTo,
     @Nullable Long toCarryBytes) {
 
-  /// Where it is.
+  /// The state of a migration.
   public enum State {
     COPYING,
     PAUSED,
@@ -40,7 +40,7 @@ public record MigrationStatus(
         lag.toCarryBytes());
   }
 
-  /// Without a look at its hosts.
+  /// Creates a status without querying the hosts.
   public static MigrationStatus of(Migration migration, State state) {
     return of(migration, state, null, null);
   }

@@ -30,61 +30,86 @@ import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/// Starts, finishes and cancels migrations: the one way of commands, REST and the console. A policy
-/// is removed last and under [all its locks][MigrationLocks], so whatever is cut short can be run
-/// again, and no run of the agent comes in between.
+/// Starts, finishes and cancels migrations for the command line, REST and the console. A policy is
+/// removed last and under [all its locks][MigrationLocks], so an interrupted operation can be
+/// repeated and no scheduled run interferes.
 ///
-/// @param progress also stops the waiting for a lock or for the writer
+/// @param progress also cancels waiting for a lock or for the writer
 public record Migrator(Site site, Author author, TimeSource time, Progress progress) {
-  /// When a migration takes its snapshots, unless something else is said.
+  /// The default snapshot schedule of a migration.
   public static final String USUAL_SCHEDULE = "*/15 * * * *";
 
   private static final Duration BETWEEN_LOOKS = Duration.ofSeconds(1);
 
-  /// What differs between a command and a server.
+  /// The dependencies that differ between a command and a server.
   public interface Site {
-    /// The configuration as it is now.
+    /// Returns an editor for the current configuration.
+    ///
+    /// @throws IOException if the configuration or state cannot be accessed
     PolicyEditor editor() throws IOException;
 
-    /// Edits it as it is now, and returns when a running agent has the result.
+    /// Edits the current configuration and waits until a running agent has loaded it.
     ///
     /// @param verb for the history: `add`
+    /// @throws StorageFailure if the edit is rejected
+    /// @throws IOException if the configuration or state cannot be accessed
     void edit(String verb, String policy, Edit edit) throws StorageFailure, IOException;
 
-    /// Refuses files that [#edit] could not write. Nothing is changed.
+    /// Checks that [#edit] could write these files.
+    ///
+    /// @throws StorageFailure if it could not
+    /// @throws IOException if the configuration or state cannot be accessed
     void checkWritable(List<SourceText> sources) throws StorageFailure, IOException;
 
-    /// Nothing is asked of the host yet.
+    /// Opens a host without contacting it.
+    ///
+    /// @throws StorageFailure if the host cannot be opened
+    /// @throws IOException if the configuration or state cannot be accessed
     HostSetup open(Configuration configuration, HostSettings host)
         throws StorageFailure, IOException;
 
     /// The owner's guards of both hosts.
     AdmissionCheck guards(Sides sides);
 
-    /// Does work that is recorded, in the context of the host that has the volume.
+    /// Runs audited work in the context of the source host.
+    ///
+    /// @throws StorageFailure if the work fails
+    /// @throws IOException if the configuration or state cannot be accessed
+    /// @throws InterruptedException if the thread is interrupted
     <T> T within(Sides sides, Work<RunContext, T> work)
         throws StorageFailure, IOException, InterruptedException;
 
-    /// Hears that a lock is waited for.
+    /// Called when waiting for a lock starts.
     default void waiting() {}
   }
 
   /// An edit of the policies.
   @FunctionalInterface
   public interface Edit {
+    /// Returns the edited files.
+    ///
+    /// @throws StorageFailure if the edit is invalid
     List<SourceText> of(PolicyEditor editor) throws StorageFailure;
   }
 
   /// Work with something that is open meanwhile.
   @FunctionalInterface
   public interface Work<S, T> {
+    /// Runs the work.
+    ///
+    /// @throws StorageFailure if a storage operation fails
+    /// @throws IOException if the configuration or state cannot be accessed
+    /// @throws InterruptedException if the thread is interrupted
     T with(S open) throws StorageFailure, IOException, InterruptedException;
   }
 
   /// A migration with its two hosts.
   public record Sides(
       Configuration configuration, Migration migration, HostSetup source, HostSetup target) {
-    /// Opens them. Nothing is asked of them yet.
+    /// Opens both hosts without contacting them.
+    ///
+    /// @throws StorageFailure if a host is unknown or cannot be opened
+    /// @throws IOException if the configuration or state cannot be accessed
     public static Sides of(Site site, Configuration configuration, Migration migration)
         throws StorageFailure, IOException {
       var from = migration.sourceHost(configuration);
@@ -97,7 +122,9 @@ public record Migrator(Site site, Author author, TimeSource time, Progress progr
           to.equals(from) ? source : site.open(configuration, to));
     }
 
-    /// Looks at both. Nothing is changed.
+    /// Reads the status from both hosts.
+    ///
+    /// @throws StorageFailure if a host cannot be queried
     public MigrationStatus status() throws StorageFailure {
       return MigrationStatus.of(migration, MigrationLag.of(migration, source, target));
     }
@@ -114,9 +141,12 @@ public record Migrator(Site site, Author author, TimeSource time, Progress progr
   /// A migration that was checked and is not yet in the configuration.
   public record Proposal(Sides sides, Edit addition, List<String> warnings) {}
 
-  /// Refuses a migration that could not end. Nothing is changed.
+  /// Validates a new migration without changing anything.
   ///
-  /// @param names of the host that has the volume, under its configured name
+  /// @param names the resolver of the source host, under its configured name
+  /// @throws StorageFailure if the migration could not finish
+  /// @throws IOException if the configuration or state cannot be accessed
+  /// @throws InterruptedException if the thread is interrupted
   public Proposal propose(
       NameResolver names, String volume, Target target, String schedule, RandomGenerator random)
       throws StorageFailure, IOException, InterruptedException {
@@ -151,40 +181,56 @@ public record Migrator(Site site, Author author, TimeSource time, Progress progr
       case ReadResult.Valid(var configuration) -> configuration;
       case ReadResult.Refused(var mistakes) ->
           throw new StorageFailure.InvalidArgument(
-              "the configuration is refused: %s".formatted(mistakes.getFirst()));
+              "invalid configuration: %s".formatted(mistakes.getFirst()));
     };
   }
 
-  /// Refuses a policy that could not be written into the configuration. Nothing is changed.
+  /// Checks that the policy can be added to the configuration.
+  ///
+  /// @throws StorageFailure if it cannot
+  /// @throws IOException if the configuration or state cannot be accessed
   public void checkAddable(Proposal proposal) throws StorageFailure, IOException {
     site.checkWritable(proposal.addition().of(site.editor()));
   }
 
-  /// Puts its policy in force.
+  /// Adds the migration's policy to the configuration.
+  ///
+  /// @throws StorageFailure if the edit is rejected
+  /// @throws IOException if the configuration or state cannot be accessed
   public Sides start(Proposal proposal) throws StorageFailure, IOException {
     site.edit("add", proposal.sides().migration().id(), proposal.addition());
     return proposal.sides();
   }
 
-  /// Takes a snapshot for the agent to carry.
+  /// Takes a snapshot for the agent to transfer.
+  ///
+  /// @throws StorageFailure if the snapshot cannot be created
+  /// @throws IOException if the configuration or state cannot be accessed
+  /// @throws InterruptedException if the thread is interrupted
   public void snapshot(Sides sides) throws StorageFailure, IOException, InterruptedException {
     try (var _ = lock(sides, List.of(MigrationLocks.ofSnapshots(sides.migration())))) {
       var _ = run(sides, MigrationRun::snapshot);
     }
   }
 
-  /// Takes a snapshot and carries it.
+  /// Takes a snapshot and transfers it.
   ///
-  /// @return the bytes that were carried
+  /// @return the bytes transferred
+  /// @throws StorageFailure if the snapshot or transfer fails
+  /// @throws IOException if the configuration or state cannot be accessed
+  /// @throws InterruptedException if the thread is interrupted
   public long catchUp(Sides sides) throws StorageFailure, IOException, InterruptedException {
     try (var _ = lock(sides, MigrationLocks.all(sides.migration()))) {
       return run(sides, run -> run.catchUp(progress)).carriedBytes();
     }
   }
 
-  /// Refuses what [#finish] would refuse at once. Nothing is changed.
+  /// Checks the preconditions of [#finish] without changing anything.
   ///
   /// @param mayBeInUse whether the writer will be stopped or waited for
+  /// @throws StorageFailure if a precondition fails
+  /// @throws IOException if the configuration or state cannot be accessed
+  /// @throws InterruptedException if the thread is interrupted
   public void rehearse(Sides sides, boolean mayBeInUse)
       throws StorageFailure, IOException, InterruptedException {
     checkRemovable(sides.migration());
@@ -196,10 +242,12 @@ public record Migrator(Site site, Author author, TimeSource time, Progress progr
         });
   }
 
-  /// Moves the volume for good, as [Cutover#finish] does, and removes the policy.
+  /// Moves the volume permanently with [Cutover#finish], and removes the policy.
   ///
-  /// @param stages receives each stage as it begins
+  /// @param stages receives each stage as it starts
   /// @throws StorageFailure.Partial with the new address, if only the removal failed
+  /// @throws IOException if the configuration or state cannot be accessed
+  /// @throws InterruptedException if the thread is interrupted
   public MovedVolume finish(
       Sides sides, Optional<Hook> stop, Duration patience, Consumer<Cutover.Stage> stages)
       throws StorageFailure, IOException, InterruptedException {
@@ -212,7 +260,8 @@ public record Migrator(Site site, Author author, TimeSource time, Progress progr
         remove(sides.migration(), locks);
       } catch (StorageFailure | IOException failure) {
         throw new StorageFailure.Partial(
-            "it has moved to %s, but its policy is not removed: %s; then finish again"
+            ("the volume has moved to %s, but its policy could not be removed: %s; then"
+                + " finish again")
                 .formatted(moved.volume(), failure.getMessage()),
             failure);
       }
@@ -220,10 +269,13 @@ public record Migrator(Site site, Author author, TimeSource time, Progress progr
     }
   }
 
-  /// Gives up, as [MigrationRun#cancel] does, and removes the policy. A finish that has not fenced
-  /// the volume yet gives way.
+  /// Cancels the migration with [MigrationRun#cancel], and removes the policy. A cutover that has
+  /// not fenced the volume yet aborts.
   ///
-  /// @return what stays behind, in sentences
+  /// @return messages about objects that remain
+  /// @throws StorageFailure if the cleanup or removal fails
+  /// @throws IOException if the configuration or state cannot be accessed
+  /// @throws InterruptedException if the thread is interrupted
   public List<String> cancel(Sides sides) throws StorageFailure, IOException, InterruptedException {
     var migration = sides.migration();
     try (var _ = lock(sides, List.of(MigrationLocks.ofCancelling(migration)))) {
@@ -240,7 +292,10 @@ public record Migrator(Site site, Author author, TimeSource time, Progress progr
     }
   }
 
-  /// Refuses a policy that could not be removed from the configuration. Nothing is changed.
+  /// Checks that the policy can be removed from the configuration.
+  ///
+  /// @throws StorageFailure if it cannot
+  /// @throws IOException if the configuration or state cannot be accessed
   public void checkRemovable(Migration migration) throws StorageFailure, IOException {
     site.checkWritable(site.editor().without(migration.id()));
   }
@@ -251,7 +306,7 @@ public record Migrator(Site site, Author author, TimeSource time, Progress progr
     locks.forget(migration);
   }
 
-  /// @throws StorageFailure.NotFound if whoever had one of them has ended the migration
+  /// @throws StorageFailure.NotFound if the previous lock holder ended the migration
   private MigrationLocks lock(Sides sides, List<String> names)
       throws StorageFailure, IOException, InterruptedException {
     var locks = new MigrationLocks(sides.configuration());
@@ -274,7 +329,7 @@ public record Migrator(Site site, Author author, TimeSource time, Progress progr
     site.waiting();
     while (!locks.add(name)) {
       if (progress.isCancelled()) {
-        throw new StorageFailure.Cancelled("waiting was stopped; the volume has not moved");
+        throw new StorageFailure.Cancelled("cancelled while waiting; the volume has not moved");
       }
       time.newWakeup().await(BETWEEN_LOOKS);
     }

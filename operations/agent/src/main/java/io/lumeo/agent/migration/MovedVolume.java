@@ -37,7 +37,7 @@ public record MovedVolume(
     var here = names(sides.source(), finished.here(), sides.source().name());
     var notes = new ArrayList<>(finished.left());
     finished.unselecting().stream()
-        .map("policy '%s' took snapshots of the old volume and takes none of the new"::formatted)
+        .map("policy '%s' selected the old volume but does not select the new one"::formatted)
         .forEach(notes::add);
     return new MovedVolume(
         address(

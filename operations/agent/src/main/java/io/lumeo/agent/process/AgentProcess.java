@@ -18,10 +18,15 @@ public final class AgentProcess {
   ///
   /// @param file the configuration's main file
   /// @throws IOException if it does not start, with the reason
+  /// @throws InterruptedException if the thread is interrupted
   public static void run(Path file, Agent.Parts parts) throws IOException, InterruptedException {
     run(file, parts, Signals::on, Supervisor.ofProcess());
   }
 
+  /// Runs an agent with the given signal registration and supervisor.
+  ///
+  /// @throws IOException if it cannot start
+  /// @throws InterruptedException if the thread is interrupted
   public static void run(
       Path file, Agent.Parts parts, BiConsumer<String, Runnable> signals, Supervisor supervisor)
       throws IOException, InterruptedException {

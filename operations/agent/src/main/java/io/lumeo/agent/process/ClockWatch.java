@@ -56,7 +56,7 @@ public final class ClockWatch {
   /// The state kept across restarts.
   private record Known(Instant at, Duration moved, Duration doubt) {}
 
-  /// A watch without persistent state.
+  /// Creates a detector without persistent state.
   public ClockWatch(TimeSource time) {
     this(time, _ -> {});
   }
@@ -69,7 +69,7 @@ public final class ClockWatch {
     this.keptNanos = lastNanos - KEPT_EVERY.toNanos();
   }
 
-  /// A watch that knows the time at which the previous one ended.
+  /// Opens a detector that resumes from the stored state.
   ///
   /// @throws StateException if a newer program wrote the state file
   public static ClockWatch open(TimeSource time, Database database) throws StateException {
@@ -100,7 +100,7 @@ public final class ClockWatch {
               known.doubt().toMillis()));
     } catch (RuntimeException full) {
       // The clock is watched all the same; after a restart it is compared with an older time.
-      LOG.log(System.Logger.Level.WARNING, "the state file does not take the time", full);
+      LOG.log(System.Logger.Level.WARNING, "cannot save the current time to the state file", full);
     }
   }
 

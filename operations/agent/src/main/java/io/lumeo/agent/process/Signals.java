@@ -8,9 +8,8 @@ import java.lang.reflect.Proxy;
 /// The JDK has no other way than `sun.misc.Signal`, which javac warns of wherever it is named; so
 /// it is called by name.
 public final class Signals {
-  /// What commands send to have an agent reload its configuration. SIGHUP does the same, but under
-  /// `nohup` it is ignored, and a JVM leaves it so. This one ends no process that does not expect
-  /// it.
+  /// The signal that commands send to make an agent reload its configuration. SIGHUP also works,
+  /// but stays ignored under `nohup`. This one does not terminate a process that has no handler.
   public static final String RELOAD = "URG";
 
   private Signals() {}
@@ -42,7 +41,7 @@ public final class Signals {
               signal.getConstructor(String.class).newInstance(name),
               Proxy.newProxyInstance(handler.getClassLoader(), new Class<?>[] {handler}, calls));
     } catch (ReflectiveOperationException e) {
-      throw new IllegalStateException("signal %s cannot be heard".formatted(name), e);
+      throw new IllegalStateException("cannot install a handler for signal %s".formatted(name), e);
     }
   }
 }

@@ -55,11 +55,15 @@ public final class Supervisor {
   }
 
   /// Reports that the agent has started.
+  ///
+  /// @throws InterruptedException if the thread is interrupted
   public void ready(String status) throws InterruptedException {
     tell("--ready", "--status=" + status);
   }
 
   /// Feeds the watchdog; repeat within [#within].
+  ///
+  /// @throws InterruptedException if the thread is interrupted
   public void alive() throws InterruptedException {
     if (patience.isPresent()) {
       tell("WATCHDOG=1");
@@ -67,6 +71,8 @@ public final class Supervisor {
   }
 
   /// Reports that the agent is shutting down.
+  ///
+  /// @throws InterruptedException if the thread is interrupted
   public void stopping() throws InterruptedException {
     tell("STOPPING=1");
   }
@@ -101,7 +107,7 @@ public final class Supervisor {
     LOG.log(
         System.Logger.Level.WARNING,
         () ->
-            "the supervisor was not told, and may start the agent anew: %s: %s"
+            "cannot notify systemd, which may restart the agent: %s: %s"
                 .formatted(command, why));
   }
 }

@@ -62,14 +62,14 @@ public record CopyBacklog(SortedMap<String, List<Volume>> missing) {
     return new CopyBacklog(missing);
   }
 
-  /// The uuids of the snapshots that have a complete copy, whoever made it.
+  /// The UUIDs of the snapshots that have a complete copy.
   static Set<String> present(CopyTarget there) {
     return wholeCopies(there)
         .flatMap(copy -> OwnTags.copiedIn(copy.tags()).stream())
         .collect(Collectors.toSet());
   }
 
-  /// The uuids of the snapshots that have half a copy.
+  /// The UUIDs of the snapshots that have a partial copy.
   public static Set<String> begun(CopyTarget there) {
     return there.inventory().volumes().stream()
         .filter(copy -> copy.pool().equals(there.pool().uuid()) && OwnTags.isArriving(copy.tags()))

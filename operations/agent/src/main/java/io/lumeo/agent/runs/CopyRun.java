@@ -59,7 +59,8 @@ public record CopyRun(ChangeService changes, ChangeRecorder recorder, Author aut
       var name = inventory.distinctNameOf(snapshot);
       if (snapshot.pool().equals(to.pool().uuid())) {
         throw new Refused(
-            "%s is in that pool itself, and whatever happens to it happens to a copy there; name another pool"
+            ("%s is already in that pool, so a copy there would not protect it; choose"
+                + " another pool")
                 .formatted(name));
       }
       var all = SnapshotTags.createdAs(tags, called, true);
@@ -90,9 +91,10 @@ public record CopyRun(ChangeService changes, ChangeRecorder recorder, Author aut
     return holder.substring(0, Math.min(holder.length(), LONGEST_HOLDER));
   }
 
-  /// A dry run: says what copying would take, and refuses what the copy would.
+  /// Validates and estimates a copy without transferring anything.
   ///
-  /// @throws IOException if it cannot be recorded that this was asked
+  /// @throws StorageFailure if the copy would be rejected
+  /// @throws IOException if the audit log cannot be written
   public CopyProposal rehearse(Job job) throws StorageFailure, IOException {
     checkWithinReach(job);
     var proposal = copier(job).rehearse(job.request());
@@ -103,31 +105,31 @@ public record CopyRun(ChangeService changes, ChangeRecorder recorder, Author aut
     return proposal;
   }
 
-  /// What is to be done, as the end of "would".
+  /// Describes a proposed copy, to follow the word "would".
   public static String words(CopyProposal proposal) {
     var bytes = Words.bytes(proposal.delta().bytes());
     if (proposal.there().isPresent()) {
-      return "change nothing: it is there already";
+      return "change nothing: the copy already exists";
     }
     return proposal
             .base()
-            .map(base -> "carry %s, what differs from %s".formatted(bytes, base.snapshot().name()))
-            .orElse("carry %s, all that it holds".formatted(bytes))
-        + (proposal.begun().isPresent() ? ", less what has arrived before" : "");
+            .map(base -> "transfer %s, incremental from %s".formatted(bytes, base.snapshot().name()))
+            .orElse("transfer %s, a full copy".formatted(bytes))
+        + (proposal.begun().isPresent() ? ", minus the data already transferred" : "");
   }
 
-  /// What was done.
+  /// Describes a completed copy.
   public static String words(Job job, Copied copied) {
     var place =
         "on %s as %s".formatted(job.to().host().name(), job.to().nameOf(job.nameOf(copied)));
     var bytes = Words.bytes(copied.carriedBytes());
     var outcome =
         copied.unchanged()
-            ? "unchanged: it is %s already".formatted(place)
+            ? "unchanged: already %s".formatted(place)
             : copied
                 .base()
-                .map(base -> "%s: %s carried, what differs from %s".formatted(place, bytes, base))
-                .orElse("%s: %s carried, all that it holds".formatted(place, bytes));
+                .map(base -> "%s: %s transferred, incremental from %s".formatted(place, bytes, base))
+                .orElse("%s: %s transferred, a full copy".formatted(place, bytes));
     return outcome + suffix(copied.warnings());
   }
 
@@ -137,6 +139,8 @@ public record CopyRun(ChangeService changes, ChangeRecorder recorder, Author aut
   }
 
   /// The warnings of a dry run, formatted to follow its description.
+  ///
+  /// @throws StorageFailure if a host cannot be queried
   public static String planWarnings(HostSetup from, Volume volume, CopyTarget to)
       throws StorageFailure {
     return suffix(
@@ -217,14 +221,19 @@ public record CopyRun(ChangeService changes, ChangeRecorder recorder, Author aut
   /// The transfer of a snapshot.
   @FunctionalInterface
   public interface Work<T> {
+    /// Runs the transfer.
+    ///
+    /// @throws StorageFailure if it fails
     T run() throws StorageFailure;
   }
 
-  /// Runs a transfer between the record's intent and outcome lines.
+  /// Runs a transfer between its intent and outcome entries in the audit log.
   ///
-  /// @param snapshot its uuid
-  /// @param title what goes where
-  /// @param outcome says what was done
+  /// @param snapshot the snapshot's UUID
+  /// @param title describes the source and destination
+  /// @param outcome describes the result
+  /// @throws StorageFailure if the transfer fails
+  /// @throws IOException if the audit log cannot be written
   public <T> T recorded(
       HostSetup host, String snapshot, String title, Work<T> work, Function<T, String> outcome)
       throws StorageFailure, IOException {
@@ -267,11 +276,14 @@ public record CopyRun(ChangeService changes, ChangeRecorder recorder, Author aut
     checkWithinReach(job.to().host());
   }
 
-  /// Refuses a host whose volumes this process cannot read.
+  /// Checks that this process can read a host's volumes.
+  ///
+  /// @throws Refused if access goes through the root helper
   public static void checkWithinReach(HostSetup host) throws Refused {
     if (host.throughHelper()) {
       throw new Refused(
-          "what the volumes of %s hold is out of reach: this process is not root, and root's helper does not hand it out; run it as root, or reach the host by ssh"
+          ("cannot read the volumes of %s: this process is not root, and the root helper"
+              + " does not expose volume contents; run it as root, or connect by ssh")
               .formatted(host.name()));
     }
   }

@@ -27,7 +27,9 @@ public record CopyTarget(HostSetup host, Inventory inventory, Pool pool) {
     return in(host, host.system().outline(), pool);
   }
 
-  /// The same by a look that was just taken.
+  /// Finds the destination pool in a given inventory.
+  ///
+  /// @throws StorageFailure if no pool or more than one pool matches
   public static CopyTarget in(HostSetup host, Inventory inventory, Optional<String> pool)
       throws StorageFailure {
     var all = inventory.pools().stream().filter(Pool::isThin).toList();
@@ -42,9 +44,9 @@ public record CopyTarget(HostSetup host, Inventory inventory, Pool pool) {
                 .formatted(
                     host.name(),
                     pool.map(name -> " " + name).orElse(""),
-                    all.isEmpty() ? "make one there first" : "it has " + names(inventory, all)))
+                    all.isEmpty() ? "create one there first" : "it has " + names(inventory, all)))
         : new Refused(
-            "%s has several pools that could hold copies; say which: %s"
+            "%s has several pools that could hold copies; specify one of: %s"
                 .formatted(host.name(), names(inventory, meant)));
   }
 
@@ -64,7 +66,7 @@ public record CopyTarget(HostSetup host, Inventory inventory, Pool pool) {
         : Optional.of(inventory.nameOf(pool));
   }
 
-  /// As people name a volume that is in the pool: `vg0/home`.
+  /// The display name of a volume in the pool: `vg0/home`.
   public String nameOf(String volume) {
     var pooled = inventory.nameOf(pool);
     var slash = pooled.indexOf('/');
@@ -92,7 +94,7 @@ public record CopyTarget(HostSetup host, Inventory inventory, Pool pool) {
         snapshot.name());
   }
 
-  /// The same by the uuid and name of the volume, and the name of the snapshot.
+  /// The name for a copy, given the volume's UUID and name and the snapshot's name.
   public String copyName(String volumeUuid, String volume, String snapshot) {
     var names = new NameResolver(inventory);
     return freeName(

@@ -22,7 +22,7 @@ final class Deadline implements Progress {
 
   @Override
   public void report(String what, long done, long total) {
-    // Nobody watches a scheduled run; its result is recorded.
+    // A scheduled run has no progress display; its result is recorded.
   }
 
   /// A command started just before the deadline still gets some time.

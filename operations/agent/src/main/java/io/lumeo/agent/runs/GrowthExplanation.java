@@ -5,11 +5,11 @@ import java.time.Instant;
 import java.util.List;
 import java.util.stream.Stream;
 
-/// The growth decision for one object, in words.
+/// A readable explanation of the growth decision for one object.
 ///
-/// @param object as people name it
+/// @param object the display name
 /// @param decision `nothing`, `grow`, `add-devices`, `blocked` or `delegated`
-/// @param hints what would help, or is in the way
+/// @param hints suggestions or obstacles
 public record GrowthExplanation(
     String host, String object, String decision, String reason, List<String> hints) {
 

@@ -41,7 +41,7 @@ public record GrowthItem(
   /// would refuse a step into it.
   private static final Amount LEAST_RESERVE = new Amount.Percent(5);
 
-  /// The room of objects that take nothing from a group; their pool has its own rule.
+  /// The headroom of objects that take nothing from a volume group; their pool has its own rule.
   private static final long NO_LIMIT_BYTES = 1L << 60;
 
   /// All objects on a host that have a rule. The first matching rule applies.
@@ -58,7 +58,7 @@ public record GrowthItem(
         .toList();
   }
 
-  /// What growth leaves free in a group of so many bytes.
+  /// The space that extensions leave free in a volume group of the given size.
   public static Amount reserve(GrowthSettings settings, long groupBytes) {
     return settings.reserve().of(groupBytes) < LEAST_RESERVE.of(groupBytes)
         ? LEAST_RESERVE
@@ -90,31 +90,31 @@ public record GrowthItem(
         settings.leadTime());
   }
 
-  /// As people name it: `vg0/thin metadata`.
+  /// The display name: `vg0/thin metadata`.
   public String name() {
     return facts.name();
   }
 
-  /// What is to be done at `now`.
+  /// Decides whether to extend at `now`.
   public GrowthDecision decide(Instant now) {
     return GrowthPolicy.decide(facts, rule, now);
   }
 
-  /// The same if it were full: whether it could grow when it has to.
+  /// Decides as if the object were full, to check that it could grow.
   public GrowthDecision decideWhenFull(Instant now) {
     var full = new Usage(facts.usage().sizeBytes(), facts.usage().sizeBytes());
     return GrowthPolicy.decide(with(full, facts.room(), null), rule, now);
   }
 
-  /// What has to be free in its group for its next step, the reserve included; 0 if it takes
-  /// nothing from there, or its rule has devices to spare.
+  /// The free bytes that the next step needs in the volume group, including the reserve; 0 if it
+  /// needs none or the rule has spare devices.
   public long roomForNextStep() {
     return facts.room().sizeBytes() == NO_LIMIT_BYTES || !settings.spareDevices().isEmpty()
         ? 0
         : GrowthPolicy.roomForNextStep(facts, rule);
   }
 
-  /// The same, with its last growth and its group's spare devices.
+  /// Returns a copy with the time of the last extension and the spare devices.
   GrowthItem knowing(@Nullable Instant lastGrownAt, List<GrowthFacts.SpareDevice> spares) {
     var room = facts.room();
     var wider =

@@ -69,7 +69,7 @@ public final class GrowthRun {
 
   private Instant now = Instant.EPOCH;
 
-  /// How many objects that run refused to grow although there was room.
+  /// How many objects that run refused to extend despite enough free space.
   private int forbidden;
 
   public GrowthRun(RunContext context) {
@@ -118,8 +118,8 @@ public final class GrowthRun {
     var found = Optional.of(item);
     if (!context.isDry()
         && (report.mayHaveChanged() || !(polled instanceof GrowthDecision.Blocked))) {
-      // A poll has only the usage. The group's free space may be minutes old, and somebody may
-      // have told the system to extend the pool by itself since.
+      // A poll has only the usage. The volume group's free space may be minutes old, and
+      // auto-extend may have been enabled since.
       try {
         current = context.system().inventory();
         found = again(item, current);
@@ -185,7 +185,7 @@ public final class GrowthRun {
   private void extend(GrowthItem item, GrowthDecision.Grow grow) throws IOException {
     if (item.growsFileSystem() && !isFilled(item)) {
       var reason =
-          "%s; its file system has to fill %s before that is extended"
+          "%s; the file system must fill %s before the volume is extended"
               .formatted(grow.reason(), item.name());
       act(item, new Change.GrowFileSystem(item.uuid()), reason);
     } else {
@@ -293,7 +293,7 @@ public final class GrowthRun {
   private void tell(GrowthItem item, GrowthDecision.Delegated delegated, Pool.SelfExtension rule)
       throws IOException {
     var reason =
-        "its rule leaves it to its system, which is to extend it by %d %% when it is %d %% full"
+        "delegated to the storage system, which extends it by %d %% when it is %d %% full"
             .formatted(rule.stepPercent(), rule.thresholdPercent());
     var result = attempt(item, DELEGATE, new Change.SetSelfExtension(item.uuid(), rule), reason);
     if (result.isGood()) {

@@ -61,6 +61,9 @@ public record Hooks(RunContext context, ResolvedPolicy policy, Instant scheduled
   }
 
   /// Runs the hook that stops the writer of a migration's volume.
+  ///
+  /// @throws IOException if the audit log cannot be written
+  /// @throws InterruptedException if the thread is interrupted
   public ActionResult stop(Hook hook) throws IOException, InterruptedException {
     var intent = context.intent(policy.actor(), "hook.stop", policy.id());
     return run(hook, intent, announce(hook, intent));
@@ -89,7 +92,7 @@ public record Hooks(RunContext context, ResolvedPolicy policy, Instant scheduled
           answer.succeeded()
               ? new ActionResult.Done(Outcome.Result.DONE, "%s ran".formatted(program))
               : new ActionResult.Failed(
-                  "hook %s ended with status %d: %s"
+                  "hook %s exited with status %d: %s"
                       .formatted(program, answer.exit(), answer.complaint()),
                   false);
     } catch (CommandFailure failure) {

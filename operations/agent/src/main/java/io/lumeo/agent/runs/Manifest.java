@@ -6,16 +6,15 @@ import java.util.regex.Pattern;
 
 /// A file of checksums, as `sha256sum` writes it.
 final class Manifest {
-  /// A sum, a blank, a blank or a star, a path; a backslash in front says that the path has some of
-  /// its own.
+  /// A checksum, a space, a space or asterisk, and a path; a leading backslash marks an escaped
+  /// path.
   private static final Pattern LINE = Pattern.compile("(\\\\?)([0-9a-fA-F]{64}) [ *](.+)");
 
   private Manifest() {}
 
-  /// Path → sum.
+  /// Parses the checksums by path.
   ///
-  /// @throws IllegalArgumentException if a line is malformed or there is none: an empty manifest
-  ///   must not pass
+  /// @throws IllegalArgumentException if a line is malformed or the manifest is empty
   static Map<String, String> read(String text) {
     var sums = new TreeMap<String, String>();
     var number = 0;
@@ -27,13 +26,13 @@ final class Manifest {
       var parts = LINE.matcher(line);
       if (!parts.matches()) {
         throw new IllegalArgumentException(
-            "line %d is not one that sha256sum writes".formatted(number));
+            "line %d is not in sha256sum format".formatted(number));
       }
       var path = parts.group(1).isEmpty() ? parts.group(3) : unescaped(parts.group(3));
       sums.put(path, parts.group(2));
     }
     if (sums.isEmpty()) {
-      throw new IllegalArgumentException("it names no file");
+      throw new IllegalArgumentException("it lists no files");
     }
     return sums;
   }

@@ -13,10 +13,10 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// What the run history says of a policy, on all hosts together. The command line and REST show it.
+/// The status of a policy across all hosts, from the run history, for the command line and REST.
 ///
-/// @param volumes how many it selected when the hosts were last read for it; null if none was
-/// @param lastRun the latest on any host; null if there was none
+/// @param volumes the number of volumes selected at the last evaluation; null if there was none
+/// @param lastRun the latest run on any host, or null
 public record PolicyStatus(
     @Nullable Integer volumes, @Nullable LastRun lastRun, List<CopyStatus> copies) {
   /// That of a policy without any history.

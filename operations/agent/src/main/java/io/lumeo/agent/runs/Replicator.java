@@ -83,9 +83,11 @@ public final class Replicator {
     return round(context.system().outline());
   }
 
-  /// The same with a fresh inventory.
+  /// Runs a round with a given inventory.
   ///
-  /// @param here that inventory
+  /// @param here a fresh inventory of the source host
+  /// @throws StorageFailure if a host cannot be queried
+  /// @throws IOException if the audit log cannot be written
   public Instant round(Inventory here) throws StorageFailure, IOException {
     var rules = context.configuration();
     releaseForgotten(rules, here);
@@ -130,7 +132,7 @@ public final class Replicator {
         context.intent(actor(holder), "snapshot.release", snapshot.uuid()),
         new Change.SetTags(
             snapshot.uuid(), new TreeSet<>(), new TreeSet<>(List.of(OwnTags.hold(holder)))),
-        "%s is held by %s no longer: %s".formatted(snapshot.name(), holder, reason));
+        "%s is no longer held by %s: %s".formatted(snapshot.name(), holder, reason));
   }
 
   private static String actor(String copies) {
@@ -147,7 +149,7 @@ public final class Replicator {
           && OwnTags.isArriving(copy.tags())
           && !(ids.contains(run.policy())
               && names.stream().anyMatch(name -> SnapshotTags.isFrom(name, copy.tags())))) {
-        remove(context.host(), run.policy(), copy, "nothing more will come of it");
+        remove(context.host(), run.policy(), copy, "will never be completed");
       }
     }
   }
@@ -155,7 +157,7 @@ public final class Replicator {
   private void remove(HostSetup from, String copies, Volume half, String reason)
       throws IOException {
     var intent = Intent.scheduled(actor(copies), "trash.purge", from.name(), half.uuid());
-    var words = "%s is half a copy, and %s".formatted(half.name(), reason);
+    var words = "%s is a partial copy and %s".formatted(half.name(), reason);
     context
         .state()
         .changes()
@@ -191,7 +193,7 @@ public final class Replicator {
         return Instant.MAX;
       }
       if (context.history().firstSeen(Task.copy(copies.id()), context.name()).isEmpty()) {
-        note(Optional.empty()); // or nobody would hear of a host that is never reached
+        note(Optional.empty()); // otherwise a host that is never reached would raise no alert
       }
       var pause = attempts.pause(DESTINATION);
       if (!pause.isPositive()) {
@@ -208,8 +210,8 @@ public final class Replicator {
       return context.now().plus(attempts.pause(DESTINATION));
     }
 
-    /// A person may be carrying or finishing a migration. What a finish that was killed has left is
-    /// for the next one: it may have deleted the copies already.
+    /// Skips a migration that is being transferred or finished manually. An interrupted cutover is
+    /// left to the next one, since it may have deleted the copies already.
     private Instant copyUnlessByHand() throws StorageFailure, IOException {
       var migration = Migration.of(policy.settings()).orElse(null);
       if (migration == null) {
@@ -256,7 +258,7 @@ public final class Replicator {
           hosts
               .apply(settings.to())
               .orElseThrow(
-                  () -> new Unreachable("%s is not looked after yet".formatted(settings.to())));
+                  () -> new Unreachable("%s is not managed yet".formatted(settings.to())));
       return CopyTarget.on(target, settings.pool());
     }
 
@@ -337,7 +339,7 @@ public final class Replicator {
       return new Author(
           policy.actor(),
           "schedule",
-          "policy %s is to be on %s too".formatted(policy.id(), settings.to()));
+          "policy %s replicates to %s".formatted(policy.id(), settings.to()));
     }
 
     /// Its own policy may have deleted it since it was seen, as it was too old.
@@ -387,7 +389,7 @@ public final class Replicator {
             && OwnTags.isArriving(half.tags())
             && SnapshotTags.isFrom(context.name(), half.tags())
             && OwnTags.copiedIn(half.tags()).filter(wanted::contains).isEmpty()) {
-          remove(there.host(), copies.id(), half, "would not be kept any more");
+          remove(there.host(), copies.id(), half, "would no longer be retained");
         }
       }
     }
@@ -399,7 +401,7 @@ public final class Replicator {
         if (facts.holds().contains(copies.id())
             && !selected.contains(facts.volume())
             && !missing.contains(facts.volume())) {
-          release(snapshot, copies.id(), "its volume is not the policy's any more");
+          release(snapshot, copies.id(), "the policy no longer selects its volume");
         }
       }
     }

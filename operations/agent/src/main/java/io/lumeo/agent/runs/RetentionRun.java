@@ -109,8 +109,8 @@ public final class RetentionRun {
     }
   }
 
-  /// The same for a caller that has [its turn][MigrationLocks], after the snapshots of `made`. They
-  /// count in a dry run too, so that it shows what the real run would delete.
+  /// Applies retention for a caller that holds [the lock][MigrationLocks], after a snapshot run.
+  /// Its snapshots count in a dry run too, so that it shows what the real run would delete.
   RunReport runAfter(RunReport made, ResolvedPolicy policy) throws StorageFailure, IOException {
     var now = context.now();
     var inventory = context.system().outline();

@@ -69,7 +69,7 @@ record ScheduledComparison(RunContext context, ResolvedPolicy policy, CopySettin
     return context.now();
   }
 
-  /// What an administrator must know: diverged copies, and a comparison that could not finish.
+  /// The problems to report: diverged copies, and a comparison that could not finish.
   List<String> problems(CopyTarget there) {
     var problems = new ArrayList<String>();
     var diverged =

@@ -75,7 +75,7 @@ sealed interface SnapshotChoice {
       }
       var pool = inventory.pool(volume.dataPool());
       if (pool.isEmpty()) {
-        return new Refused("nobody knows what %s draws from".formatted(volume.name()));
+        return new Refused("cannot determine the pool of %s".formatted(volume.name()));
       }
       var noRoom = inventory.snapshotNames(volume.pool()).whyNoRoom();
       if (noRoom.isPresent()) {
@@ -88,12 +88,13 @@ sealed interface SnapshotChoice {
             thin
                 ? thin(pool.get())
                 : new Refused(
-                    "%s takes no thin snapshots, and the policy wants them"
+                    "%s does not support thin snapshots, which the policy requires"
                         .formatted(volume.name()));
         case CLASSIC ->
             thin
                 ? new Refused(
-                    "%s is thin, and a classic snapshot of it would slow each of its writes; let the policy take thin ones"
+                    ("%s is thin, and a classic snapshot would slow every write; configure"
+                        + " the policy for thin snapshots")
                         .formatted(volume.name()))
                 : classic(pool.get(), promisedBytes);
       };

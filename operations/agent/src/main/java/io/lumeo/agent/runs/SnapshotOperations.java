@@ -49,7 +49,7 @@ public record SnapshotOperations(
         intent(host, "volume.rollback", List.of(volume.uuid(), snapshot.uuid())),
         new Change.RollBack(
             volume.uuid(), snapshot.uuid(), keepSnapshot, inventory.safetyName(volume, now)),
-        "%s becomes what %s is".formatted(volume.name(), snapshot.name()),
+        "roll back %s to %s".formatted(volume.name(), snapshot.name()),
         progress);
   }
 
@@ -79,8 +79,10 @@ public record SnapshotOperations(
     return copyOut(host, request, what, progress);
   }
 
-  /// Copies one regular file out of a snapshot into `target`, an existing file of this machine.
-  /// Fails as [#files] does.
+  /// Copies one regular file from a snapshot into `target`, an existing local file.
+  ///
+  /// @throws StorageFailure if the snapshot cannot be read
+  /// @throws IOException if the audit log cannot be written
   public Inspection download(
       HostSetup host, Volume snapshot, String file, Path target, Progress progress)
       throws StorageFailure, IOException {
@@ -138,7 +140,7 @@ public record SnapshotOperations(
       throws IOException {
     var intent = intent(host, verb, List.of(snapshot.uuid()));
     if (!name.matches("[A-Za-z0-9_+.-]{1,64}")) {
-      return changes.refuse(intent, "the name of a hold is 1 to 64 letters, digits and _+.-");
+      return changes.refuse(intent, "a hold name must be 1 to 64 letters, digits and _+.-");
     }
     var change = new Change.SetTags(snapshot.uuid(), new TreeSet<>(add), new TreeSet<>(remove));
     var reason = "%s by %s".formatted(snapshot.name(), name);

@@ -60,7 +60,7 @@ final class SnapshotRun {
     deleteAll(
         made,
         current,
-        "its run was interrupted before its group was complete, which is taken anew");
+        "the run was interrupted, so its incomplete snapshot group is recreated");
     return report.lines().isEmpty() ? run(volumes, context.system().outline()) : report;
   }
 
@@ -146,7 +146,7 @@ final class SnapshotRun {
   /// Skips the whole group because one member cannot be taken.
   private void refuseGroup() throws IOException {
     var reason =
-        "the volumes of policy %s are taken together, and another of them cannot be"
+        "policy %s snapshots its volumes together, and another one cannot be snapshotted"
             .formatted(policy.id());
     for (var one : wanted) {
       report.add(one.name, context.refuse(intent("snapshot.create", one.volume), reason));
@@ -233,7 +233,7 @@ final class SnapshotRun {
       deleteAll(own, inventory, "its group is not complete: " + reason);
     } catch (StorageFailure failure) {
       var words =
-          "the snapshots that were made of it could not be removed: " + failure.getMessage();
+          "cannot delete the snapshots of the incomplete group: " + failure.getMessage();
       report.add("group", new ActionResult.Failed(words, true));
     }
   }
@@ -248,8 +248,8 @@ final class SnapshotRun {
     }
   }
 
-  /// Deletes a snapshot for good, since the trash frees nothing. One that was seen in the trash
-  /// stays if somebody has restored it since.
+  /// Deletes a snapshot permanently, since the trash frees nothing. A snapshot that was restored
+  /// from the trash meanwhile is kept.
   private ActionResult delete(Volume snapshot, String reason) throws IOException {
     if (SnapshotTags.isModified(snapshot)) {
       return context.refuse(intent("snapshot.purge", snapshot), "it was renamed or made writable");

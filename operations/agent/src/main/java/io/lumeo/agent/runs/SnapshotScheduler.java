@@ -63,9 +63,13 @@ public final class SnapshotScheduler {
     }
   }
 
-  /// The same with a fresh inventory. It is read again before anything is created or deleted.
+  /// Runs a round with a given inventory, which is read again before anything is created or
+  /// deleted.
   ///
-  /// @param seen that inventory
+  /// @param seen a fresh inventory
+  /// @throws StorageFailure if a host cannot be queried
+  /// @throws IOException if the audit log cannot be written
+  /// @throws InterruptedException if the thread is interrupted
   public Instant round(List<ResolvedPolicy> policies, Inventory seen)
       throws StorageFailure, IOException, InterruptedException {
     var inventory = resumeInterrupted(policies) ? context.system().outline() : seen;
@@ -81,7 +85,7 @@ public final class SnapshotScheduler {
     return next;
   }
 
-  /// Clears the problems of paused or removed policies, which nobody could resolve.
+  /// Clears the problems of paused or removed policies, which would never resolve.
   private void forgetTroublesOfOthers(List<ResolvedPolicy> policies) {
     var objects = new HashSet<String>();
     for (var policy : policies) {
@@ -171,8 +175,8 @@ public final class SnapshotScheduler {
     end(
         run,
         RunRecord.Result.FAILED,
-        "it was interrupted, and is too late to be gone on with"
-            + (released.contains(run) ? "" : "; a hook after it failed"));
+        "it was interrupted, and it is too late to resume"
+            + (released.contains(run) ? "" : "; a post-snapshot hook failed"));
   }
 
   /// A person may be finishing a migration.

@@ -75,11 +75,11 @@ final class SpareDevices {
     try {
       var plan = host.system().plan(new Change.AddDevices(item.group(), List.of(device)));
       return plan.isEmpty()
-          ? Optional.of("the group has its spare %s already".formatted(device))
+          ? Optional.of("spare %s is already in the volume group".formatted(device))
           : Optional.empty();
     } catch (StorageFailure.Refused | StorageFailure.NotFound refusal) {
       return Optional.of(
-          "its spare %s cannot be taken: %s".formatted(device, refusal.getMessage()));
+          "cannot use spare %s: %s".formatted(device, refusal.getMessage()));
     } catch (StorageFailure unanswered) {
       // It may work when the device is added; if not, the failure is reported then.
       return Optional.empty();

@@ -35,7 +35,7 @@ public final class TrashRun {
 
   private final RunContext context;
 
-  /// What could not be removed, by its uuid.
+  /// The failed purges, by UUID.
   private final Map<String, FailedPurge> failedPurges = new HashMap<>();
 
   /// The result of a failed purge, and when it was recorded.
@@ -115,7 +115,7 @@ public final class TrashRun {
     var seen =
         expired.isEmpty() || purgeableEarly.isEmpty() ? inventory : context.system().outline();
     for (var volume : purgeableEarly) {
-      // Somebody may have restored it while those before it were purged.
+      // It may have been restored while earlier volumes were purged.
       var current =
           seen.volume(volume.uuid())
               .filter(it -> isOfPolicy(it, context.configuration().trash(), now));
@@ -136,7 +136,7 @@ public final class TrashRun {
     if (known != null && known.isRecent(now) && known.result().equals(obstacle(change))) {
       return known.result();
     }
-    return attempt(volume, change, volume.name() + " has had its time in the trash", now);
+    return attempt(volume, change, volume.name() + " has expired in the trash", now);
   }
 
   private ActionResult purgeEarly(Volume volume, Instant now) throws IOException {
@@ -145,7 +145,7 @@ public final class TrashRun {
       return known.result();
     }
     var reason =
-        "its pool is nearly full and cannot wait until %s has had its time in the trash"
+        "purging %s early because its pool is nearly full"
             .formatted(volume.name());
     return attempt(volume, new Change.Delete(volume.uuid(), true), reason, now);
   }

@@ -49,7 +49,7 @@ public record TrimRun(RunReport report) {
             before.nameOf(volume.get()),
             degraded.isPresent()
                 ? context.refuse(
-                    intent, "it waits until this is mended: " + degraded.get().reason())
+                    intent, "postponed while the storage is degraded: " + degraded.get().reason())
                 : context
                     .state()
                     .changes()
@@ -88,6 +88,6 @@ public record TrimRun(RunReport report) {
     var bytes = reclaimedBytes();
     return bytes.isEmpty()
         ? report.detail()
-        : "%d bytes given back; %s".formatted(bytes.getAsLong(), report.detail());
+        : "%d bytes reclaimed; %s".formatted(bytes.getAsLong(), report.detail());
   }
 }

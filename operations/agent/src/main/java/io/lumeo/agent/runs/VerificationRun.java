@@ -115,7 +115,7 @@ public final class VerificationRun {
       String actor, String uuid, String name, List<String> sentinels, Optional<Path> manifest)
       throws IOException, InterruptedException {
     var intent = context.intent(actor, "snapshot.verify", uuid).called(name);
-    var look = context.state().recorder().beginRead(intent, uuid, "looking into " + name);
+    var look = context.state().recorder().beginRead(intent, uuid, "inspecting " + name);
     context.inspected().add(uuid);
     ActionResult result;
     try {
@@ -123,7 +123,7 @@ public final class VerificationRun {
     } catch (StorageFailure.Unsupported cannotLook) {
       result = notVerifiable(name, cannotLook.getMessage());
     } catch (StorageFailure | RuntimeException failure) {
-      // Whatever a driver throws, the record says that nothing was proven.
+      // Any driver exception is recorded as a failed verification.
       result =
           new ActionResult.Failed(
               "%s: %s".formatted(name, failure.getMessage()),
@@ -141,7 +141,7 @@ public final class VerificationRun {
       result =
           new ActionResult.Failed(
               new StorageFailure.Cancelled(
-                  "the verification of %s was interrupted and has no result; run it again"
+                  "the verification of %s was interrupted; run it again"
                       .formatted(name)));
     }
     context.state().recorder().endRead(look, result.auditResult(), result.words());
@@ -162,7 +162,7 @@ public final class VerificationRun {
       } catch (IllegalArgumentException noManifest) {
         return new ActionResult.Failed(
             new StorageFailure.Damaged(
-                "%s: its manifest %s proves nothing: %s"
+                "%s: its manifest %s is unusable: %s"
                     .formatted(name, manifest.get(), noManifest.getMessage())));
       }
     }
@@ -235,7 +235,7 @@ public final class VerificationRun {
       case FAILED ->
           new ActionResult.Failed(
               new StorageFailure.Damaged(
-                  "%s cannot be relied on: %s"
+                  "%s failed verification: %s"
                       .formatted(name, words(inspection.with(Verdict.FAILED)))));
       case NOT_VERIFIABLE ->
           notVerifiable(name, unchecked.isEmpty() ? "nothing in it could be checked" : unchecked);
@@ -267,7 +267,7 @@ public final class VerificationRun {
     if (!OWN_DIRECTORY.matcher(directory).matches()) {
       // It is removed afterwards, so it must be the one that was asked for.
       throw new StorageFailure.CommandFailed(
-          "mktemp on %s made no directory of its own but says: %s"
+          "unexpected output from mktemp on %s: %s"
               .formatted(context.name(), Words.printable(directory)));
     }
     try {

@@ -45,9 +45,9 @@ final class AlertRound implements PeriodicJob {
   private final ReentrantLock evaluating = new ReentrantLock();
   private volatile boolean isAuditLogAltered;
 
-  /// What a round reads besides the agent's state.
+  /// The inputs of an evaluation besides the agent's state.
   ///
-  /// @param version of this program
+  /// @param version the program version
   record Inputs(
       Monitors monitors,
       ForecastRound forecasts,

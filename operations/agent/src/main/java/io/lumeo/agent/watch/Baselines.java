@@ -39,7 +39,7 @@ final class Baselines implements PeriodicJob {
   private final Map<String, Map<String, Baseline>> learnt = new ConcurrentHashMap<>();
   private final Map<String, Instant> learntAt = new ConcurrentHashMap<>();
 
-  /// @param zone whose hours people work by
+  /// @param zone the time zone of working hours
   Baselines(Monitors monitors, Samples samples, ZoneId zone) {
     this.monitors = monitors;
     this.samples = samples;

@@ -30,16 +30,16 @@ public record Demand(String uuid, String layout, double share, Outlook outlook) 
     return share >= PRESSING || reachesLimit().mayComeWithin(SOON, now);
   }
 
-  /// For people, in a sentence.
+  /// Describes the load in one sentence.
   ///
-  /// @param name as they call the volume
+  /// @param name the volume's display name
   public String text(String name) {
     var likely = reachesLimit().likely();
     var when =
         share >= 1 || likely == null
             ? ""
-            : ", and likely for all of it on " + likely.atOffset(ZoneOffset.UTC).toLocalDate();
-    return "%s is asked for %s of the random reads and writes that a %s volume could do on this machine%s"
+            : ", and will likely reach the limit on " + likely.atOffset(ZoneOffset.UTC).toLocalDate();
+    return "%s uses %s of the random IOPS that a %s volume can deliver on this machine%s"
         .formatted(name, Quantity.RATIO.text(share), layout, when);
   }
 }

@@ -45,7 +45,7 @@ final class DiagnosisRound implements PeriodicJob {
   private final Map<String, Instant> due = new ConcurrentHashMap<>();
   private final Map<String, List<Observation>> found = new ConcurrentHashMap<>();
 
-  /// What was wrong with the pools and volumes of each host in the last round.
+  /// The unhealthy pool and volume states of each host in the last round.
   private final Map<String, List<Health>> unhealthy = new ConcurrentHashMap<>();
 
   DiagnosisRound(Monitors monitors, Supplier<Configuration> configuration) {
@@ -106,7 +106,7 @@ final class DiagnosisRound implements PeriodicJob {
     return !now.equals(Objects.requireNonNullElse(unhealthy.put(host.host(), now), List.of()));
   }
 
-  /// What the last check of a host found.
+  /// The results of a host's last health check.
   List<Observation> observations(String host) {
     var last = found.get(host);
     return last == null ? Observations.unchecked(host) : last;
@@ -122,7 +122,7 @@ final class DiagnosisRound implements PeriodicJob {
         due.put(host.name(), now.plus(AGAIN));
       }
     } catch (StorageFailure failure) {
-      // Earlier findings stay; the polls report that the host does not answer.
+      // Earlier results stay; the polls report that the host is unreachable.
       LOG.log(
           System.Logger.Level.WARNING,
           "{0} could not be checked: {1}",

@@ -85,7 +85,7 @@ public final class GrowthReport {
   static String word(Full what) {
     return switch (what) {
       case DATA -> "data";
-      case DATA_WITH_GROUP -> "data, with all that the group can give,";
+      case DATA_WITH_GROUP -> "data, including the volume group's free space,";
       case METADATA -> "metadata";
       case FILE_SYSTEM -> "file system";
       case SNAPSHOT_STORE -> "snapshot store";
@@ -93,22 +93,22 @@ public final class GrowthReport {
   }
 
   private static String confidence(@Nullable Outlook ahead, long size) {
-    return ahead == null ? "not looked ahead" : ahead.confidence((double) size).text();
+    return ahead == null ? "no forecast" : ahead.confidence((double) size).text();
   }
 
   public static String basis(@Nullable Outlook ahead) {
     return switch (ahead) {
       case Forecast forecast ->
-          "A %s through %s; it was off by %s when it had to foresee what was known %s later."
+          "A %s fitted to %s of history; the backtest error was %s at a horizon of %s."
               .formatted(
                   method(forecast),
                   text(forecast.window()),
                   Quantity.BYTES.text(forecast.meanAbsoluteError()),
                   text(forecast.horizon()));
       case Outlook.TooLittleData(_, var samples, _) when samples == 0 ->
-          "Nothing was measured of it yet.";
+          "No measurements yet.";
       case Outlook.TooLittleData little ->
-          "%s were measured, and %s are needed."
+          "Not enough history: %s available, %s needed."
               .formatted(text(little.history()), text(little.needed()));
       case null -> "";
     };

@@ -90,8 +90,8 @@ final class HostObservations {
     return List.copyOf(reading.seen);
   }
 
-  /// Where Lumeo extends, the group must have room for Lumeo's steps as well. Metadata that is
-  /// extended automatically needs no alert.
+  /// The volume group also needs free space for Lumeo's own extensions. Metadata that is extended
+  /// automatically needs no alert.
   private void growth(GrowthTerms terms) {
     var rooms = terms.roomForNextSteps(inventory);
     for (var pool : inventory.pools()) {
@@ -196,7 +196,7 @@ final class HostObservations {
 
   /// Adds to a pool's alerts how much space its snapshots take.
   private void relief(String pool, WhatIf help) {
-    var why = "its snapshots take room: " + Scenarios.text(help);
+    var why = "its snapshots use space: " + Scenarios.text(help);
     seen.replaceAll(any ->
         RELIEVED.contains(any.metric()) && any.subject().equals(pool) ? any.because(why) : any);
   }

@@ -17,10 +17,10 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 
-/// Reads volume I/O counters from `/proc/diskstats`. Which device is which volume is asked anew
-/// only when other devices have come, or the host was read again: a poll is one short command.
+/// Reads volume I/O counters from `/proc/diskstats`. The device mapping is refreshed only when the
+/// devices or the inventory change, so a poll is one short command.
 ///
-/// Safe for use by several threads.
+/// Thread-safe.
 final class KernelDisks implements DiskCounterSource {
   private static final Command STATISTICS =
       Command.of("cat", "/proc/diskstats").within(Duration.ofSeconds(20));
@@ -70,7 +70,7 @@ final class KernelDisks implements DiskCounterSource {
       var result = commands.run(STATISTICS);
       if (!result.succeeded()) {
         throw new StorageFailure.CommandFailed(
-            "%s on %s ended with status %d: %s"
+            "%s on %s exited with status %d: %s"
                 .formatted(STATISTICS, commands.host(), result.exit(), result.complaint()));
       }
       return result.stdout().lines().map(DiskCounters::parseDiskstats).toList();

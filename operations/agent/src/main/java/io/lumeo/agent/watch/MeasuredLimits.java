@@ -21,10 +21,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/// What `lumeo tune` has measured on one machine, applied to its volumes: the random IOPS limit of
+/// The results of `lumeo tune` on one machine, applied to its volumes: the random IOPS limit of
 /// each layout, and the write penalty of classic snapshots.
 ///
-/// @param results the newest of each, of that machine
+/// @param results the machine's newest result of each benchmark
 record MeasuredLimits(List<TuningResult> results) {
   private static final List<String> STUDIES = List.of("chunk-size", "snapshot-cost", "layout");
 
@@ -35,7 +35,7 @@ record MeasuredLimits(List<TuningResult> results) {
   /// @param writes a second, when nothing is read
   private record Limit(String layout, double reads, double writes) {}
 
-  /// The newest results of all machines; nothing where nobody ever tuned.
+  /// The newest benchmark results of all machines, if any.
   static List<TuningResult> all(Database database) {
     if (!database.knows("tuning")) {
       return List.of();
@@ -66,7 +66,8 @@ record MeasuredLimits(List<TuningResult> results) {
       var with = classic == 0 ? 0 : writesAfter(Math.min(classic, MOST_SNAPSHOTS));
       if (with > 0) {
         notes.add(
-            "%s has %d classic %s: its random writes to new places run at %s of their rate without, as measured on this machine; delete what is no longer needed."
+            ("%s has %d classic %s: random first writes run at %s of the rate without"
+                + " snapshots, as measured on this machine; delete unneeded snapshots.")
                 .formatted(
                     inventory.nameOf(volume),
                     classic,

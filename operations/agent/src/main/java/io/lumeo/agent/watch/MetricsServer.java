@@ -1,7 +1,6 @@
 package io.lumeo.agent.watch;
 
 import io.lumeo.alerts.metrics.MetricsPage;
-// request
 import io.lumeo.http.Answer;
 import io.lumeo.http.Call;
 import io.lumeo.http.Caller;
@@ -25,8 +24,8 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedDeque;
 
-/// Serves Prometheus metrics and `/health`, on loopback only. It serves collected data, so a never
-/// makes the agent access storage.
+/// Serves Prometheus metrics and `/health`, on loopback only. It serves collected data, so a
+/// request never makes the agent access storage.
 final class MetricsServer implements AutoCloseable {
   /// Each scrape holds a page in memory and any local user may ask, so one more closes the oldest.
   static final int MOST_SCRAPES = 4;

@@ -98,7 +98,7 @@ public record OnDemandMonitoring(
             new Scenarios(configuration, inventory, foreseen, now).whatIf(pool, supposition));
   }
 
-  /// What would help a pool, in one sentence; empty when nothing is known that would.
+  /// Describes how to free space in a pool; empty if no way is known.
   public static Optional<String> relief(HostForecast foreseen, Pool pool) {
     return Optional.ofNullable(foreseen.relief().get(pool.uuid())).map(Scenarios::text);
   }
@@ -187,7 +187,7 @@ public record OnDemandMonitoring(
     return new ReportBuilder(sources, configuration, settings, now.minus(period), now).report();
   }
 
-  /// All that fires and is not silenced, gravest first.
+  /// The firing, unsilenced alerts, most severe first.
   public List<Notice> standing(Instant now) {
     var settings = AlertMapping.settings(configuration, HostStatus.inventories(watched()));
     return AlertStore.view(database).standing(settings, now);

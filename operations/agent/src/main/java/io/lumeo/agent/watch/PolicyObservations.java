@@ -147,9 +147,9 @@ record PolicyObservations(RunHistory runs, List<PolicySettings> policies) {
         });
   }
 
-  /// The same as observations.
+  /// The policy metrics of a host.
   ///
-  /// @param problems of the host
+  /// @param problems the host's open problems
   List<Observation> of(
       String host, @Nullable Inventory inventory, List<Problem> problems, Instant now) {
     var seen = new ArrayList<Observation>();

@@ -132,7 +132,7 @@ final class PolicyPings {
               signalled.ended() ? 1 : 0));
       unwritten.remove(key);
     } catch (RuntimeException full) {
-      LOG.log(System.Logger.Level.WARNING, "the state file takes no signals of policies", full);
+      LOG.log(System.Logger.Level.WARNING, "cannot save policy pings to the state file", full);
     }
   }
 }

@@ -80,9 +80,9 @@ final class ReportBuilder {
   private final List<TuningResult> measured;
   private final AlertSettings alerts;
 
-  /// What reports are made from, inside or outside the agent.
+  /// The data sources of reports, inside or outside the agent.
   ///
-  /// @param outlooks the forecast of a host, by its name
+  /// @param outlooks the forecast of a host, by name
   record Sources(
       Database database,
       Function<AuditQuery, List<AuditRecord>> audit,
@@ -298,12 +298,12 @@ final class ReportBuilder {
           .forEach(notes::add);
     }
     if (holds(Content.HEALTH) && !host.problem().isEmpty()) {
-      notes.add("No IOPS and latencies are known: " + host.problem());
+      notes.add("IOPS and latency are unavailable: " + host.problem());
     }
     if (holds(Content.ACTIONS)) {
       var bytes = reclaimedBytes(host.host());
       if (bytes > 0) {
-        notes.add("Trims gave back %s.".formatted(Quantity.BYTES.text((double) bytes)));
+        notes.add("Trims reclaimed %s.".formatted(Quantity.BYTES.text((double) bytes)));
       }
     }
     return notes;

@@ -195,9 +195,9 @@ final class ReportRuns implements PeriodicJob {
         .formatted(
             data.title(),
             switch (concerns) {
-              case 0 -> "nothing needs a person";
-              case 1 -> "one thing needs a person";
-              default -> concerns + " things need a person";
+              case 0 -> "no action required";
+              case 1 -> "1 problem requires action";
+              default -> concerns + " problems require action";
             });
   }
 
@@ -228,9 +228,9 @@ final class ReportRuns implements PeriodicJob {
   private void send(@Nullable Channel channel, PendingDelivery post, Instant now)
       throws DeliveryFailure {
     switch (channel) {
-      case null -> throw DeliveryFailure.lasting("there is no such channel any more");
+      case null -> throw DeliveryFailure.lasting("the channel no longer exists");
       case AlertmanagerChannel _ ->
-          throw DeliveryFailure.lasting("an Alertmanager takes alerts, not reports");
+          throw DeliveryFailure.lasting("Alertmanager accepts alerts, not reports");
       case SmtpChannel smtp ->
           smtp.send(
               new Mail(post.message(), post.subject(), post.markdown(), post.html()), channels);
@@ -240,7 +240,7 @@ final class ReportRuns implements PeriodicJob {
 
   /// The message for channels other than mail: that a report exists, and where.
   private static Message message(PendingDelivery post, Instant now) {
-    var text = new AlertText(post.subject(), "It lies in " + post.file() + ".", List.of());
+    var text = new AlertText(post.subject(), "The report is stored in " + post.file() + ".", List.of());
     var notice = Notice.info("Report", Map.of("report", post.message()), text, post.made());
     return new Message(post.message(), now, List.of(notice));
   }

@@ -69,7 +69,7 @@ public final class SnapshotSpaceRound implements PeriodicJob, AutoCloseable {
       new SpaceCounts(SpaceCounts.at(bytes, now), ending).write(state.get(), pool.uuid());
     } catch (StorageFailure | IOException e) {
       // Lists and forecasts go on with the older count, and lists show its age.
-      LOG.log(System.Logger.Level.DEBUG, "{0} is not counted: {1}", pool.name(), e.getMessage());
+      LOG.log(System.Logger.Level.DEBUG, "cannot measure the space usage of {0}: {1}", pool.name(), e.getMessage());
     }
   }
 

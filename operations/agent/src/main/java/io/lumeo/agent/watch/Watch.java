@@ -118,7 +118,7 @@ public final class Watch implements Monitoring {
             snapshots,
             forecasts,
             baselines,
-            new IntervalJob("record check", Duration.ofDays(1), _ -> alerts.verifyAuditLog()),
+            new IntervalJob("audit log check", Duration.ofDays(1), _ -> alerts.verifyAuditLog()),
             checks,
             alerts,
             reports,
@@ -149,14 +149,14 @@ public final class Watch implements Monitoring {
       return;
     }
     var reason =
-        "message %s was not taken by %s at attempt %d, and is given up: %s"
+        "message %s was not delivered to %s; giving up after attempt %d: %s"
             .formatted(
                 delivery.message(), delivery.channel(), delivery.attempt(), delivery.reason());
     try {
       audit.append(AuditEntry.of("agent", "local", "message.deliver", AuditResult.FAILED, reason));
     } catch (IOException e) {
       // Other messages must still be sent, including the alert about the audit log.
-      LOG.log(System.Logger.Level.WARNING, "what was given up could not be recorded", e);
+      LOG.log(System.Logger.Level.WARNING, "cannot record a failed delivery in the audit log", e);
     }
   }
 
@@ -282,6 +282,7 @@ public final class Watch implements Monitoring {
   /// Writes the metrics in Prometheus text format.
   ///
   /// @param told the metrics that another source writes on the same page
+  /// @throws IOException if writing to `out` fails
   public void metrics(OutputStream out, Set<String> told) throws IOException {
     page.write(out, clock.instant(), told);
   }

@@ -161,7 +161,7 @@ class ChangeServiceTest {
     var entry = place.records("snapshot.create").getFirst().entry();
     assertThat(entry.targets()).containsExactly(home, made);
     assertThat(entry.system()).isEqualTo("host");
-    assertThat(entry.reason()).startsWith("by hand, by anna: take the thin snapshot one");
+    assertThat(entry.reason()).startsWith("requested by anna: take the thin snapshot one");
   }
 
   @Test
@@ -361,7 +361,7 @@ class ChangeServiceTest {
     assertThat(settle()).isTrue();
 
     assertThat(lines()).containsExactly("begin.snapshot.create done", "snapshot.create partial");
-    assertThat(place.records().getLast().entry().reason()).contains("its end was not seen");
+    assertThat(place.records().getLast().entry().reason()).contains("outcome unknown");
     assertThat(place.recorder().open("host")).isEmpty();
   }
 

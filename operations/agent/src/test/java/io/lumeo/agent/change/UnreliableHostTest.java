@@ -36,10 +36,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
-/// An agent on a host where everything goes wrong by a seed: it fails, hangs, is half done, answers
-/// garbage, and the agent itself is ended in the middle. Afterwards nothing was changed that is not
-/// recorded, nothing is left open, no volume is half grown without somebody being told, and no
-/// policy has stopped.
+/// Seeded fault injection: host operations fail, hang, stop halfway or return garbage, and the
+/// agent crashes. Afterwards every change is audited and closed, every partly grown volume is
+/// reported, and no policy has stopped.
 @Order(2)
 @Execution(ExecutionMode.CONCURRENT)
 class UnreliableHostTest {

@@ -217,7 +217,7 @@ class MigrationTest {
     stopExit = 3;
     assertThatThrownBy(
             () -> new Cutover(run(), Progress.none(), _ -> {}).finish(stop, Duration.ZERO))
-        .hasMessageContaining("ended with status 3");
+        .hasMessageContaining("exited with status 3");
     stopExit = 0;
     near.overwrite(home, new Extent(2 * MIB, 4 * MIB));
     var finished = new Cutover(run(), Progress.none(), _ -> {}).finish(stop, Duration.ZERO);
@@ -269,7 +269,7 @@ class MigrationTest {
         far.apply(far.plan(fate), Progress.none());
         var before = List.of(near.applied(), far.applied());
 
-        assertThatThrownBy(this::finish).hasMessageContaining("is not carried again");
+        assertThatThrownBy(this::finish).hasMessageContaining("is not transferred again");
 
         assertThat(List.of(near.applied(), far.applied())).isEqualTo(before);
       }
@@ -312,7 +312,7 @@ class MigrationTest {
     }
     near.setOpen(home, true);
     assertThatThrownBy(this::finish)
-        .hasMessage("vg0/home-moved-abc123 is in use; stop what uses it, and finish again");
+        .hasMessage("vg0/home-moved-abc123 is in use; stop using it, then retry");
 
     near.setOpen(home, false);
     assertMoved(finish());
@@ -362,15 +362,15 @@ class MigrationTest {
         assertThat(near.holdsSame(home, far, moved.orElseThrow().uuid())).isTrue();
         arrived++;
       } else if (moved.isEmpty()) {
-        assertThat(thrown.get()).hasMessageContaining("was written to while");
+        assertThat(thrown.get()).hasMessageContaining("was written to during");
         assertThat(names(near)).contains("home");
         assertMoved(finish());
         beforeCommit++;
       } else {
         assertThat(thrown.get())
-            .hasMessageContaining("delete the new volume and move the old one anew");
+            .hasMessageContaining("delete the new volume and migrate the old one again");
         far.overwrite(moved.get().uuid(), new Extent(0, 1 << 16));
-        assertThatThrownBy(this::finish).hasMessageContaining("delete neither");
+        assertThatThrownBy(this::finish).hasMessageContaining("compare them before deleting either");
         afterCommit++;
       }
     }
@@ -426,7 +426,7 @@ class MigrationTest {
     assertThat(ResolvedPolicy.of(migration().policy()).volumes("host", near.contents()))
         .extracting(Volume::uuid)
         .containsExactly(home);
-    assertThatThrownBy(this::finish).hasMessageContaining("call it home again");
+    assertThatThrownBy(this::finish).hasMessageContaining("rename it back to home");
   }
 
   @Test

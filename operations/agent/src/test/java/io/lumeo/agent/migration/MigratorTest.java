@@ -159,12 +159,12 @@ class MigratorTest implements Migrator.Site {
     beforeRemoval =
         () ->
             assertThatThrownBy(() -> RunNow.run(context, policy, near.contents()))
-                .hasMessageContaining("somebody is working on the migration");
+                .hasMessageContaining("is locked by another operation");
 
     migrator().finish(sides, Optional.empty(), Duration.ZERO, _ -> {});
 
     assertThatThrownBy(() -> migrator().finish(sides, Optional.empty(), Duration.ZERO, _ -> {}))
-        .hasMessageContaining("is under way");
+        .hasMessageContaining("does not exist");
   }
 
   @Test

@@ -29,12 +29,12 @@ class SupervisorTest {
   @Test
   void itIsToldWhereItListens() throws InterruptedException {
     var supervisor = supervisor(Map.of("NOTIFY_SOCKET", "@/there", "WATCHDOG_USEC", "600000000"));
-    supervisor.ready("looking after 3 hosts");
+    supervisor.ready("managing 3 hosts");
     supervisor.alive();
     supervisor.stopping();
     assertThat(told())
         .containsExactly(
-            "systemd-notify --ready '--status=looking after 3 hosts'",
+            "systemd-notify --ready '--status=managing 3 hosts'",
             "systemd-notify WATCHDOG=1",
             "systemd-notify STOPPING=1");
     assertThat(commands.ran())

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// A snapshot is carried to another host because a person wants it.
+/// Manual transfer of a snapshot to another host.
 class CopyRunTest {
   private static final long MIB = 1L << 20;
 
@@ -103,10 +103,10 @@ class CopyRunTest {
     var tuesday = snapshot("tuesday");
     var job = job(tuesday);
     assertThat(CopyRun.words(run().rehearse(job)))
-        .isEqualTo("carry 1 MiB, what differs from monday");
+        .isEqualTo("transfer 1 MiB, incremental from monday");
     var second = copy(tuesday);
     assertThat(CopyRun.words(job, second))
-        .isEqualTo("on backup as vg1/home@alpha.tuesday: 1 MiB carried, what differs from monday");
+        .isEqualTo("on backup as vg1/home@alpha.tuesday: 1 MiB transferred, incremental from monday");
     assertThat(alpha.holdsSame(tuesday.uuid(), backup, second.volume())).isTrue();
     assertThat(alpha.holdsSame(monday.uuid(), backup, first.volume())).isTrue();
     assertThat(alpha.contents().volumes().stream().filter(CopyRunTest::isHeld).map(Volume::name))
@@ -117,7 +117,7 @@ class CopyRunTest {
         .containsExactly(AuditResult.DONE, AuditResult.DRY_RUN, AuditResult.DONE);
     assertThat(place.results("copy.begin")).containsExactly(AuditResult.DONE, AuditResult.DONE);
     assertThat(place.records("volume.tag").getFirst().entry().reason())
-        .startsWith("by hand, by anna: ");
+        .startsWith("requested by anna: ");
     assertThat(place.recorder().open("alpha")).isEmpty();
     assertThat(place.recorder().open("backup")).isEmpty();
   }
@@ -132,11 +132,11 @@ class CopyRunTest {
     var first = copy(monday);
     var applied = backup.applied().size();
     var job = job(monday);
-    assertThat(CopyRun.words(run().rehearse(job))).contains("it is there already");
+    assertThat(CopyRun.words(run().rehearse(job))).contains("the copy already exists");
     var again = run().copy(job, Progress.none());
     assertThat(again.volume()).isEqualTo(first.volume());
     assertThat(CopyRun.words(job, again))
-        .isEqualTo("unchanged: it is on backup as vg1/home@alpha.monday already");
+        .isEqualTo("unchanged: already on backup as vg1/home@alpha.monday");
     assertThat(backup.applied()).hasSize(applied);
   }
 
@@ -169,7 +169,7 @@ class CopyRunTest {
         };
     assertThatThrownBy(() -> run().copy(job(monday), stopped))
         .isInstanceOf(StorageFailure.Cancelled.class)
-        .hasMessageContaining("the next attempt goes on from there");
+        .hasMessageContaining("the next attempt resumes");
     assertThat(place.results("snapshot.copy")).containsExactly(AuditResult.FAILED);
     var copied = copy(monday);
     assertThat(copied.name()).isEqualTo("alpha.monday");
@@ -186,14 +186,14 @@ class CopyRunTest {
         .isInstanceOf(StorageFailure.OutOfSpace.class);
     var monday = snapshot("monday");
     assertThatThrownBy(() -> job(Workplace.host(alpha), monday, Workplace.host(alpha)))
-        .hasMessageContaining("name another pool");
+        .hasMessageContaining("choose another pool");
     var host = Workplace.host(backup);
     var helped =
         new HostSetup(host.settings(), host.system(), host.commands(), true, host.blockDevices());
     var throughHelper = job(Workplace.host(alpha), monday, helped);
     assertThatThrownBy(() -> run().rehearse(throughHelper))
-        .hasMessageContaining("what the volumes of backup hold is out of reach")
-        .hasMessageContaining("run it as root, or reach the host by ssh");
+        .hasMessageContaining("cannot read the volumes of backup")
+        .hasMessageContaining("run it as root, or connect by ssh");
     assertThatThrownBy(() -> run().copy(throughHelper, Progress.none()))
         .isInstanceOf(StorageFailure.Refused.class);
     assertThat(place.results("snapshot.copy"))
@@ -205,7 +205,7 @@ class CopyRunTest {
     backup.thinPool("vg1", "slow", GIB, GIB);
     var host = Workplace.host(backup);
     assertThatThrownBy(() -> CopyTarget.on(host, Optional.empty()))
-        .hasMessageContaining("say which: vg1/copies, vg1/slow");
+        .hasMessageContaining("specify one of: vg1/copies, vg1/slow");
     assertThatThrownBy(() -> CopyTarget.on(host, Optional.of("vg1/quick")))
         .hasMessageContaining("no thin pool vg1/quick to hold copies; it has vg1/copies, vg1/slow");
     var slow = CopyTarget.on(host, Optional.of("vg1/slow"));

@@ -325,7 +325,7 @@ class GrowthRunTest {
     assertThat(growth.isWaiting()).as("for room").isTrue();
     assertThat(place.problems().of("host").getFirst().detail())
         .contains(
-            "are needed; its spare /dev/used cannot be taken: /dev/used holds something; add a")
+            "are needed; cannot use spare /dev/used: /dev/used holds something; add a")
         .doesNotContain("/dev/spare");
   }
 
@@ -445,7 +445,7 @@ class GrowthRunTest {
                     new Change.SetSelfExtension(
                         thin().uuid(), new Pool.SelfExtension(80, 20, true, null))));
     assertThat(place.records("grow.delegate").getFirst().entry().reason())
-        .contains("which is to extend it by 20 % when it is 80 % full");
+        .contains("which extends it by 20 % when it is 80 % full");
     assertThat(grow(DELEGATED).lines()).isEmpty();
     assertThat(problems()).isEmpty();
 
@@ -507,7 +507,7 @@ class GrowthRunTest {
         .anySatisfy(problem -> {
           assertThat(problem.code()).isEqualTo(ProblemCode.SELF_EXTENSION_BEYOND_LIMIT);
           assertThat(problem.subject()).isEqualTo("vg0/thin data");
-          assertThat(problem.detail()).contains("past its maximum of 11 GiB");
+          assertThat(problem.detail()).contains("above its maximum of 11 GiB");
         });
     grow(DELEGATED);
     assertThat(problems()).isEmpty();
@@ -521,7 +521,7 @@ class GrowthRunTest {
 
     assertThat(system.applied()).isEmpty();
     assertThat(place.records("grow.pool-data").getFirst().entry().reason())
-        .contains("two that extend it would extend it twice");
+        .contains("would be extended twice");
   }
 
   private static final String HOME =
@@ -630,7 +630,7 @@ class GrowthRunTest {
         .singleElement()
         .satisfies(record -> {
           assertThat(record.entry().result()).isEqualTo(AuditResult.DONE);
-          assertThat(record.entry().reason()).contains("vg0/raw-snap store is 75 % full and left");
+          assertThat(record.entry().reason()).contains("vg0/raw-snap store is 75 % full; extension is delegated");
         });
     assertThat(place.results("grow.snapshot-store")).isEmpty();
     assertThat(problems()).isEmpty();

@@ -300,7 +300,7 @@ class ReplicatorTest {
     assertThat(half()).isEmpty();
     assertThat(copies()).as("copies are for a person to delete").hasSize(1);
     assertThat(place.records("snapshot.release").getFirst().entry().reason())
-        .contains("is held by p.on.backup no longer: policy p is no longer copied there");
+        .contains("is no longer held by p.on.backup: policy p is no longer copied there");
     assertThat(RetentionRun.leftBehind(backup.contents(), configuration.policyIds()))
         .containsOnlyKeys(ID);
     assertThat(place.problems().all()).isEmpty();

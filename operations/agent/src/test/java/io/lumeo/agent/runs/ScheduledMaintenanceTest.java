@@ -296,12 +296,12 @@ class ScheduledMaintenanceTest {
     untilVerification(configuration);
     manifest = "";
     upkeep().round(terms(configuration), configuration.trim());
-    assertThat(lastVerification().detail()).contains("proves nothing: it names no file");
+    assertThat(lastVerification().detail()).contains("is unusable: it lists no files");
 
     manifest = "rm -rf /\n";
     place.time.passUntil(Instant.parse("2026-03-03T04:00:00Z"));
     upkeep().round(terms(configuration), configuration.trim());
-    assertThat(lastVerification().detail()).contains("line 1 is not one that sha256sum writes");
+    assertThat(lastVerification().detail()).contains("line 1 is not in sha256sum format");
 
     var snapshot = VolumeSelection.snapshotVolumes(system.inventory()).findFirst().orElseThrow();
     system.setReadable(snapshot.uuid(), false);
@@ -316,7 +316,7 @@ class ScheduledMaintenanceTest {
     untilVerification(configuration);
     madeDirectory = "/srv";
     upkeep().round(terms(configuration), configuration.trim());
-    assertThat(lastVerification().detail()).contains("made no directory of its own but says: /srv");
+    assertThat(lastVerification().detail()).contains("unexpected output from mktemp");
     assertThat(removed).isEmpty();
 
     madeDirectory = "/tmp/lumeo-manifest-0123456789";
@@ -410,7 +410,7 @@ class ScheduledMaintenanceTest {
 
     var end = place.runs().last(Task.trim("weekly"), "host").orElseThrow().end().orElseThrow();
     assertThat(end.result()).isEqualTo(RunRecord.Result.DONE);
-    assertThat(end.detail()).isEqualTo("%d bytes given back; 2 done".formatted(3 * GIB));
+    assertThat(end.detail()).isEqualTo("%d bytes reclaimed; 2 done".formatted(3 * GIB));
     assertThat(system.inventory().pool("thin").orElseThrow().data().usedBytes()).isEqualTo(2 * GIB);
     assertThat(place.results("volume.trim")).containsOnly(AuditResult.DONE).hasSize(2);
     assertThat(place.records("volume.trim"))
@@ -421,7 +421,7 @@ class ScheduledMaintenanceTest {
         .singleElement()
         .extracting(record -> record.entry().reason())
         .asString()
-        .contains("3 GiB given back");
+        .contains("3 GiB reclaimed");
   }
 
   @Test

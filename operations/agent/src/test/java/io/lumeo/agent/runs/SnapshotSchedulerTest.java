@@ -322,7 +322,7 @@ class SnapshotSchedulerTest {
     protection.round(terms);
     assertThat(place.results("trash.purge")).hasSize(2);
     assertThat(place.records("trash.purge").getLast().entry().reason())
-        .contains("its pool is nearly full and cannot wait");
+        .contains("early because its pool is nearly full");
     assertThat(names()).as("what is wanted stays").hasSize(3);
 
     var removed = snapshots().getFirst().uuid();
@@ -521,7 +521,7 @@ class SnapshotSchedulerTest {
         .singleElement()
         .satisfies(problem -> {
           assertThat(problem.code()).isEqualTo(ProblemCode.SNAPSHOT_RUN_FAILED);
-          assertThat(problem.detail()).contains("hook /bin/fails ended with status 3: not now");
+          assertThat(problem.detail()).contains("hook /bin/fails exited with status 3: not now");
         });
     assertThat(
             place
@@ -911,7 +911,7 @@ class SnapshotSchedulerTest {
     var choices =
         List.of(
             refusal("kind: classic", "home", "home is thin"),
-            refusal("kind: thin", "raw", "raw takes no thin snapshots"));
+            refusal("kind: thin", "raw", "raw does not support thin snapshots"));
     assertThat(choices).allMatch(SnapshotChoice.Refused.class::isInstance);
 
     system.setSelfExtension("thin", new Pool.SelfExtension(70, 20, true, null));
@@ -1016,7 +1016,7 @@ class SnapshotSchedulerTest {
     assertThat(names()).hasSize(2).first().isEqualTo("home-nightly-20260304T010000Z");
     assertThat(place.results("snapshot.purge")).containsExactly(AuditResult.DONE, AuditResult.DONE);
     assertThat(place.records("snapshot.create").getLast().entry().reason())
-        .contains("it has no snapshot to spare");
+        .contains("no snapshot can be deleted");
 
     var dry =
         run(
@@ -1187,7 +1187,7 @@ class SnapshotSchedulerTest {
     assertThat(place.runs().last(task, "host").orElseThrow().end().orElseThrow())
         .satisfies(end -> {
           assertThat(end.result()).isEqualTo(RunRecord.Result.FAILED);
-          assertThat(end.detail()).contains("too late to be gone on with");
+          assertThat(end.detail()).contains("too late to resume");
         });
 
     place.runs().begin(Task.snapshot("gone"), "host", scheduled, scheduled, scheduled);

@@ -39,7 +39,7 @@ class ConfiguredChannelsTest {
                   .formatted(secret("url", receiver.address()), key));
       assertThat(test(configuration).reason())
           .as("a missing secret keeps nothing from starting")
-          .contains("channel c: there is no secret in " + key);
+          .contains("channel c: cannot read a secret from " + key);
       secret("key", "sesame");
       assertThat(test(configuration).result()).isEqualTo(Delivery.Result.DELIVERED);
       secret("key", "open sesame");
@@ -67,7 +67,7 @@ class ConfiguredChannelsTest {
   void anAddressThatIsNoneIsNotRepeated() {
     environment.put("URL", "hunter2 hunter2");
     assertThat(test(channel("kind: webhook, url: env:URL")).reason())
-        .contains("what is configured as its address is none")
+        .contains("the configured address is not a valid URL")
         .doesNotContain("hunter2");
   }
 
@@ -93,7 +93,7 @@ class ConfiguredChannelsTest {
               "kind: smtp, server: 127.0.0.1, port: 1, security: "
                   + security
                   + ", user: u, passwordFile: /nowhere, from: a@example.com, to: [b@example.com]");
-      assertThat(test(configuration).reason()).contains("there is no secret in /nowhere");
+      assertThat(test(configuration).reason()).contains("cannot read a secret from /nowhere");
       assertThat(configuration.channels().getFirst().retries()).isEqualTo(11);
     }
   }
@@ -104,7 +104,7 @@ class ConfiguredChannelsTest {
     assertThat(test(configuration).result()).isEqualTo(Delivery.Result.DELIVERED);
     assertThat(programs.ran().getFirst().arguments()).containsExactly("/bin/page", "storage");
     programs = ScriptedCommands.answering(command -> ScriptedCommands.failure(4, "busy"));
-    assertThat(test(configuration).reason()).contains("ended with 4: busy");
+    assertThat(test(configuration).reason()).contains("exited with status 4: busy");
     programs = ScriptedCommands.answering(ConfiguredChannelsTest::hang);
     assertThat(test(configuration).reason()).contains("could not be run: it hangs");
     programs =

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// People are told how far the copies of a policy's snapshots are, and what becomes of them.
+/// Monitoring of replication lag and of replicated snapshots.
 class CopiesWatchedTest {
   private static final String ID = "p.on.backup";
   private static final Instant NOW = START.plus(Duration.ofDays(4));

@@ -8,7 +8,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 
-/// A service that is called by what posts to it, and keeps the calls.
+/// An HTTP server that records the pings it receives.
 final class Pings implements AutoCloseable {
   final List<String> paths = new CopyOnWriteArrayList<>();
   final List<String> bodies = new CopyOnWriteArrayList<>();

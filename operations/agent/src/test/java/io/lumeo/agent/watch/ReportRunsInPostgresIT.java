@@ -9,7 +9,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
 
-/// The same, remembered in PostgreSQL.
+/// Runs the report scheduler tests with the state in PostgreSQL.
 @Nightly
 class ReportRunsInPostgresIT extends ReportRunsTest {
   private final StateLocation place =

@@ -60,11 +60,11 @@ class ReportRunsTest {
           .containsExactly("report-weekly-20260302T070000Z.html");
       assertThat(Files.readString(reports().getFirst()))
           .contains("db1", "vg0/thin", "vg0/thin/data")
-          .contains("web1", "It has never answered.");
+          .contains("web1", "The host has never responded.");
       assertThat(station.told())
           .singleElement()
           .asString()
-          .contains("Storage: weekly: nothing needs a person")
+          .contains("Storage: weekly: no action required")
           .contains("report-weekly-20260302T070000Z.html");
       station.restart();
       station.polls(3);
@@ -111,7 +111,7 @@ class ReportRunsTest {
       station.now = Instant.parse("2026-03-03T00:00:00Z");
       station.poll();
       var letter = server.getReceivedMessages()[0];
-      assertThat(letter.getSubject()).isEqualTo("Storage: daily: nothing needs a person");
+      assertThat(letter.getSubject()).isEqualTo("Storage: daily: no action required");
       assertThat(GreenMailUtil.getBody(letter)).contains("text/plain", "text/html", "vg0/thin");
       assertThat(Files.readString(reports().getFirst())).startsWith("# Storage: daily");
     } finally {
@@ -137,7 +137,7 @@ class ReportRunsTest {
       station.now = station.now.plusSeconds(60);
       station.poll();
       assertThat(station.audit.find(AuditQuery.latest(1)).getFirst().entry().reason())
-          .contains("there is no such channel any more");
+          .contains("the channel no longer exists");
     }
   }
 
@@ -151,7 +151,7 @@ class ReportRunsTest {
       station.now = station.now.plus(Duration.ofDays(2));
       station.poll();
       assertThat(station.audit.find(AuditQuery.latest(1)).getFirst().entry().reason())
-          .contains("it waited for a day");
+          .contains("expired after one day");
     }
   }
 
@@ -220,16 +220,16 @@ class ReportRunsTest {
           .contains("The databases")
           .contains("snapshot.create", "vg0/data", "as configured", "somebody wanted it")
           .contains("volumes may grow to 0.20 times the pool")
-          .contains("Trims gave back 3 GiB.")
-          .contains("What to buy", "In 12 months")
-          .contains("What was measured", "write iops 812")
-          .contains("vg0/old has 1 classic snapshot: its random writes to new places run at 40.6 %")
+          .contains("Trims reclaimed 3 GiB.")
+          .contains("Capacity planning", "In 12 months")
+          .contains("Benchmark results", "write iops 812")
+          .contains("vg0/old has 1 classic snapshot: random first writes run at 40.6 %")
           .doesNotContain("one of many");
       assertThat(HtmlReport.of(all)).contains("vg0/thin/data");
       var made = station.watch.report(settings(station, "all"), now.minus(Duration.ofDays(1)), now);
       assertThat(MarkdownReport.of(made))
           .as("the agent itself knows how fast volumes were")
-          .contains("vg0/data: requests took at least 30 ms for 5 minutes");
+          .contains("vg0/data: latency was at least 30 ms for 5 minutes");
       var shorter = demand.report(settings(station, "short"), Duration.ofDays(1), now);
       assertThat(shorter.hosts()).hasSize(1);
       assertThat(shorter.hosts().getFirst().volumes()).isEmpty();
@@ -294,7 +294,7 @@ class ReportRunsTest {
           .contains("Snapshots of p")
           .containsPattern("a-1 \\| kept \\| newest of day .*1 of 2 daily")
           .containsPattern("a-3 \\| goes next \\| day .* is past the 2 daily");
-      assertThat(HtmlReport.of(report)).contains("goes next", "is past the 2 daily that are kept");
+      assertThat(HtmlReport.of(report)).contains("to be deleted", "is past the 2 daily that are kept");
     }
   }
 

@@ -22,8 +22,7 @@ import java.util.logging.Logger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Channels that fail, and say back whatever they were sent: nothing secret gets any further, also
-/// where nobody takes it out of the record.
+/// No secret leaks when failing channels echo their requests, even without audit log redaction.
 class SecretsStayInsideTest {
   private static final String SECRET = "hunter2";
 

@@ -33,8 +33,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 
-/// A watch at work, without an agent: hosts that a test sets, time that it moves, and a program
-/// that keeps what people are told.
+/// Runs monitoring without an agent, with fake hosts, a manual clock and recorded notifications.
 final class Station implements AutoCloseable {
   static final Instant START = Instant.parse("2026-03-02T06:00:00Z");
   static final Duration POLL = Duration.ofSeconds(15);

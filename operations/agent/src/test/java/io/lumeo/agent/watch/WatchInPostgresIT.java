@@ -9,7 +9,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
 
-/// The same, remembered in PostgreSQL.
+/// Runs the monitoring tests with the state in PostgreSQL.
 @Nightly
 class WatchInPostgresIT extends WatchTest {
   private final StateLocation place =

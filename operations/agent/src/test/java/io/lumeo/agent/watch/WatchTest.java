@@ -71,9 +71,9 @@ class WatchTest {
       assertThat(host.poolUsedBytes).isLessThan(host.poolBytes * 6 / 10);
       assertThat(polls).isLessThan(20);
       assertThat(station.told().getFirst())
-          .contains("Thin pool vg0/thin on db1 is full in")
+          .contains("Thin pool vg0/thin on db1 will be full in")
           .contains("extend-pool-data db1:vg0/thin 120G")
-          .contains("at the rate of the last minutes")
+          .contains("at the current rate")
           .contains("critical");
     }
   }
@@ -97,7 +97,7 @@ class WatchTest {
         assertThat(station.told())
             .singleElement()
             .asString()
-            .contains("resolved", "was filling, and has stopped");
+            .contains("resolved", "has stopped filling up");
       }
     }
   }
@@ -253,7 +253,7 @@ class WatchTest {
               "PoolFullSoon",
               "Thin pool vg0/thin on db1 may be full in 6 d",
               "(data)",
-              "That is at 2026-03-");
+              "Expected at 2026-03-");
       assertThat(station.watch.outlooks()).containsOnlyKeys("db1");
       station.configuration =
           station.configured(TOLD + "growth: [{name: g, pool: vg0/thin, threshold: 90%}]\n");
@@ -295,7 +295,7 @@ class WatchTest {
       assertThat(station.told())
           .singleElement()
           .asString()
-          .contains("Host db1 does not answer", "critical");
+          .contains("Host db1 is not responding", "critical");
       station.restart();
       station.polls(20);
       assertThat(station.told()).as("told once").isEmpty();
@@ -373,16 +373,16 @@ class WatchTest {
           .singleElement()
           .asString()
           .contains("vg0/thin metadata on db1 could not be extended")
-          .contains("towards its end. Why: because the test wants it.")
-          .contains("Thin pool vg0/thin on db1 is to be extended by LVM, and LVM will not do it")
-          .contains("The record of what was done is broken")
+          .contains("continues to fill up. Reason: because the test wants it.")
+          .contains("Thin pool vg0/thin on db1 relies on LVM auto-extend, which is not active")
+          .contains("The audit log is corrupt")
           .contains("Policy p could not remove its expired snapshots on db1")
-          .doesNotContain("were begun and not ended");
+          .doesNotContain("are unfinished");
       station.problems.clear("db1", ProblemCode.EXTENSION_FAILED, "vg0/thin metadata");
       station.polls(60);
       assertThat(station.told().toString())
           .contains("resolved")
-          .contains("1 changes on db1 were begun and not ended");
+          .contains("1 changes on db1 are unfinished");
     }
   }
 
@@ -419,7 +419,8 @@ class WatchTest {
       assertThat(station.told())
           .singleElement()
           .asString()
-          .contains("Volume group vg0 on db1 has free only 80 % of what its next extension needs");
+          .contains("Volume group vg0 on db1 has only 80 % of the free space needed for its next"
+              + " extension");
     }
   }
 
@@ -501,7 +502,7 @@ class WatchTest {
       Files.writeString(log, Files.readString(log).replace("first", "frost"));
       station.now = station.now.plus(Duration.ofDays(1));
       station.poll();
-      assertThat(station.told().toString()).contains("The record of what was done is broken");
+      assertThat(station.told().toString()).contains("The audit log is corrupt");
     }
   }
 
@@ -535,14 +536,14 @@ class WatchTest {
       station.hosts.add(Fleet.host("web1"));
       station.silent.add(down);
       station.polls(20);
-      assertThat(station.told().toString()).contains("Host db1 does not answer");
+      assertThat(station.told().toString()).contains("Host db1 is not responding");
       station.restart();
       station.silent.clear(); // its first look takes long
       station.polls(20);
       assertThat(station.told()).isEmpty();
       station.hosts.add(down);
       station.polls(20);
-      assertThat(station.told().toString()).contains("resolved", "Host db1 does not answer");
+      assertThat(station.told().toString()).contains("resolved", "Host db1 is not responding");
     }
   }
 
@@ -596,7 +597,7 @@ class WatchTest {
       assertThat(station.told())
           .singleElement()
           .asString()
-          .contains("Snapshots of policy p on db1 could not be proven readable", "critical");
+          .contains("Snapshots of policy p on db1 failed verification", "critical");
       ran(station, task, RunRecord.Result.INTERRUPTED);
       station.polls(60);
       assertThat(station.told()).as("and proves none").isEmpty();
@@ -630,14 +631,14 @@ class WatchTest {
           .as("web1 was never looked at, and may have what 'typo' means")
           .singleElement()
           .asString()
-          .contains("Policy gone selects no volume of any host")
+          .contains("Policy gone matches no volume on any host")
           .contains("show-policy gone");
       station.runs.selected(Task.snapshot("typo"), "web1", 0);
       station.runs.selected(Task.snapshot("gone"), "db1", 1);
       station.polls(70);
       assertThat(station.told().toString())
           .contains("resolved")
-          .contains("Policy typo selects no volume of any host")
+          .contains("Policy typo matches no volume on any host")
           .doesNotContain("Policy one", "Policy off");
     }
   }
@@ -659,9 +660,9 @@ class WatchTest {
       station.hosts.add(host);
       station.polls(62);
       assertThat(station.told().toString())
-          .contains("Growth rule typo lets nothing grow on any host")
-          .contains("Nobody deletes the 1 snapshots that policy no-more has left on db1")
-          .contains("Metadata of thin pool vg0/thin on db1 suffice for only 83")
+          .contains("Growth rule typo matches nothing on any host")
+          .contains("Removed policy no-more has left 1 snapshots on db1")
+          .contains("Metadata of thin pool vg0/thin on db1 is sufficient for only 83")
           .doesNotContain("Growth rule later");
       station.hosts.clear();
       station.restart();
@@ -737,7 +738,7 @@ class WatchTest {
         station.now = station.now.plus(Duration.ofMinutes(20));
       }
       assertThat(failures(station).getFirst().entry().reason())
-          .contains("was not taken by team at attempt 12")
+          .contains("was not delivered to team; giving up after attempt 12")
           .contains("/usr/bin/tell ended with 3: the phone is dead");
       assertThat(station.test("team").result()).isEqualTo(Delivery.Result.GIVEN_UP);
 
@@ -804,7 +805,7 @@ class WatchTest {
           .contains("lumeo_host_up{host=\"db1\"} 1.0")
           .contains("lumeo_thin_pool_data_used_bytes{host=\"db1\",pool=\"thin\",vg=\"vg0\"}")
           .contains("lumeo_build_info{version=\"1.2.3\"} 1")
-          .contains("lumeo_record_broken 0.0")
+          .contains("lumeo_audit_log_broken 0.0")
           .contains("lumeo_operations_total{op=\"snapshot.create\",result=\"done\"} 1.0")
           .contains("lumeo_trim_reclaimed_bytes_total{host=\"db1\"} 1048576.0")
           .contains("lumeo_operation_duration_seconds_bucket{op=\"snapshot.create\",le=\"5.0\"} 1");

@@ -16,6 +16,8 @@ public final class AlertJson {
   private AlertJson() {}
 
   /// Reads an alert or a message that was stored with [Json#text].
+  ///
+  /// @throws InvalidJson if the text is malformed or does not match `type`
   public static <T> T stored(String json, Class<T> type) throws InvalidJson {
     return Records.fromStoredTree(
         Json.read("the row", json.getBytes(StandardCharsets.UTF_8)), type);

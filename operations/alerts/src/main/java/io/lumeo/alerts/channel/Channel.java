@@ -39,14 +39,14 @@ public interface Channel {
     return false;
   }
 
-  /// Sends a message that says it is a test, at once and without retries.
+  /// Sends a test message immediately, without retries.
   default Delivery test(ChannelContext context) {
     var now = context.clock().instant();
     var text =
         new AlertText(
             "This is a test of channel " + name(),
-            "Nothing is wrong: somebody wanted to see whether messages arrive here.",
-            List.of("Nothing is to be done."));
+            "This message was sent to check that notifications arrive.",
+            List.of("No action is required."));
     var notice = Notice.info("Test", Map.of("channel", name()), text, now);
     var message = new Message("test-" + now.toEpochMilli(), now, List.of(notice));
     return Delivery.attempt(name(), message.id(), 1, 0, now, now, () -> deliver(message, context));

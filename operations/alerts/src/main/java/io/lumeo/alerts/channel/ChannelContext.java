@@ -8,15 +8,18 @@ import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/// What channels need to deliver a message. Secrets are read at each use, so a changed password
-/// needs no reload and a missing one blocks nothing else.
+/// The dependencies that channels need to deliver a message. Secrets are read at each use, so a
+/// changed password needs no reload and a missing one blocks nothing else.
 ///
 /// @param programs runs the programs of command channels
-/// @param clock stamps what is sent
+/// @param clock supplies message timestamps
 public record ChannelContext(SecretReader secrets, ProgramRunner programs, InstantSource clock) {
   /// Reads a secret from its source.
   @FunctionalInterface
   public interface SecretReader {
+    /// Reads the secret.
+    ///
+    /// @throws IOException if it is missing or unreadable
     Secret read(SecretSource source) throws IOException;
   }
 
@@ -29,12 +32,14 @@ public record ChannelContext(SecretReader secrets, ProgramRunner programs, Insta
     }
   }
 
-  /// The address is a secret, so it appears neither in a message nor in its cause.
+  /// Reads a channel's URL. The URL is a secret, so it never appears in an exception.
+  ///
+  /// @throws DeliveryFailure if it is unreadable or malformed
   public URI address(String channel, SecretSource source) throws DeliveryFailure {
     try {
       return URI.create(read(channel, source).reveal());
     } catch (IllegalArgumentException e) {
-      throw unusable(channel, "what is configured as its address is none");
+      throw unusable(channel, "the configured address is not a valid URL");
     }
   }
 

@@ -19,12 +19,12 @@ public record CommandChannel(String name, List<String> command, Duration deadlin
       var ending = context.programs().run(command, input, deadline);
       if (ending.exit() != 0) {
         throw DeliveryFailure.passing(
-            "%s ended with %d: %s"
+            "%s exited with status %d: %s"
                 .formatted(command.getFirst(), ending.exit(), firstOf(ending.stderr())));
       }
     } catch (IOException e) {
       throw DeliveryFailure.passing(
-          "%s could not be run: %s".formatted(command.getFirst(), e.getMessage()));
+          "cannot run %s: %s".formatted(command.getFirst(), e.getMessage()));
     }
   }
 

@@ -15,7 +15,7 @@ public record Delivery(
   private static final Duration LONGEST_WAIT = Duration.ofMinutes(30);
   private static final Duration TOO_OLD = Duration.ofDays(1);
 
-  /// How it ended.
+  /// The result of a delivery attempt.
   public enum Result {
     DELIVERED,
     /// It is tried again later.
@@ -27,6 +27,9 @@ public record Delivery(
   /// Sends one message.
   @FunctionalInterface
   public interface Sender {
+    /// Sends the message.
+    ///
+    /// @throws DeliveryFailure if the receiver does not accept it
     void send() throws DeliveryFailure;
   }
 
@@ -43,7 +46,7 @@ public record Delivery(
       Sender sender) {
     try {
       if (queuedAt.plus(TOO_OLD).isBefore(now)) {
-        throw DeliveryFailure.lasting("it waited for a day and is of no use any more");
+        throw DeliveryFailure.lasting("the message expired after one day in the queue");
       }
       sender.send();
       return new Delivery(channel, message, attempt, now, Result.DELIVERED, "");

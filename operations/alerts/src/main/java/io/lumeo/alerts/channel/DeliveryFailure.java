@@ -12,17 +12,17 @@ public final class DeliveryFailure extends Exception {
     this.isPermanent = isPermanent;
   }
 
-  /// It may be taken later: the receiver is away, slow or busy.
+  /// Creates a retryable failure: the receiver is unreachable, slow or busy.
   public static DeliveryFailure passing(String message) {
     return new DeliveryFailure(message, false);
   }
 
-  /// It will never be taken as it is.
+  /// Creates a failure that a retry cannot fix.
   public static DeliveryFailure lasting(String message) {
     return new DeliveryFailure(message, true);
   }
 
-  /// Whether trying again is in vain.
+  /// Whether a retry cannot succeed.
   public boolean isPermanent() {
     return isPermanent;
   }

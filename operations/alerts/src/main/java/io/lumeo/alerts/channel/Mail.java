@@ -21,7 +21,7 @@ public record Mail(String id, String subject, String text, String html) {
       html.append("<h3>").append(escaped(Message.heading(notice) + notice.text().title()));
       html.append("</h3>");
       if (notice.isResolved()) {
-        html.append("<p>It is over since ").append(notice.endedAt()).append(".</p>");
+        html.append("<p>Resolved at ").append(notice.endedAt()).append(".</p>");
         continue;
       }
       html.append("<p>").append(escaped(notice.text().meaning()));

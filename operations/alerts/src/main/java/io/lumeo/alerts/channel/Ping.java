@@ -3,18 +3,19 @@ package io.lumeo.alerts.channel;
 import java.time.Instant;
 import java.util.Locale;
 
-/// A policy's heartbeat to a dead man's switch: a service that raises an alarm when none comes.
+/// A policy's heartbeat to a dead man's switch, a service that raises an alarm when heartbeats
+/// stop.
 ///
-/// @param detail a line for whoever looks there, without secrets
+/// @param detail a one-line description, without secrets
 public record Ping(String policy, Kind kind, Instant at, String detail) {
 
-  /// What is signalled.
+  /// The reported event.
   public enum Kind {
     START,
     SUCCESS,
     FAIL;
 
-    /// What is added to the address: nothing for success, else `/start` or `/fail`.
+    /// The URL suffix: empty for success, otherwise `/start` or `/fail`.
     String path() {
       return this == SUCCESS ? "" : "/" + name().toLowerCase(Locale.ROOT);
     }

@@ -7,10 +7,10 @@ import java.util.List;
 /// Runs a program of this machine, never a shell.
 public interface ProgramRunner {
 
-  /// How it ended.
+  /// The result of a program.
   ///
   /// @param exit its exit status
-  /// @param stderr what it complained of, possibly cut
+  /// @param stderr its standard error, possibly truncated
   record Ending(int exit, String stderr) {}
 
   /// Runs `arguments` with `input` on its standard input.

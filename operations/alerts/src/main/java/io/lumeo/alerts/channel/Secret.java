@@ -17,7 +17,7 @@ public final class Secret {
     return new Secret(value);
   }
 
-  /// The text. Hand it on to what it is for and to nothing else.
+  /// Returns the plain text, which must never be logged.
   public String reveal() {
     return value;
   }
@@ -27,13 +27,13 @@ public final class Secret {
     return value.isEmpty() ? text : text.replace(value, "***");
   }
 
-  /// Takes the same time however much of the two is equal.
+  /// Compares in constant time.
   @Override
   public boolean equals(@Nullable Object other) {
     return other instanceof Secret secret && MessageDigest.isEqual(bytes(), secret.bytes());
   }
 
-  /// The same for all: a hash would be a hint.
+  /// Constant, because a hash would leak information.
   @Override
   public int hashCode() {
     return 0;

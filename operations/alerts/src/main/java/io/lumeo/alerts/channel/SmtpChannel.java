@@ -58,7 +58,7 @@ public record SmtpChannel(
           "the password for %s would be sent in the clear; use STARTTLS or TLS".formatted(server));
     }
     if (to.isEmpty()) {
-      throw new IllegalArgumentException("channel %s sends mail to nobody".formatted(name));
+      throw new IllegalArgumentException("channel %s has no recipients".formatted(name));
     }
   }
 
@@ -121,12 +121,12 @@ public record SmtpChannel(
   private InternetAddress address(String text) throws DeliveryFailure {
     try {
       if (!Words.oneLine(text).equals(text)) {
-        throw new AddressException("it is not one line");
+        throw new AddressException("it contains control characters");
       }
       return new InternetAddress(text, true);
     } catch (AddressException e) {
       throw ChannelContext.unusable(
-          name, "'%s' is not a mail address: %s".formatted(text, e.getMessage()));
+          name, "invalid email address '%s': %s".formatted(text, e.getMessage()));
     }
   }
 
@@ -147,7 +147,7 @@ public record SmtpChannel(
     return Session.getInstance(properties);
   }
 
-  /// A letter whose identity is that of what it carries.
+  /// A MIME message whose `Message-ID` is the same for every delivery attempt.
   private static final class Letter extends MimeMessage {
     private final String id;
 

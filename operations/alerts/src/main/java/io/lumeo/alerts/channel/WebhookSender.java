@@ -37,7 +37,7 @@ public record WebhookSender(
         || !String.valueOf(address.getScheme()).matches("(?i)https?")
         || address.getRawUserInfo() != null) {
       throw DeliveryFailure.lasting(
-          "an address must be http://HOST/… or https://HOST/…, without a user in it");
+          "the URL must be http://HOST/… or https://HOST/…, without credentials");
     }
     var client = new HttpClient(deadline, 0, tls, this::allowed);
     try {
@@ -47,7 +47,9 @@ public record WebhookSender(
     }
   }
 
-  /// Signals life at `address`: see [Ping].
+  /// Sends a [Ping] to `address`.
+  ///
+  /// @throws DeliveryFailure unless the response has a 2xx status
   public void ping(URI address, Ping.Kind kind, String detail) throws DeliveryFailure {
     var whole = address.getRawPath() == null ? "" : address.getRawPath();
     var path = (whole.endsWith("/") ? whole.substring(0, whole.length() - 1) : whole) + kind.path();
@@ -75,10 +77,10 @@ public record WebhookSender(
     }
     if (status >= 300 && status < 400) {
       throw DeliveryFailure.lasting(
-          "%s answered %d: redirects are not followed, so configure the address it leads to"
+          "%s returned HTTP %d: redirects are not followed; configure the target URL"
               .formatted(place, status));
     }
-    var answer = "%s answered %d".formatted(place, status);
+    var answer = "%s returned HTTP %d".formatted(place, status);
     var passes = status == 408 || status == 425 || status == 429 || status >= 500;
     throw passes
         ? DeliveryFailure.passing(answer)
@@ -90,14 +92,15 @@ public record WebhookSender(
     return switch (cause) {
       case ForbiddenAddressException _ ->
           DeliveryFailure.lasting(
-              "%s is the private or local address %s; allow private addresses for this channel if that is meant"
+              ("%s resolves to the private or local address %s; if this is intended, allow"
+                  + " private addresses for this channel")
                   .formatted(place, cause.getMessage()));
       case UnknownHostException _ ->
           DeliveryFailure.passing(
-              "%s is not a name that can be found".formatted(address.getHost()));
+              "cannot resolve host %s".formatted(address.getHost()));
       case SocketTimeoutException _ ->
           DeliveryFailure.passing(
-              "%s did not answer within %d ms".formatted(place, deadline.toMillis()));
+              "%s did not respond within %d ms".formatted(place, deadline.toMillis()));
       case SSLException _ ->
           DeliveryFailure.passing("TLS with %s failed: %s".formatted(place, cause.getMessage()));
       default ->

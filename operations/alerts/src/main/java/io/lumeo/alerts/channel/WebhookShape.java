@@ -11,7 +11,7 @@ import java.util.Map;
 /// The payload format of a webhook. Names are escaped: they can neither leave their JSON string nor
 /// mention `@everyone`.
 public enum WebhookShape {
-  /// All there is, as JSON of our own: see the manual.
+  /// Lumeo's own JSON format, with all fields; see the manual.
   GENERIC,
   /// [ntfy](https://docs.ntfy.sh/publish/#publish-as-json); the last part of the address is the
   /// topic.

@@ -48,7 +48,7 @@ public final class MetricsPage {
 
   private volatile Poll poll = new Poll(List.of(), Instant.EPOCH);
 
-  /// A page of which nothing is known yet.
+  /// Creates an empty page.
   public MetricsPage() {}
 
   private record Poll(List<Observation> observations, Instant at) {}
@@ -69,11 +69,10 @@ public final class MetricsPage {
     return text.toByteArray();
   }
 
-  /// Streams the same metric by metric: with very many volumes the whole page would not fit the
-  /// heap.
+  /// Streams the page metric by metric: with very many volumes it would not fit the heap.
   ///
-  /// @param told metrics to leave out: no page may name one twice, and whoever adds this to another
-  ///   has them already
+  /// @param told metrics to omit because the caller has already written them
+  /// @throws IOException if writing to `out` fails
   public void write(OutputStream out, Instant now, Set<String> told) throws IOException {
     var byName = series(now);
     byName.keySet().removeAll(told);

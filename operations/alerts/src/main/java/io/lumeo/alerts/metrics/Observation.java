@@ -9,12 +9,11 @@ import java.util.TreeMap;
 
 /// One sample of a metric for one subject: the input of rules and of the metrics page.
 ///
-/// @param metric the id of a [Metric], in base units: bytes, seconds, shares of 1
-/// @param labels what it was seen of: `host`, `vg`, `pool`, `lv`, `policy` and the like
-/// @param because why it is so, in a sentence with neither capital nor full stop, for the people
-///   who are told of it; empty when nobody knows
-/// @param subject the uuid of the pool or volume that it was seen of; empty for anything else
-/// @param remedies what a check recommends for it
+/// @param metric the id of a [Metric], in base units: bytes, seconds, ratios
+/// @param labels identify the series: `host`, `vg`, `pool`, `lv`, `policy` and so on
+/// @param because the cause, for notifications, in lower case without a period; empty if unknown
+/// @param subject the UUID of the pool or volume; empty for anything else
+/// @param remedies the remedies that a health check recommends
 public record Observation(
     String metric,
     SortedMap<String, String> labels,
@@ -27,18 +26,18 @@ public record Observation(
     labels = Collections.unmodifiableSortedMap(new TreeMap<>(labels));
   }
 
-  /// An observation of what `labels` name.
+  /// Creates a sample with the given labels.
   public static Observation of(String metric, Map<String, String> labels, double value) {
     var sorted = labels instanceof SortedMap<String, String> any ? any : new TreeMap<>(labels);
     return new Observation(metric, sorted, value, "", "", List.of());
   }
 
-  /// The same, with the reason for it.
+  /// Returns a copy with the given reason.
   public Observation because(String reason) {
     return new Observation(metric, labels, value, reason, subject, remedies);
   }
 
-  /// The same, of the pool or volume with this uuid.
+  /// Returns a copy for the pool or volume with the given UUID.
   public Observation about(String uuid) {
     return new Observation(metric, labels, value, because, uuid, remedies);
   }

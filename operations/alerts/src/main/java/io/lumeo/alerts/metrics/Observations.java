@@ -50,9 +50,9 @@ public final class Observations {
     this.inventory = inventory;
   }
 
-  /// All that an inventory says of a host that answers.
+  /// The samples of a reachable host's inventory.
   ///
-  /// @param fresher what was seen since the inventory; it wins
+  /// @param fresher newer usage figures, which override the inventory's
   public static List<Observation> of(Inventory inventory, List<UsageSample> fresher, Instant now) {
     var current = inventory.withUsage(fresher);
     var observations = new Observations(current);
@@ -64,7 +64,7 @@ public final class Observations {
     return List.copyOf(observations.seen);
   }
 
-  /// What checks have found in an inventory.
+  /// The samples for the problems that health checks found.
   public static List<Observation> ofChecks(CheckResult checks) {
     var inventory = checks.inventory();
 
@@ -90,7 +90,7 @@ public final class Observations {
 
     if (rule.quantity() != Quantity.FLAG || !(rule.measure() instanceof Measure.Gauge flag)) {
       throw new IllegalArgumentException(
-          "%s is measured; no check finds it".formatted(rule.name()));
+          "%s is a metric rule and cannot be raised by a health check".formatted(rule.name()));
     }
     var labels = new TreeMap<>(flag.only());
     if (rule.isChecked()) {
@@ -317,7 +317,7 @@ public final class Observations {
 
     var isClassic = volume.kind() == Volume.Kind.CLASSIC_SNAPSHOT;
     if (isClassic && OwnTags.isInTrash(volume.tags())) {
-      return; // that it fills or is lost needs nobody: it was thrown away
+      return; // a trashed snapshot needs no alert when it fills or overflows
     }
     var data = volume.data();
     if (data != null) {

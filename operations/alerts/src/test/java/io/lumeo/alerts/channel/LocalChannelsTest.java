@@ -76,18 +76,18 @@ class LocalChannelsTest {
   void aProgramThatFailsIsTriedAgainAndItsComplaintIsKeptShort() {
     assertThatThrownBy(() -> told(new Ending(3, "no\nline".repeat(100))))
         .isInstanceOf(DeliveryFailure.class)
-        .hasMessageStartingWith("/bin/tell ended with 3: no?line")
+        .hasMessageStartingWith("/bin/tell exited with status 3: no?line")
         .satisfies(failure -> assertThat(failure.getMessage()).hasSizeLessThan(260));
     assertThatThrownBy(() -> told(null))
         .isInstanceOf(DeliveryFailure.class)
-        .hasMessage("/bin/tell could not be run: it did not end in time");
+        .hasMessage("cannot run /bin/tell: timed out");
   }
 
   private static void told(Ending ending) throws DeliveryFailure {
     ProgramRunner programs =
         (arguments, input, deadline) -> {
           if (ending == null) {
-            throw new IOException("it did not end in time");
+            throw new IOException("timed out");
           }
           return ending;
         };

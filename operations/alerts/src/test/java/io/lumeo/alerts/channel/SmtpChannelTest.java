@@ -111,7 +111,7 @@ class SmtpChannelTest {
     assertThat(letter.getHeader("Auto-Submitted")).containsExactly("auto-generated");
     var text = part(letter, 0);
     assertThat(text)
-        .contains("the origin is not harmed")
+        .contains("The origin is not affected")
         .contains("extend-snapshot-store vg0/snäp<b> 2G");
     assertThat(part(letter, 1)).contains("snäp&lt;b&gt;").doesNotContain("<b>");
   }
@@ -125,8 +125,8 @@ class SmtpChannelTest {
     send(start("smtp", Security.NONE, null, null), Samples.resolved("snap"));
     var letter = server.getReceivedMessages()[0];
     assertThat(letter.getSubject()).startsWith("[resolved] ");
-    assertThat(part(letter, 0)).contains("It is over since 2026-03-01T12:00:00Z.");
-    assertThat(part(letter, 1)).contains("It is over since 2026-03-01T12:00:00Z.");
+    assertThat(part(letter, 0)).contains("Resolved at 2026-03-01T12:00:00Z.");
+    assertThat(part(letter, 1)).contains("Resolved at 2026-03-01T12:00:00Z.");
   }
 
   @Test
@@ -272,7 +272,7 @@ class SmtpChannelTest {
     var channel = channel(25, Security.NONE, null, null, List.of(address));
     assertThatThrownBy(() -> send(channel, Samples.firing("snap")))
         .isInstanceOf(DeliveryFailure.class)
-        .hasMessageContaining("is not a mail address");
+        .hasMessageContaining("invalid email address");
   }
 
   @Test
@@ -282,6 +282,6 @@ class SmtpChannelTest {
     assertThatThrownBy(() -> channel(25, Security.TLS, "u", null, RECEIVERS))
         .hasMessageContaining("both a user and a password");
     assertThatThrownBy(() -> channel(25, Security.NONE, null, null, List.of()))
-        .hasMessageContaining("to nobody");
+        .hasMessageContaining("has no recipients");
   }
 }

@@ -144,10 +144,10 @@ class WebhookChannelTest {
   @CsvSource({
     "204, ,",
     "302, true, redirects are not followed",
-    "404, true, answered 404",
+    "404, true, returned HTTP 404",
     "401, true, check the address",
-    "429, false, answered 429",
-    "503, false, answered 503"
+    "429, false, returned HTTP 429",
+    "503, false, returned HTTP 503"
   })
   void theAnswerDecidesWhetherItIsTriedAgain(int status, Boolean permanent, String reason)
       throws Exception {

@@ -82,7 +82,8 @@ class WebhookSenderTest {
       var sender = WebhookSender.within(SOON, AddressRule.PUBLIC_ONLY);
       assertThatThrownBy(() -> sender.post(receiver.at("/x"), Map.of(), BODY))
           .isInstanceOf(DeliveryFailure.class)
-          .hasMessageContaining("is the private or local address 127.0.0.1; allow private");
+          .hasMessageContaining("resolves to the private or local address 127.0.0.1; if this is intended,"
+              + " allow private");
       assertThat(receiver.requests).isEmpty();
     }
   }
@@ -186,7 +187,7 @@ class WebhookSenderTest {
               throw new UnknownHostException(host);
             });
     assertThatThrownBy(() -> sender.post(URI.create("http://nowhere.example/"), Map.of(), BODY))
-        .hasMessageContaining("nowhere.example is not a name that can be found")
+        .hasMessageContaining("cannot resolve host nowhere.example")
         .satisfies(failure -> assertThat(((DeliveryFailure) failure).isPermanent()).isFalse());
   }
 
@@ -206,7 +207,7 @@ class WebhookSenderTest {
       for (int i = 0; i < 100 && !hungUp.isDone(); i++) {
         assertThatThrownBy(() -> sender.post(at(silent), Map.of(), BODY))
             .isInstanceOf(DeliveryFailure.class)
-            .hasMessageContaining("did not answer within 300 ms");
+            .hasMessageContaining("did not respond within 300 ms");
       }
       assertThat(hungUp).as("the sender has hung up").isDone();
     }
@@ -231,7 +232,7 @@ class WebhookSenderTest {
 
       while (!asker.isDone()) { // the deadline may pass before the lookup
         assertThatThrownBy(() -> sender.post(receiver.at("/x"), Map.of(), BODY))
-            .hasMessageContaining("did not answer within 100 ms");
+            .hasMessageContaining("did not respond within 100 ms");
       }
       answers.countDown();
       asker.join().join();
@@ -259,7 +260,7 @@ class WebhookSenderTest {
   void anAnswerThatIsNotHttpIsAFailure(String answer) throws Exception {
     assertThatThrownBy(() -> postAnswered(answer))
         .isInstanceOf(DeliveryFailure.class)
-        .hasMessageContaining("its answer is not HTTP");
+        .hasMessageContaining("the response is not HTTP");
   }
 
   @Test

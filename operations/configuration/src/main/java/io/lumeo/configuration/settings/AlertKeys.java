@@ -32,7 +32,7 @@ import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/// The keys of `alerts:`.
+/// The definition of the `alerts:` configuration section.
 public final class AlertKeys {
   /// Their limits are fixed, or are set elsewhere: in `monitors` and in the policies.
   private static final Set<ProblemCode> UNGRADED =
@@ -49,29 +49,29 @@ public final class AlertKeys {
   private static final Scalar<String> CHANNEL = Scalars.reference(Reading.Names.CHANNEL);
 
   private static final Section<Silence> SILENCE =
-      Section.of(Silence.class, "silence", "A time in which some alerts are not told")
-          .defaulting("host", Scalars.HOSTS, "'*'", "which hosts, by name")
-          .defaulting("object", Scalars.PATH_GLOB, "'*'", "which pools or volumes, by name")
-          .defaulting("rule", Scalars.GLOB.meaning(AlertKeys::checkRule), "'*'", "which rules")
-          .optional("from", Scalars.MOMENT, "since when (default: always)")
-          .required("until", Scalars.MOMENT, "until when; a silence without an end is forgotten")
-          .required("author", Scalars.PROSE, "who wanted it")
-          .required("reason", Scalars.PROSE, "why")
+      Section.of(Silence.class, "silence", "A period during which matching alerts are not sent")
+          .defaulting("host", Scalars.HOSTS, "'*'", "host name or pattern")
+          .defaulting("object", Scalars.PATH_GLOB, "'*'", "pool or volume name or pattern")
+          .defaulting("rule", Scalars.GLOB.meaning(AlertKeys::checkRule), "'*'", "rule name or pattern")
+          .optional("from", Scalars.MOMENT, "the start time (default: immediately)")
+          .required("until", Scalars.MOMENT, "the end time; required, so that a silence cannot be forgotten")
+          .required("author", Scalars.PROSE, "the author of the silence")
+          .required("reason", Scalars.PROSE, "the reason for the silence")
           .computed("id", _ -> "configuration")
           .computed("matchers", AlertKeys::matchers)
           .computed("from", values -> values.find("from", Instant.class).orElse(Instant.EPOCH))
           .checked(AlertKeys::checkEnd);
 
   public static final Section<AlertSettings> SECTION =
-      new Section<>("alerts", "What is worth telling, to whom, and when not", AlertKeys::settings)
-          .list("channels", CHANNEL, "where alerts go, by name of channel")
+      new Section<>("alerts", "Alert rules, routing and silences", AlertKeys::settings)
+          .list("channels", CHANNEL, "the names of the channels that receive alerts")
           .defaulting(
               "repeat",
               Scalars.duration("1m", "365d"),
               "4h",
-              "after how long an alert that still holds is told again")
-          .section("rules", rules(), "{}", "what is worth an alert, where it is not as usual")
-          .list("silences", SILENCE, "times in which some alerts are not told");
+              "the interval at which a firing alert is sent again")
+          .section("rules", rules(), "{}", "overrides of the default alert rules")
+          .list("silences", SILENCE, "periods during which matching alerts are not sent");
 
   /// The rules that are enabled, and the channels of those that have their own.
   private record RuleTable(List<Rule> rules, Map<String, List<String>> channels) {}
@@ -95,8 +95,8 @@ public final class AlertKeys {
   private static Section<RuleTable> rules() {
     var rules =
         new Section<>(
-            "rules", "What is worth an alert, where it is not as usual", AlertKeys::table);
-    var plain = rule("rule", "A rule without levels", Optional.empty());
+            "rules", "Overrides of the default alert rules", AlertKeys::table);
+    var plain = rule("rule", "A rule without thresholds", Optional.empty());
     for (var rule : Rules.defaults()) {
       var id = rule.code().id();
       var about = PLACE.matcher(rule.plainTitle()).replaceAll("…");
@@ -135,19 +135,19 @@ public final class AlertKeys {
   private static Section<Values> rule(String name, String about, Optional<Rule> graded) {
     var section =
         new Section<Values>(name, about, values -> values)
-            .defaulting("enabled", Scalars.TRUTH, "true", "whether it is looked at");
+            .defaulting("enabled", Scalars.TRUTH, "true", "whether the rule is evaluated");
     graded.ifPresent(rule -> {
       levels(rule).forEach((severity, level) -> addLevel(section, rule, severity.word(), level));
       section.checked(values -> checkLevels(rule, values));
     });
     return section
-        .optional("for", Scalars.DURATION, "how long it must be so before it is said")
+        .optional("for", Scalars.DURATION, "how long the condition must last before the alert fires")
         .defaulting(
             "channels",
             Listing.of(CHANNEL),
             List.of(),
-            "those of all alerts",
-            "where these alerts go instead");
+            "alerts.channels",
+            "the channels that receive this rule's alerts");
   }
 
   /// The first threshold of each severity, if the file may set them.
@@ -163,11 +163,11 @@ public final class AlertKeys {
   private static void addLevel(Section<?> section, Rule rule, String key, double standard) {
     var falls = rule.direction() == Rule.Direction.BELOW;
     if (rule.quantity() == Quantity.RATIO) {
-      var about = (falls ? "how little is left for a " : "how full for a ") + key;
+      var about = (falls ? "the remaining percentage that triggers severity " : "the usage that triggers severity ") + key;
       var share = Scalars.share(1, 100).map(percent -> percent / 100.0);
       section.defaulting(key, share, text(rule, standard), about);
     } else {
-      var about = (falls ? "how much time is left for a " : "how long for a ") + key;
+      var about = (falls ? "the remaining time that triggers severity " : "the duration that triggers severity ") + key;
       var seconds = Scalars.DURATION.map(time -> time.toMillis() / 1000.0);
       section.defaulting(key, seconds, text(rule, standard), about);
     }
@@ -182,7 +182,7 @@ public final class AlertKeys {
     if (warning != null && critical != null && rule.isWorse(warning, critical)) {
       values.mistake(
           values.has("warning") ? "warning" : "critical",
-          "the warning of %s at %s comes after the critical alert at %s"
+          "the warning threshold of %s (%s) must be reached before the critical threshold (%s)"
               .formatted(rule.code().id(), text(rule, warning), text(rule, critical)));
     }
   }
@@ -193,7 +193,7 @@ public final class AlertKeys {
         : Units.text(Duration.ofMillis(Math.round(level * 1000)));
   }
 
-  /// One always matches the rule, since a silence without matchers matches nothing.
+  /// Always includes a rule matcher, since a silence without matchers matches nothing.
   private static List<LabelMatcher> matchers(Values values) {
     var rules =
         ProblemCode.alerts().stream()
@@ -224,7 +224,7 @@ public final class AlertKeys {
       throws WrongValue {
     var ids = ProblemCode.alerts().stream().map(ProblemCode::id).toList();
     if (ids.stream().noneMatch(glob::matches)) {
-      throw new WrongValue("is no rule" + Words.suggestion(glob.text(), ids));
+      throw new WrongValue("is not a known rule" + Words.suggestion(glob.text(), ids));
     }
   }
 
@@ -232,7 +232,7 @@ public final class AlertKeys {
     var from = values.has("from") ? values.find("from", Instant.class) : Optional.of(Instant.EPOCH);
     var until = values.find("until", Instant.class);
     if (from.isPresent() && until.isPresent() && !from.get().isBefore(until.get())) {
-      values.mistake("until", "is not after 'from'");
+      values.mistake("until", "must be later than 'from'");
     }
   }
 }

@@ -10,20 +10,20 @@ import java.util.Optional;
 public record AuditSettings(
     Path file, Optional<Path> anchor, long rotateAtBytes, Duration indexed) {
   public static final Section<AuditSettings> SECTION =
-      Section.of(AuditSettings.class, "audit", "Where what was done is recorded")
-          .defaulting("file", Scalars.PATH, "/var/log/lumeo/audit.jsonl", "the record")
+      Section.of(AuditSettings.class, "audit", "Audit log settings")
+          .defaulting("file", Scalars.PATH, "/var/log/lumeo/audit.jsonl", "the audit log file")
           .optional(
               "anchor",
               Scalars.PATH,
-              "a second file that is told where the record ends, best on other storage")
+              "a second file that receives the latest record's hash, ideally on other storage")
           .defaulting(
               "rotateAt",
-              Scalars.SIZE.where(bytes -> bytes >= 1 << 20, "is less than 1MiB"),
+              Scalars.SIZE.where(bytes -> bytes >= 1 << 20, "must be at least 1MiB"),
               "64MiB",
-              "when the record goes on in a new file")
+              "the size at which the log is rotated")
           .defaulting(
               "indexed",
               Scalars.duration("1d", "3650d"),
               "400d",
-              "how long records are found at once; older ones are looked for in the files");
+              "how long records stay indexed; older records are searched in the files");
 }

@@ -17,30 +17,30 @@ import io.lumeo.configuration.syntax.Values;
 import java.net.URI;
 import java.util.LinkedHashMap;
 
-/// The keys of `channels:`.
+/// The definition of the `channels:` configuration section.
 public final class ChannelKeys {
   private static final Section<WebhookChannel> WEBHOOK =
       withRetries(
-          section(WebhookChannel.class, "webhook", "webhook", "An HTTP POST")
-              .optional("url", Scalars.SECRET_ADDRESS, "where to POST")
-              .optional("urlFile", Scalars.SECRET_FILE, "a file with the address to POST to")
+          section(WebhookChannel.class, "webhook", "webhook", "A webhook that receives HTTP POST requests")
+              .optional("url", Scalars.SECRET_ADDRESS, "the webhook URL")
+              .optional("urlFile", Scalars.SECRET_FILE, "a file containing the webhook URL")
               .exactlyOneOf("url", "urlFile")
               .secret(
                   "secret",
                   Scalars.SECRET,
-                  "what signs the messages",
-                  "a file with what signs the messages")
+                  "the message signing key",
+                  "a file containing the message signing key")
               .secret("token", Scalars.SECRET, "a bearer token", "a file with a bearer token")
               .defaulting(
                   "template",
                   Scalars.oneOf(WebhookShape.class),
                   "generic",
-                  "the form of the message")
+                  "the payload format")
               .defaulting(
                   "allowPrivate",
                   Scalars.TRUTH,
                   "false",
-                  "whether the address may be one of this machine or a private network")
+                  "whether loopback and private network addresses are allowed")
               .computed("address", values -> values.secret("url").orElseThrow()));
 
   private static final Section<SmtpChannel> SMTP =
@@ -50,16 +50,16 @@ public final class ChannelKeys {
               .optional(
                   "port",
                   Scalars.whole(1, 65_535),
-                  "its port (default: 587 for starttls, 465 for tls, 25 for none)")
+                  "the port (default: 587 for starttls, 465 for tls, 25 for none)")
               .defaulting(
                   "security",
                   Scalars.oneOf(Security.class),
                   "starttls",
                   "how the connection is protected")
-              .optional("user", Scalars.PROSE, "as whom to log in")
+              .optional("user", Scalars.PROSE, "the SMTP user name")
               .secret("password", Scalars.SECRET, "the password", "a file with the password")
               .required("from", Scalars.MAIL_ADDRESS, "the sender")
-              .required("to", Listing.atLeastOne(Scalars.MAIL_ADDRESS), "the receivers")
+              .required("to", Listing.atLeastOne(Scalars.MAIL_ADDRESS), "the recipients")
               .computed("port", ChannelKeys::port)
               .checked(ChannelKeys::checkPassword));
 
@@ -70,7 +70,7 @@ public final class ChannelKeys {
                   "alertmanager",
                   "alertmanager",
                   "Prometheus Alertmanager")
-              .required("url", Scalars.ADDRESS, "its address, without /api")
+              .required("url", Scalars.ADDRESS, "the base URL, without /api")
               .secret("token", Scalars.SECRET, "a bearer token", "a file with a bearer token")
               .computed("address", values -> values.get("url", URI.class))
               .checked(values ->
@@ -83,7 +83,7 @@ public final class ChannelKeys {
               CommandChannel.class,
               "commandChannel",
               "command",
-              "A command that is given the message as JSON")
+              "A command that receives the message as JSON")
           .inline("hook", Hook.SECTION);
 
   public static final Shape<Channel> SHAPE = choice();
@@ -105,18 +105,18 @@ public final class ChannelKeys {
         .required(
             "name",
             Scalars.naming(Reading.Names.CHANNEL, Scalars.NAME),
-            "what alerts and reports call it")
-        .required("kind", Scalars.kind(kind), "what it is");
+            "the channel name, used by alerts and reports")
+        .required("kind", Scalars.kind(kind), "the channel type");
   }
 
   private static <T> Section<T> withRetries(Section<T> section) {
     return section
-        .defaulting("timeout", Scalars.duration("1s", "5m"), "10s", "how long one attempt may take")
+        .defaulting("timeout", Scalars.duration("1s", "5m"), "10s", "the timeout of each attempt")
         .defaulting(
             "retries",
             Scalars.whole(0, 20),
             "11",
-            "how often it is tried again, ever more rarely: 11 times in about three hours");
+            "the number of retries, with backoff; 11 take about three hours");
   }
 
   private static int port(Values values) {
@@ -132,7 +132,7 @@ public final class ChannelKeys {
   private static void checkPassword(Values values) {
     boolean hasPassword = values.has("password") || values.has("passwordFile");
     if (hasPassword && values.is("security", Security.NONE)) {
-      values.mistake("security", "the password would be sent in clear; use starttls or tls");
+      values.mistake("security", "the password would be sent unencrypted; use starttls or tls");
     }
     if (hasPassword != values.has("user")) {
       values.mistake("needs both 'user' and 'passwordFile', or neither");

@@ -15,12 +15,12 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 
-/// Copies of a policy's snapshots on another host.
+/// The settings for replicating or backing up a policy's snapshots to another host.
 ///
-/// @param id what they belong to there, as snapshots belong to a policy: `databases.on.backup`
-/// @param pool the thin pool that holds them, `vg0/thin`; empty for the only one there
-/// @param retention which of them are kept; what it would not keep is not copied
-/// @param comparison when they are compared with their source snapshots in full
+/// @param id the derived policy id that owns them at the destination: `databases.on.backup`
+/// @param pool the destination thin pool, `vg0/thin`; empty if the host has only one
+/// @param retention the retention at the destination; snapshots that it would not keep are not sent
+/// @param comparison the schedule of full comparisons with the source snapshots
 public record CopySettings(
     String id,
     String to,
@@ -38,33 +38,33 @@ public record CopySettings(
 
   /// Yields the unbound values, because the id and the checks depend on the policy.
   static final Section<Values> SECTION =
-      new Section<>("copies", "Copies of a policy's snapshots on another host", values -> values)
+      new Section<>("copies", "Replication or backup of a policy's snapshots to another host", values -> values)
           .required(
               "to",
               Scalars.reference(Reading.Names.HOST),
-              "the host that is to have copies, by name")
+              "the name of the destination host")
           .optional(
               "pool",
               THIN_POOL,
-              "the thin pool there that holds them; needed only if the host has several")
+              "the destination thin pool; required only if the host has several")
           .section(
               "retention",
               RetentionKeys.SECTION,
               RetentionKeys.DEFAULTS,
-              "which snapshots are kept")
+              "the retention rules")
           .optional(
               "verification",
               VerificationSettings.SECTION,
-              "how it is proven that snapshots can be read")
+              "scheduled checks that snapshots are readable")
           .optional(
               "comparison",
               TimetableSettings.SECTION,
-              "when the copies are compared with their source snapshots, reading all data")
+              "the schedule of full data comparisons with the source snapshots")
           .defaulting(
               "maximumAge",
               Scalars.duration("10m", "3650d"),
               "2d",
-              "how old the newest copy may be before it is said");
+              "the age of the newest copy that triggers an alert");
 
   static String id(String policy, String host) {
     return policy + ON + host.toLowerCase(Locale.ROOT).replace('+', '_');
@@ -107,10 +107,10 @@ public record CopySettings(
 
   private static void checkId(Values copies, String to, String id, Set<String> hostsSoFar) {
     if (!hostsSoFar.add(to)) {
-      copies.mistake("there are copies on '%s' already".formatted(to));
+      copies.mistake("duplicate destination '%s'".formatted(to));
     } else if (id.length() > LONGEST_ID) {
       copies.mistake(
-          "the copies would belong to '%s', which is longer than the %d characters that a snapshot can carry; give the host a shorter name"
+          "the derived policy id '%s' is longer than %d characters; use a shorter host name"
               .formatted(id, LONGEST_ID));
     } else {
       copies.declare(Reading.Names.POLICY, id);
@@ -127,7 +127,8 @@ public record CopySettings(
                 && pool.map(name -> isNameOf(selector.pool().text(), name)).orElse(true);
     if (hosts.contains(to) && volumes.stream().anyMatch(isOnlyThere)) {
       copies.mistake(
-          "the policy's volumes are in that pool themselves, and whatever happens to it happens to copies there; name another pool");
+          "the destination pool also holds the policy's volumes, so one failure would"
+              + " destroy both; choose another pool");
     }
   }
 

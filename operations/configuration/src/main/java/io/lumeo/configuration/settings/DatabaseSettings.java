@@ -15,13 +15,13 @@ import java.util.Optional;
 public record DatabaseSettings(PostgresAddress address, Optional<SecretSource> password) {
   public static final Scalar<PostgresAddress> ADDRESS =
       Scalar.text(
-              "an address such as postgresql://lumeo@db.example.com/lumeo",
+              "a URL such as postgresql://lumeo@db.example.com/lumeo",
               Map.of(
                   "pattern",
                   "^postgresql://([^:/@?#\\s]+@)?(\\[[0-9A-Fa-f:.]+\\]|[A-Za-z0-9.-]+)(:[0-9]{1,5})?"
                       + "/[^/?#\\s]+(\\?[^#\\s]+)?$"),
               DatabaseSettings::parse)
-          .asConfidential(); // people write passwords there
+          .asConfidential(); // may contain a password
 
   /// Its keys are at the top level of the file.
   public static Optional<DatabaseSettings> of(Values top) {
@@ -33,7 +33,7 @@ public record DatabaseSettings(PostgresAddress address, Optional<SecretSource> p
     if (!top.has("database")) {
       top.forbid(
           List.of("databasePassword", "databasePasswordFile"),
-          "is for a 'database', and none is named");
+          "requires 'database'");
     }
   }
 

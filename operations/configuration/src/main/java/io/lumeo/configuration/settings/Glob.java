@@ -2,7 +2,7 @@ package io.lumeo.configuration.settings;
 
 /// A glob pattern: `*` matches any characters, `?` one, and the rest is literal.
 public record Glob(String text) {
-  /// Everything.
+  /// Matches every name.
   public static final Glob ANY = new Glob("*");
 
   public boolean matches(String name) {
@@ -48,8 +48,9 @@ public record Glob(String text) {
     return pattern == '?' || pattern == c;
   }
 
-  /// Whether both are meant to [match][#matchesPath] something. `images` and `vg0/*` are not,
-  /// though there could be a `vg0/images`: one is a pool of Lumeo's, the other are LVM's.
+  /// Returns whether both patterns can [match][#matchesPath] the same pool. `images` and `vg0/*` do
+  /// not overlap, although `vg0/images` could exist: the first is a Lumeo pool, the second selects
+  /// LVM pools.
   boolean overlapsPath(Glob other) {
     if (hasSlash() == other.hasSlash()) {
       return overlaps(other);
@@ -59,7 +60,7 @@ public record Glob(String text) {
 
   /// Whether there is a name that both match.
   boolean overlaps(Glob other) {
-    // reachable[j]: some name matches what we have seen of ours and the first j of theirs.
+    // reachable[j]: some name matches this pattern so far and the first j characters of the other.
     var theirs = other.text;
     var reachable = new boolean[theirs.length() + 1];
     reachable[0] = true;

@@ -37,12 +37,12 @@ public record GrowthClaim(Values rule, String key, Glob host, Glob object, Growt
     if (mode != earlier.mode) {
       rule.mistake(
           key,
-          "%s %s is grown in mode %s here and in mode %s at %s; only one can extend it"
+          "%s %s has conflicting modes: %s here and %s at %s"
               .formatted(key, object, Records.word(mode), Records.word(earlier.mode), there));
     } else if (host.equals(earlier.host) && object.equals(earlier.object)) {
       rule.mistake(
           key,
-          "%s %s has a rule already, at %s, which would always hold instead"
+          "%s %s already has a rule at %s, so this rule would never apply"
               .formatted(key, object, there));
     }
   }

@@ -12,11 +12,11 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
-/// The settings of an automatic growth rule.
+/// The settings of an auto-extend rule.
 ///
-/// @param step by how much; a share is of its present size
-/// @param reserve what is left free in the group whatever happens; a share is of the group
-/// @param metadata how a pool's metadata grows; empty for as much as its data's, from 70 % on
+/// @param step the increment; a percentage refers to the current size
+/// @param reserve the space always left free; a percentage refers to the volume group
+/// @param metadata the rule for pool metadata; empty to use the data step with a threshold of 70 %
 public record GrowthSettings(
     String name,
     Glob host,
@@ -31,73 +31,73 @@ public record GrowthSettings(
     List<String> spareDevices,
     Optional<Metadata> metadata) {
   private static final Scalar<Amount> STEP =
-      Scalars.AMOUNT.where(step -> step.of(100) > 0, "is nothing; it must be more than 0");
+      Scalars.AMOUNT.where(step -> step.of(100) > 0, "must be greater than 0");
 
   private static final Section<Metadata> METADATA =
       Section.of(
               Metadata.class,
               "metadataGrowth",
-              "How the metadata of a pool grows, and its spare with it")
-          .defaulting("threshold", Scalars.share(1, 99), "70%", "how full it is when it grows")
-          .defaulting("step", STEP, "25%", "by how much")
-          .optional("maximum", Scalars.SIZE, "where it stops; LVM itself stops at 15.81GiB")
+              "Auto-extend settings for pool metadata and its spare")
+          .defaulting("threshold", Scalars.share(1, 99), "70%", "the usage that triggers an extension")
+          .defaulting("step", STEP, "25%", "the increment")
+          .optional("maximum", Scalars.SIZE, "the maximum size; LVM's own limit is 15.81GiB")
           .checked(GrowthSettings::checkMaximum);
 
   public static final Section<GrowthSettings> SECTION =
-      Section.of(GrowthSettings.class, "growth", "How something grows before it is full")
+      Section.of(GrowthSettings.class, "growth", "An auto-extend rule")
           .required(
-              "name", Scalars.naming(Reading.Names.GROWTH, Scalars.NAME), "what messages call it")
-          .defaulting("host", Scalars.HOSTS, "'*'", "which hosts, by name")
+              "name", Scalars.naming(Reading.Names.GROWTH, Scalars.NAME), "the rule name, used in messages")
+          .defaulting("host", Scalars.HOSTS, "'*'", "host name or pattern")
           .optional(
               "pool",
               Scalars.PATH_GLOB,
-              "which pools grow: vg0/thin, thin in whatever group, or a Lumeo pool's name")
+              "the pools to extend: vg0/thin, thin (in any volume group), or a Lumeo pool's name")
           .optional(
               "volume",
               Scalars.PATH_GLOB,
-              "which volumes grow: vg0/home, or home in whatever group")
+              "the volumes to extend: vg0/home, or home (in any volume group)")
           .optional(
-              "store", Scalars.PATH_GLOB, "which classic snapshots' stores grow: vg0/home-snap*")
+              "store", Scalars.PATH_GLOB, "the classic snapshots whose stores to extend: vg0/home-snap*")
           .defaulting(
               "fileSystem",
               Scalars.oneOf(FileSystem.class),
               "grow",
-              "whether what lies on a volume grows with it")
+              "whether to grow the file system with the volume")
           .optional(
               "mountPoint",
               Scalars.PATH,
-              "where the file system must be mounted for the rule to hold")
+              "apply the rule only if the file system is mounted here")
           .defaulting(
               "mode",
               Scalars.oneOf(Mode.class),
               "managed",
-              "who does it: Lumeo, or LVM, which is told the threshold and the step")
+              "managed: Lumeo extends; delegate: LVM extends, using this threshold and step")
           .optional(
               "threshold",
               Scalars.share(1, 99),
-              "how full it is when it grows (default: 80%, of snapshots' stores 70%)")
-          .defaulting("step", STEP, "20%", "by how much, of its size or as a size")
-          .optional("maximum", Scalars.SIZE, "where it stops")
+              "the usage that triggers an extension (default: 80%; 70% for snapshot stores)")
+          .defaulting("step", STEP, "20%", "the increment, as a size or a percentage of the current size")
+          .optional("maximum", Scalars.SIZE, "the maximum size")
           .defaulting(
               "coolDown",
               Scalars.DURATION,
               "10m",
-              "how long after growth none follows, unless it would be full")
+              "the minimum time between extensions, unless space would run out first")
           .defaulting(
               "reserve",
               Scalars.AMOUNT,
               "5%",
-              "what stays free in the volume group whatever happens")
+              "the space to always leave free in the volume group")
           .defaulting(
               "leadTime",
               Scalars.DURATION,
               "1h",
-              "how far ahead of the foreseen end it grows, threshold or not")
+              "extend below the threshold if space is forecast to run out within this time")
           .list(
               "spareDevices",
               Scalars.PATH.map(Path::toString),
-              "devices that the volume group may be given when it is out of space")
-          .optional("metadata", METADATA, "how the metadata of a pool grows, and its spare with it")
+              "devices that may be added to the volume group when it is out of space")
+          .optional("metadata", METADATA, "auto-extend settings for pool metadata and its spare")
           .exactlyOneOf("pool", "volume", "store")
           .computed("target", GrowthSettings::targetOf)
           .computed("thresholdPercent", GrowthSettings::thresholdOf)
@@ -106,7 +106,7 @@ public record GrowthSettings(
           .checked(GrowthSettings::checkDelegated)
           .checked(GrowthSettings::checkMaximum);
 
-  /// What grows.
+  /// The objects that a rule extends.
   public sealed interface Target {
     Glob glob();
   }
@@ -167,27 +167,27 @@ public record GrowthSettings(
     if (values.has("volume")) {
       values.mistake(
           "mode",
-          "LVM extends pools and snapshots by itself, never volumes; only 'managed' is possible");
+          "LVM auto-extends only pools and snapshots; use mode 'managed' for volumes");
     }
     if (values.find("step", Amount.class).orElse(null) instanceof Amount.Bytes) {
       values.mistake(
           "step",
-          "LVM extends by a share of the size when it does so by itself; write a percentage");
+          "must be a percentage in mode 'delegate'");
     }
     if (thresholdOf(values) < 50) {
       values.mistake(
-          "threshold", "LVM extends from 50 % on, and not earlier, when it does so by itself");
+          "threshold", "must be at least 50% in mode 'delegate'");
     }
     values.forbid(
         List.of("coolDown", "reserve", "leadTime", "spareDevices"),
-        "LVM knows nothing like it when it extends by itself; remove it or make the mode managed");
+        "is not supported by LVM auto-extend; remove it or use mode 'managed'");
   }
 
-  /// A rule whose maximum leaves no room for one step would never act.
+  /// A rule whose maximum does not allow one step would never act.
   private static void checkMaximum(Values values) {
     if (values.find("step", Amount.class).orElse(null) instanceof Amount.Bytes(var bytes)
         && values.find("maximum", Long.class).filter(most -> most <= bytes).isPresent()) {
-      values.mistake("maximum", "is not above one step; it would never grow by one");
+      values.mistake("maximum", "must be larger than the step");
     }
   }
 }

@@ -12,12 +12,12 @@ import java.util.List;
 /// An external command run around an operation, never through a shell.
 public record Hook(List<String> command, Duration deadline) {
   static final Section<Hook> SECTION =
-      Section.of(Hook.class, "hook", "A command that is run beside the real work")
+      Section.of(Hook.class, "hook", "An external command")
           .required(
               "command",
               Listing.atLeastOne(Scalars.ARGUMENT),
-              "the program, as an absolute path, and its arguments; there is no shell")
-          .defaulting("deadline", Scalars.duration("1s", "1d"), "30s", "when it is ended")
+              "the program's absolute path and its arguments; no shell is used")
+          .defaulting("deadline", Scalars.duration("1s", "1d"), "30s", "the command timeout")
           .checked(Hook::checkCommand);
 
   /// A bare program name depends on who starts the agent, and arguments are visible to all users.
@@ -39,7 +39,8 @@ public record Hook(List<String> command, Duration deadline) {
             .mistake(
                 values.place("command"),
                 path,
-                "seems to hold a secret, and whoever lists the processes sees it; let the command read it from a file");
+                "appears to contain a secret, which would be visible in the process list;"
+                    + " have the command read it from a file");
       }
     }
   }

@@ -24,7 +24,7 @@ import java.util.TreeMap;
 public record HostSettings(String name, Location location) {
   public static final Shape<HostSettings> SHAPE = kinds();
 
-  /// The systems of provided kinds that [this host is set up for][StorageDriver#isOnThisHost].
+  /// Returns the plug-in systems that [this host is configured for][StorageDriver#isOnThisHost].
   public static List<HostSettings> onThisHost() {
     return ServiceLoader.load(StorageDriver.class).stream()
         .map(ServiceLoader.Provider::get)
@@ -33,14 +33,14 @@ public record HostSettings(String name, Location location) {
         .toList();
   }
 
-  /// Whether it is that one of [#onThisHost], under whatever name.
+  /// Returns whether this is the same system as one from [#onThisHost], regardless of name.
   public boolean standsFor(HostSettings found) {
     return location instanceof Provided(var driver, var options)
         && driver.kind().equals(found.location.kind())
         && driver.isThatOfThisHost(options);
   }
 
-  /// How commands reach it: by its directory if it has one, else by these options.
+  /// Returns the command target: the system's directory if it has one, otherwise these options.
   public CommandTarget commandTarget(List<String> options) {
     return new CommandTarget(
         location
@@ -50,23 +50,23 @@ public record HostSettings(String name, Location location) {
         location.shell());
   }
 
-  /// The same by its name.
+  /// Returns the command target that selects the system by name.
   ///
-  /// @param configurationOptions by which a command finds the configuration that has it
+  /// @param configurationOptions the options that select its configuration
   public CommandTarget namedTarget(List<String> configurationOptions) {
     var options = new ArrayList<>(List.of("--host", name));
     options.addAll(configurationOptions);
     return commandTarget(options);
   }
 
-  /// What it is and how it is reached.
+  /// The kind and address of a storage system.
   ///
-  /// Only the code that opens a system may tell the subtypes apart.
+  /// Only the code that opens a system may distinguish the subtypes.
   public sealed interface Location {
     /// The value of `kind:` in the configuration, for display.
     String kind();
 
-    /// Where it is, for display.
+    /// The address, for display.
     String where();
 
     /// Equal for two locations of the same storage.
@@ -74,7 +74,7 @@ public record HostSettings(String name, Location location) {
       return where();
     }
 
-    /// Whether it is what commands mean when no system is named.
+    /// Whether commands use this system when none is specified.
     default boolean isDefault() {
       return false;
     }
@@ -89,7 +89,7 @@ public record HostSettings(String name, Location location) {
       return selectingDirectory();
     }
 
-    /// How a person runs a program on the machine that has it.
+    /// The shell for running programs on the system's machine.
     default HostShell shell() {
       return HostShell.LOCAL;
     }
@@ -97,10 +97,10 @@ public record HostSettings(String name, Location location) {
 
   /// The volume groups of this machine.
   ///
-  /// @param deadline how long one command may take
-  /// @param sudo whether commands get root's rights through `sudo -n`
+  /// @param deadline the timeout of each command
+  /// @param sudo whether commands run through `sudo -n`
   public record LocalLvm(Duration deadline, boolean sudo) implements Location {
-    /// As whoever runs Lumeo.
+    /// Runs commands as the current user.
     public LocalLvm(Duration deadline) {
       this(deadline, false);
     }
@@ -121,13 +121,13 @@ public record HostSettings(String name, Location location) {
     }
   }
 
-  /// The volume groups of a machine that `ssh` reaches.
+  /// The volume groups of a machine reached over SSH.
   ///
-  /// @param destination as one gives it to ssh; never begins with `-`
-  /// @param deadline how long one command may take
-  /// @param sudo whether commands get root's rights there through `sudo -n`
+  /// @param destination the SSH destination; never starts with `-`
+  /// @param deadline the timeout of each command
+  /// @param sudo whether commands run through `sudo -n`
   public record RemoteLvm(String destination, Duration deadline, boolean sudo) implements Location {
-    /// As whom `ssh` logs in.
+    /// Runs commands as the SSH user.
     public RemoteLvm(String destination, Duration deadline) {
       this(destination, deadline, false);
     }
@@ -148,9 +148,9 @@ public record HostSettings(String name, Location location) {
     }
   }
 
-  /// A pool of Lumeo's own.
+  /// A Lumeo pool.
   ///
-  /// @param directory where its files are
+  /// @param directory the directory of its files
   public record LumeoPool(Path directory) implements Location {
     @Override
     public String kind() {
@@ -187,14 +187,14 @@ public record HostSettings(String name, Location location) {
       return driver.mountDirectory(options);
     }
 
-    /// Not its options: only the driver knows which are confidential.
+    /// Omits the options, since only the driver knows which are confidential.
     @Override
     public String where() {
       return driver.kind();
     }
   }
 
-  /// As they are written, but for a deadline.
+  /// Returns the YAML keys and values, except the deadline.
   Map<String, Object> keys() {
     var keys = new LinkedHashMap<String, Object>();
     keys.put("name", name);
@@ -218,14 +218,14 @@ public record HostSettings(String name, Location location) {
             .optional(
                 "ssh",
                 Scalars.SSH_DESTINATION,
-                "the host as one gives it to ssh; without it, this machine")
+                "the SSH destination; omit it for this machine")
             .defaulting(
-                "deadline", Scalars.duration("1s", "1d"), "2m", "how long one command may take")
+                "deadline", Scalars.duration("1s", "1d"), "2m", "the timeout of each command")
             .defaulting(
                 "sudo",
                 Scalars.TRUTH,
                 "false",
-                "whether its commands are run through 'sudo -n', whose rule must allow env")
+                "whether to run commands through 'sudo -n'; the sudo rule must allow env")
             .computed("destination", values -> values.get("ssh", String.class))
             .computed(
                 "location",
@@ -235,7 +235,7 @@ public record HostSettings(String name, Location location) {
                         : values.bind(LocalLvm.class)));
     sections.put(
         "pool",
-        section("pool", "A pool of Lumeo's own")
+        section("pool", "A Lumeo pool")
             .required("directory", Scalars.PATH, "the directory of the pool's files")
             .computed("location", values -> values.bind(LumeoPool.class)));
     var drivers = new ArrayList<StorageDriver>();
@@ -255,8 +255,8 @@ public record HostSettings(String name, Location location) {
         .required(
             "name",
             Scalars.naming(Reading.Names.HOST, Scalars.NAME),
-            "what the other sections call it")
-        .required("kind", Scalars.kind(kind), "what it is");
+            "the host name, used by other sections")
+        .required("kind", Scalars.kind(kind), "the storage system type");
   }
 
   private static Section<HostSettings> section(StorageDriver driver) {

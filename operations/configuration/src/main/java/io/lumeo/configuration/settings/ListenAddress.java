@@ -13,19 +13,19 @@ public record ListenAddress(String host, int port) {
     var colon = text.lastIndexOf(':');
     var port = Integer.parseInt(text.substring(colon + 1));
     if (port > 65_535) {
-      throw new WrongValue("has no port: the last one is 65535", colon + 1);
+      throw new WrongValue("has an invalid port: the maximum is 65535", colon + 1);
     }
     var host = text.substring(0, colon);
     return new ListenAddress(
         host.startsWith("[") ? host.substring(1, host.length() - 1) : host, port);
   }
 
-  /// Whether only this machine can reach it. What a name stands for is not asked here.
+  /// Returns whether this is a loopback address. Host names are not resolved.
   public boolean isLoopback() {
     return host.equals("localhost") || host.equals("::1") || host.matches("127(\\.[0-9]{1,3}){3}");
   }
 
-  /// As one writes it.
+  /// Returns `host:port`.
   @Override
   public String toString() {
     return (host.contains(":") ? "[" + host + "]:" : host + ":") + port;

@@ -7,25 +7,25 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
 
-/// Marks a policy as a migration: its one volume is to move to where its copies go.
+/// The settings that make a policy a migration of its single volume to its replication destination.
 ///
-/// @param volume its uuid, as its name changes when the migration is finished
-/// @param name what it is to be called there
-/// @param host where it goes, if that is not under `hosts`. Nothing but the migration acts on it
-/// @param address how commands name that host
+/// @param volume the volume's uuid, since its name changes when the migration finishes
+/// @param name the volume's name at the destination
+/// @param host the destination, if it is not listed under `hosts`; used only by the migration
+/// @param address the destination as given on the command line
 public record MigrationSettings(
     String volume, String name, Optional<HostSettings> host, Optional<String> address) {
   static final Section<MigrationSettings> SECTION =
-      Section.of(MigrationSettings.class, "migration", "A volume that moves to another pool")
-          .required("volume", Scalars.PROSE, "the uuid of the volume that moves")
-          .required("name", Scalars.PROSE, "what it is to be called there")
+      Section.of(MigrationSettings.class, "migration", "The migration of a volume to another pool")
+          .required("volume", Scalars.PROSE, "the uuid of the volume to migrate")
+          .required("name", Scalars.PROSE, "the volume's name at the destination")
           .optional(
               "host",
               HostSettings.SHAPE,
-              "where it goes, if that is not under hosts; nothing but the migration acts on it")
-          .optional("address", Scalars.PROSE, "how commands name that host");
+              "the destination, if it is not listed under hosts; used only by the migration")
+          .optional("address", Scalars.PROSE, "the destination as given on the command line");
 
-  /// As they are written.
+  /// Returns the YAML keys and values.
   public Map<String, Object> keys() {
     var keys = new LinkedHashMap<String, Object>();
     keys.put("volume", volume);

@@ -22,31 +22,31 @@ public record MonitorSettings(
   private static final Scalar<Integer> DROP = Scalars.share(1, 99);
 
   private static final Section<Limits> LIMITS =
-      Section.of(Limits.class, "limits", "Limits of some volumes")
-          .required("volumes", Listing.atLeastOne(Selector.SECTION), "what any of these selects")
-          .optional("iopsDrop", DROP, "by how much below its usual a volume may fall")
-          .optional("latency", LATENCY, "how long a volume may take to answer");
+      Section.of(Limits.class, "limits", "Performance thresholds for selected volumes")
+          .required("volumes", Listing.atLeastOne(Selector.SECTION), "volume selectors; a volume must match at least one")
+          .optional("iopsDrop", DROP, "the tolerated drop of a volume's IOPS below its baseline")
+          .optional("latency", LATENCY, "the tolerated latency of a volume");
 
   public static final Section<MonitorSettings> SECTION =
-      Section.of(MonitorSettings.class, "monitors", "How closely things are watched")
-          .defaulting("pollInterval", INTERVAL, "15s", "how often one looks")
-          .defaulting("slowestPoll", INTERVAL, "1m", "how rarely one looks while nothing happens")
-          .defaulting("iopsDrop", DROP, "50%", "by how much below its usual a volume may fall")
-          .defaulting("latency", LATENCY, "100ms", "how long a volume may take to answer")
-          .list("limits", LIMITS, "limits of some volumes, the first that matches")
+      Section.of(MonitorSettings.class, "monitors", "Poll intervals and performance thresholds")
+          .defaulting("pollInterval", INTERVAL, "15s", "the normal poll interval")
+          .defaulting("maxPollInterval", INTERVAL, "1m", "the maximum poll interval, for idle systems")
+          .defaulting("iopsDrop", DROP, "50%", "the tolerated drop of a volume's IOPS below its baseline")
+          .defaulting("latency", LATENCY, "100ms", "the tolerated latency of a volume")
+          .list("limits", LIMITS, "per-volume thresholds; the first match applies")
           .checked(MonitorSettings::checkIntervals);
 
-  /// Limits of some volumes; what is empty is as for all.
+  /// Thresholds for selected volumes; empty values inherit the global ones.
   public record Limits(
       List<Selector> volumes, Optional<Integer> iopsDropPercent, Optional<Duration> latency) {}
 
   private static void checkIntervals(Values values) {
     var usual = values.find("pollInterval", Duration.class);
-    var slowest = values.find("slowestPoll", Duration.class);
+    var slowest = values.find("maxPollInterval", Duration.class);
     if (usual.isPresent() && slowest.isPresent() && slowest.get().compareTo(usual.get()) < 0) {
       values.mistake(
-          values.has("slowestPoll") ? "slowestPoll" : "pollInterval",
-          "the slowest poll (%s) is faster than the usual (%s)"
+          values.has("maxPollInterval") ? "maxPollInterval" : "pollInterval",
+          "maxPollInterval (%s) must not be shorter than pollInterval (%s)"
               .formatted(Units.text(slowest.get()), Units.text(usual.get())));
     }
   }

@@ -9,28 +9,30 @@ public record OverProvisioningSettings(int promisedPercent, int freePercent, Act
       Section.of(
               OverProvisioningSettings.class,
               "overProvisioning",
-              "How much more thin pools may promise to their volumes than they have")
+              "Over-provisioning limits of thin pools")
           .defaulting(
-              "promised",
+              "provisioned",
               Scalars.share(100, 9999),
               "200%",
-              "what the volumes of a pool may come to, without snapshots, of what it can be extended to")
+              "the maximum total volume size, excluding snapshots, relative to the size"
+                  + " that the pool can be extended to")
           .defaulting(
               "free",
               Scalars.share(0, 100),
               "20%",
-              "what of a pool must be free, or what a day may take if that is more")
+              "the minimum free space of a pool; one day's forecast growth applies if it"
+                  + " is larger")
           .defaulting(
               "action",
               Scalars.oneOf(Action.class),
               "warn",
-              "what becomes of a thin volume or snapshot for which that is not so");
+              "the action when a new thin volume or snapshot would violate a limit");
 
   /// The action when a limit is exceeded; both are recorded.
   public enum Action {
     /// Create it with a warning.
     WARN,
-    /// It is not made.
+    /// Reject the creation.
     REFUSE
   }
 

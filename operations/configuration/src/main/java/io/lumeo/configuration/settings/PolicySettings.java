@@ -15,10 +15,9 @@ import java.util.Optional;
 
 /// The settings of a snapshot policy: its volumes, schedule and retention.
 ///
-/// @param id what its snapshots belong to: another id is another policy, whose snapshots these are
-///   not
-/// @param overProvisioning the limits for a thin snapshot if the policy has no minimum of its own
-/// @param ping a dead man's switch URL, called at each run
+/// @param id the permanent id that marks its snapshots; changing it orphans them
+/// @param overProvisioning the limits for a thin snapshot if the policy sets no minimum free space
+/// @param ping a dead man's switch URL, called on each run
 public record PolicySettings(
     String id,
     String title,
@@ -41,58 +40,58 @@ public record PolicySettings(
       Section.of(
               MinimumFree.class,
               "minimumFree",
-              "What must be free in a pool before a snapshot is made in it")
-          .required("amount", Scalars.AMOUNT, "what must be free, as a size or a share of the pool")
+              "The free space that a pool needs before a snapshot is created")
+          .required("amount", Scalars.AMOUNT, "the required free space, as a size or a percentage of the pool")
           .defaulting(
               "action",
               Scalars.oneOf(MinimumFree.Action.class),
               "refuse",
-              "what happens when it is not")
+              "the action when there is less free space")
           .computed("free", values -> values.get("amount", Amount.class));
 
   public static final Section<PolicySettings> SECTION =
-      Section.of(PolicySettings.class, "policy", "Snapshots of some volumes, by a schedule")
+      Section.of(PolicySettings.class, "policy", "A snapshot policy")
           .required(
               "id",
               Scalars.naming(Reading.Names.POLICY, Scalars.ID),
-              "what its snapshots belong to; never change it")
-          .defaulting("title", Scalars.PROSE, "", "''", "what people call it")
-          .defaulting("enabled", Scalars.TRUTH, "true", "whether it runs")
-          .required("volumes", Listing.atLeastOne(Selector.SECTION), "what any of these selects")
-          .list("except", Selector.SECTION, "what is not meant after all")
+              "the permanent id that marks the policy's snapshots; never change it")
+          .defaulting("title", Scalars.PROSE, "", "''", "the display name")
+          .defaulting("enabled", Scalars.TRUTH, "true", "whether the policy runs")
+          .required("volumes", Listing.atLeastOne(Selector.SECTION), "volume selectors; a volume must match at least one")
+          .list("except", Selector.SECTION, "selectors of volumes to exclude")
           .defaulting(
               "together",
               Scalars.TRUTH,
               "false",
-              "whether the volumes of a run are one group, all of them or none")
+              "whether to snapshot the volumes as one group: all or none")
           .inline("timetable", TimetableSettings.SECTION)
           .section(
               "retention",
               RetentionKeys.SECTION,
               RetentionKeys.DEFAULTS,
-              "which snapshots are kept")
+              "the retention rules")
           .section(
-              "snapshot", SnapshotSettings.SECTION, "auto, read-only", "how snapshots are made")
+              "snapshot", SnapshotSettings.SECTION, "auto, read-only", "snapshot options")
           .optional(
               "minimumFree",
               MINIMUM_FREE,
-              "what must be free in a pool before a snapshot is made in it")
-          .list("before", Hook.SECTION, "commands to run before; if one fails, no snapshot is made")
-          .list("after", Hook.SECTION, "commands to run after, whatever happened")
+              "the free space that a pool needs before a snapshot is created")
+          .list("before", Hook.SECTION, "commands to run before the snapshot; if one fails, no snapshot is created")
+          .list("after", Hook.SECTION, "commands to run after the snapshot, even on failure")
           .optional(
               "verification",
               VerificationSettings.SECTION,
-              "how it is proven that snapshots can be read")
-          .list("copies", CopySettings.SECTION, "other hosts that are to have the snapshots too")
+              "scheduled checks that snapshots are readable")
+          .list("copies", CopySettings.SECTION, "replication and backup destinations")
           .optional(
               "migration",
               MigrationSettings.SECTION,
-              "makes it a migration; written when a migration starts")
+              "marks the policy as a migration; written when a migration starts")
           .secret(
               "ping",
               Scalars.SECRET_ADDRESS,
-              "an address that is told of each run, so that silence is noticed",
-              "a file with that address")
+              "a dead man's switch URL, called on each run",
+              "a file containing the ping URL")
           .computed("overProvisioning", _ -> OverProvisioningSettings.standard())
           .computed("retention", PolicySettings::retentionOf)
           .computed("copies", CopySettings::of)
@@ -104,7 +103,7 @@ public record PolicySettings(
   public PolicySettings of(CopySettings elsewhere) {
     return new PolicySettings(
         elsewhere.id(),
-        "", // its id says whose they are
+        "", // the id names the source policy
         enabled,
         List.of(),
         List.of(),

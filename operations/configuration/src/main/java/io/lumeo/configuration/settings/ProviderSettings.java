@@ -27,42 +27,43 @@ public record ProviderSettings(
       Section.of(
               Roles.class,
               "providerRoles",
-              "Which of its groups have which role here; who is in none of them is not let in")
+              "Maps the provider's groups to roles; users in none of these groups cannot log in")
           .defaulting(
               "claim",
               Scalars.PROSE,
               "groups",
-              "where it names the groups of a person; realm_access.roles is 'roles' in 'realm_access'")
-          .list("administrator", Scalars.PROSE, "the groups whose people are administrators")
-          .list("operator", Scalars.PROSE, "the groups whose people are operators")
-          .list("viewer", Scalars.PROSE, "the groups whose people are viewers")
+              "the claim that lists a user's groups; use dots for nested claims, as in"
+                  + " realm_access.roles")
+          .list("administrator", Scalars.PROSE, "the groups with the administrator role")
+          .list("operator", Scalars.PROSE, "the groups with the operator role")
+          .list("viewer", Scalars.PROSE, "the groups with the viewer role")
           .checked(ProviderSettings::checkRoles);
 
   static final Section<ProviderSettings> SECTION =
       Section.of(
               ProviderSettings.class,
               "oidc",
-              "An OpenID provider by which people can log in, besides those with a password")
-          .required("name", Scalars.PROSE, "what people call it: 'Sign in with …'")
+              "An OpenID Connect provider, in addition to password login")
+          .required("name", Scalars.PROSE, "the display name, as in 'Sign in with …'")
           .required(
-              "issuer", Scalars.ADDRESS, "its address, exactly as its discovery document says it")
-          .required("client", Scalars.PROSE, "the id by which it knows this server")
+              "issuer", Scalars.ADDRESS, "the issuer URL, exactly as in the discovery document")
+          .required("client", Scalars.PROSE, "the client id")
           .secret(
               "secret",
               Scalars.SECRET,
-              "by which it believes this server",
-              "a file with that secret")
+              "the client secret",
+              "a file containing the client secret")
           .optional(
-              "authority",
+              "caCertificate",
               Scalars.PATH,
-              "the certificate of the authority that signed its own, in PEM, when that is the house's")
+              "the CA certificate in PEM format, if the provider uses a private CA")
           .defaulting(
               "scopes",
               Listing.of(Scalars.ARGUMENT),
               List.of("profile", "email"),
               "[profile, email]",
-              "what it is asked for besides who somebody is; some want 'groups' among them")
-          .required("roles", ROLES, "which of its groups have which role here")
+              "the scopes to request in addition to openid; some providers need 'groups'")
+          .required("roles", ROLES, "maps the provider's groups to roles")
           .checked(ProviderSettings::checkIssuer);
 
   /// Maps the provider's groups to roles; other groups get none.
@@ -71,7 +72,7 @@ public record ProviderSettings(
 
   private static void checkRoles(Values values) {
     if (ROLE_KEYS.stream().allMatch(role -> values.is(role, List.of()))) {
-      values.mistake("names no group, so nobody could log in; give one a role");
+      values.mistake("must assign a role to at least one group");
     }
   }
 
@@ -83,7 +84,7 @@ public record ProviderSettings(
         && !new ListenAddress(issuer.getHost(), 0).isLoopback()) {
       values.mistake(
           "issuer",
-          "%s could be answered for by everybody on the way; use its https address"
+          "%s is not protected against tampering; use an https URL"
               .formatted(issuer));
     }
   }

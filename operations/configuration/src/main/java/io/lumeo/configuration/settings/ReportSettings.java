@@ -24,27 +24,27 @@ public record ReportSettings(
       Scalars.reference(Reading.Names.CHANNEL).meaning(ReportSettings::checkChannel);
 
   public static final Section<ReportSettings> SECTION =
-      Section.of(ReportSettings.class, "report", "A report that is made by a schedule")
+      Section.of(ReportSettings.class, "report", "A scheduled report")
           .required(
-              "name", Scalars.naming(Reading.Names.REPORT, Scalars.ID), "what its files are called")
+              "name", Scalars.naming(Reading.Names.REPORT, Scalars.ID), "the report name, used in file names")
           .inline("timetable", TimetableSettings.SECTION)
-          .defaulting("format", Scalars.oneOf(Format.class), "html", "as what")
+          .defaulting("format", Scalars.oneOf(Format.class), "html", "the output format")
           .defaulting(
               "content",
               Listing.atLeastOne(Scalars.oneOf(Content.class)),
               List.of(Content.values()),
               "everything",
-              "what is in it")
+              "the sections to include")
           .defaulting(
               "hosts",
               Listing.atLeastOne(Scalars.HOSTS),
               List.of(Glob.ANY),
               "['*']",
-              "which hosts, by name")
+              "host names or patterns")
           .list(
               "channels",
               CHANNEL,
-              "who gets it, by name of channel; it is also kept with the state")
+              "the channels that receive the report; it is also saved in the state directory")
           .computed("content", ReportSettings::contentOf);
 
   /// The format.
@@ -53,7 +53,7 @@ public record ReportSettings(
     MARKDOWN
   }
 
-  /// What is in it.
+  /// The sections of a report.
   public enum Content {
     ATTENTION,
     SIZES,
@@ -71,7 +71,7 @@ public record ReportSettings(
   private static void checkChannel(String name, Yaml.Scalar yaml, String path, Reading reading) {
     reading.defer(() -> {
       if (reading.alertmanagers.contains(name)) {
-        reading.mistake(yaml.place(), path, "an Alertmanager takes alerts, not reports");
+        reading.mistake(yaml.place(), path, "Alertmanager accepts alerts, not reports");
       }
     });
   }

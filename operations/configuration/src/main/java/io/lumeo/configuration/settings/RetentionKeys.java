@@ -13,10 +13,10 @@ import java.util.List;
 import java.util.function.ToIntFunction;
 import java.util.stream.Stream;
 
-/// The keys of `retention:`, which make a [RetentionPolicy].
+/// The definition of the `retention:` configuration section, which yields a [RetentionPolicy].
 public final class RetentionKeys {
   private static final Scalar<Integer> COUNT = Scalars.whole(0, RetentionPolicy.MAX_KEPT);
-  private static final String PERIODS = "one of each of the last so many %s that have any";
+  private static final String PERIODS = "keep one snapshot for each of the last N %s that have one";
   private static final List<String> RULES =
       List.of("last", "hourly", "daily", "weekly", "monthly", "quarterly", "yearly");
 
@@ -24,7 +24,7 @@ public final class RetentionKeys {
   public static final Section<Values> SECTION =
       new Section<>(
               "retention",
-              "Which snapshots are kept: what any of the rules keeps",
+              "Retention rules; a snapshot is kept if any rule keeps it",
               values -> values)
           .defaulting("hourly", COUNT, "0", PERIODS.formatted("hours"))
           .defaulting("daily", COUNT, "7", PERIODS.formatted("days"))
@@ -32,26 +32,26 @@ public final class RetentionKeys {
           .defaulting("monthly", COUNT, "12", PERIODS.formatted("months"))
           .defaulting("quarterly", COUNT, "0", PERIODS.formatted("quarters"))
           .defaulting("yearly", COUNT, "0", PERIODS.formatted("years"))
-          .defaulting("last", COUNT, "0", "so many of the latest, whatever their age")
+          .defaulting("last", COUNT, "0", "keep the latest N snapshots, regardless of age")
           .optional(
               "within",
-              Scalars.DURATION.where(Duration::isPositive, "is nothing; it must be more than 0"),
-              "everything that is younger")
+              Scalars.DURATION.where(Duration::isPositive, "must be greater than 0"),
+              "keep all snapshots younger than this")
           .defaulting(
               "minKeep",
               Scalars.whole(1, RetentionPolicy.MAX_KEPT),
               "2",
-              "never fewer than this, however old")
+              "the minimum number of snapshots to keep, regardless of age")
           .defaulting(
-              "ceiling",
+              "limit",
               Scalars.whole(1, RetentionPolicy.MAX_KEPT),
               "1000",
-              "with so many no more are made")
+              "stop creating snapshots when a volume has this many")
           .defaulting(
               "clockLimit",
               Scalars.duration("1m", "365d"),
               "6h",
-              "when the clock has jumped by more, nothing is deleted")
+              "suspend deletion after a clock jump larger than this")
           .defaulting(
               "keep",
               Scalars.oneOf(RetentionPolicy.Pick.class),
@@ -59,12 +59,12 @@ public final class RetentionKeys {
               "which snapshot of an hour, day, week … is kept")
           .checked(RetentionKeys::check);
 
-  /// Its defaults in words.
+  /// A description of the defaults.
   static final String DEFAULTS = "7 daily, 4 weekly, 12 monthly, at least 2";
 
   private RetentionKeys() {}
 
-  /// The rules that valid values of the section give.
+  /// Creates the policy from the section's validated values.
   public static RetentionPolicy of(Values values, String id, ZoneId zone) {
     var buckets = new EnumMap<Bucket, Integer>(Bucket.class);
     for (var bucket : Bucket.values()) {
@@ -80,18 +80,17 @@ public final class RetentionKeys {
         values.find("within", Duration.class).orElse(null),
         values.get("minKeep", Integer.class),
         values.get("clockLimit", Duration.class),
-        values.get("ceiling", Integer.class));
+        values.get("limit", Integer.class));
   }
 
   private static void check(Values values) {
-    values.find("ceiling", Integer.class).ifPresent(ceiling -> checkCeiling(values, ceiling));
+    values.find("limit", Integer.class).ifPresent(ceiling -> checkCeiling(values, ceiling));
     if (!values.has("within") && RULES.stream().allMatch(key -> values.is(key, 0))) {
-      values.mistake("keeps nothing but the minimum; give hourly to yearly, last, or within");
+      values.mistake("keeps only the minimum; set hourly to yearly, last, or within");
     }
   }
 
-  /// A policy stops at its ceiling, so it must keep fewer. Rules that keep different snapshots add
-  /// up.
+  /// A policy stops at its snapshot limit, so its rules together must keep fewer.
   private static void checkCeiling(Values values, int ceiling) {
     ToIntFunction<String> count = key -> values.find(key, Integer.class).orElse(0);
     var tooHigh =
@@ -100,15 +99,16 @@ public final class RetentionKeys {
             .toList();
     for (var key : tooHigh) {
       values.mistake(
-          values.has(key) ? key : "ceiling",
-          "%s keeps %d, but no more than the ceiling of %d are made; raise the ceiling"
+          values.has(key) ? key : "limit",
+          "%s keeps %d, but the snapshot limit is %d; raise the limit"
               .formatted(key, count.applyAsInt(key), ceiling));
     }
     int most = RULES.stream().mapToInt(count).sum();
     if (tooHigh.isEmpty() && most >= ceiling) {
       values.mistake(
-          "ceiling",
-          "the rules keep up to %d together, but no more than the ceiling of %d are made; raise the ceiling above %d"
+          "limit",
+          ("the rules keep up to %d in total, but the snapshot limit is %d; raise the limit"
+              + " above %d")
               .formatted(most, ceiling, most));
     }
   }

@@ -8,20 +8,21 @@ import java.util.Set;
 /// A volume selector; all its conditions must match.
 public record Selector(Glob host, Glob pool, Glob name, List<String> tags) {
   static final Section<Selector> SECTION =
-      Section.of(Selector.class, "selector", "Volumes that match in every respect")
-          .defaulting("host", Scalars.HOSTS, "'*'", "which hosts, by name")
+      Section.of(Selector.class, "selector", "A volume selector; all conditions must match")
+          .defaulting("host", Scalars.HOSTS, "'*'", "host name or pattern")
           .defaulting(
               "pool",
               Scalars.PATH_GLOB,
               "'*'",
-              "which pools, by name: volume groups, thin pools (thin, or vg0/thin of one group), Lumeo pools")
-          .defaulting("name", Scalars.GLOB, "'*'", "which volumes, by name")
-          .list("tags", Scalars.NAME, "tags that a volume must have, all");
+              "pool name or pattern: a volume group, a thin pool (thin or vg0/thin) or a"
+                  + " Lumeo pool")
+          .defaulting("name", Scalars.GLOB, "'*'", "volume name or pattern")
+          .list("tags", Scalars.NAME, "required tags; a volume must have all of them");
 
-  /// Whether a volume is meant.
+  /// Returns whether a volume matches.
   ///
-  /// @param pools the names of the pool it draws from and of those that one draws from in turn. A
-  ///   pattern without a slash is for any of them, one with a slash for all: `vg0/thin`
+  /// @param pools the names of the volume's pool and its ancestors. A pattern without a slash
+  ///     matches any of them; one with a slash matches the full path: `vg0/thin`
   public boolean matches(
       String hostName, List<String> pools, String volumeName, Set<String> volumeTags) {
     return host.matches(hostName)

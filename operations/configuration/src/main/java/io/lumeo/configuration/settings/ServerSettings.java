@@ -41,70 +41,72 @@ public record ServerSettings(
       Section.of(
               Tls.class,
               "tls",
-              "How the server proves who it is; the files are read again when they change")
-          .required("certificate", Scalars.PATH, "the chain of certificates, in PEM")
-          .required("key", Scalars.PATH, "the private key of the first of them, in PEM");
+              "The server's TLS certificate and key; the files are reloaded when they change")
+          .required("certificate", Scalars.PATH, "the certificate chain in PEM format")
+          .required("key", Scalars.PATH, "the private key in PEM format");
 
   private static final Section<ServedPool> POOL =
       Section.of(
               ServedPool.class,
               "servedPool",
-              "A pool of Lumeo's own that the server has open and serves over NBD")
-          .required("directory", Scalars.PATH, "the pool's files; made if there are none")
+              "A Lumeo pool that the server opens and exports over NBD")
+          .required("directory", Scalars.PATH, "the pool directory; the pool is created if it does not exist")
           .defaulting(
               "nbd",
               NBD,
               "unix",
-              "where its volumes are served: none, unix, or besides the socket an address of this machine, where no password is asked for")
+              "the NBD listener: none, unix, or a loopback address (unauthenticated) in"
+                  + " addition to the socket")
           .optional(
-              "socket", Scalars.PATH, "the Unix socket; without it, nbd.sock in the directory")
+              "socket", Scalars.PATH, "the Unix socket (default: nbd.sock in the pool directory)")
           .checked(ServerSettings::checkNbd);
 
   public static final Section<ServerSettings> SECTION =
       Section.of(
               ServerSettings.class,
               "server",
-              "What the server serves, and where; a change holds from its next start on")
+              "Settings of the API and console server; changes take effect after a restart")
           .defaulting(
               "listen",
               LISTEN,
               "127.0.0.1:9000",
-              "where the console and the API are; beyond this machine only with 'tls'")
+              "the listen address of the console and the API; a non-loopback address"
+                  + " requires 'tls'")
           .list(
               "names",
               Scalars.HOST_NAME,
-              "by which it is called besides its address and 'localhost': others are refused")
+              "host names to accept in addition to the listen address and 'localhost'")
           .list(
               "proxies",
               Scalars.IP_ADDRESS,
-              "reverse proxies by which others come: they are believed when they say for whom they ask")
-          .optional("tls", TLS, "how it proves who it is")
+              "reverse proxies that are trusted to report the client address")
+          .optional("tls", TLS, "the TLS certificate and key")
           .optional(
               "oidc",
               ProviderSettings.SECTION,
-              "an OpenID provider by which people can log in, if there is one")
+              "an OpenID Connect provider for login")
           .optional(
               "pool",
               POOL,
-              "the pool that it serves itself; to be looked after it is one of 'hosts' too")
+              "the pool to export; also list it under 'hosts' to manage it")
           .checked(ServerSettings::checkTls);
 
   /// The server's TLS certificate and key.
   public record Tls(Path certificate, Path key) {}
 
-  /// A pool of Lumeo's own that is served over NBD.
+  /// A Lumeo pool exported over NBD.
   public record ServedPool(Path directory, Nbd nbd, Optional<Path> socket) {}
 
-  /// Where NBD listens.
+  /// The NBD listener setting.
   public sealed interface Nbd {}
 
-  /// Nowhere.
+  /// NBD is disabled.
   public record NoNbd() implements Nbd {}
 
-  /// On the Unix socket, which belongs to whoever runs the server.
+  /// NBD on a Unix socket owned by the server's user.
   public record LocalNbd() implements Nbd {}
 
-  /// On the socket, and on TCP, where it asks for no password.
+  /// NBD on the Unix socket and, unauthenticated, on TCP.
   public record OpenNbd(ListenAddress address) implements Nbd {}
 
   /// Without TLS, passwords and tokens would cross the network in clear.
@@ -113,7 +115,8 @@ public record ServerSettings(
     if (listen != null && !listen.isLoopback() && !values.has("tls")) {
       values.mistake(
           "listen",
-          "%s is reached from beyond this machine, where passwords could be read on the way; give 'tls' a certificate, or listen on 127.0.0.1"
+          ("%s is reachable from other machines, and passwords would be sent unencrypted;"
+              + " configure 'tls', or listen on 127.0.0.1")
               .formatted(listen));
     }
   }
@@ -123,7 +126,7 @@ public record ServerSettings(
         && !address.isLoopback()) {
       values.mistake(
           "nbd",
-          "%s is reached from beyond this machine, and NBD asks nobody for a password; use 127.0.0.1"
+          "%s is reachable from other machines, and NBD has no authentication; use 127.0.0.1"
               .formatted(address));
     }
   }

@@ -9,7 +9,7 @@ import java.util.Optional;
 
 /// The kind, store size and limits of a policy's snapshots.
 ///
-/// @param storeMaximum what it never exceeds, of the origin or in bytes
+/// @param storeMaximum the maximum store size, in bytes or as a percentage of the origin
 public record SnapshotSettings(
     Kind kind,
     Optional<Amount> store,
@@ -18,24 +18,25 @@ public record SnapshotSettings(
     boolean active,
     boolean readOnly) {
   static final Section<SnapshotSettings> SECTION =
-      Section.of(SnapshotSettings.class, "snapshot", "How snapshots are made")
+      Section.of(SnapshotSettings.class, "snapshot", "Snapshot options")
           .defaulting(
               "kind",
               Scalars.oneOf(Kind.class),
               "auto",
-              "thin, classic, or whichever the volume allows")
+              "thin, classic, or auto to choose by volume type")
           .optional(
               "store",
               Scalars.AMOUNT,
-              "the size of a classic snapshot's store (default: by the change rate seen)")
-          .optional("storeMaximum", Scalars.AMOUNT, "what the store never exceeds")
+              "the size of a classic snapshot's store (default: based on the measured"
+                  + " change rate)")
+          .optional("storeMaximum", Scalars.AMOUNT, "the maximum store size")
           .defaulting(
               "perOrigin",
               Scalars.whole(1, 64),
               "2",
-              "how many classic snapshots a volume may have: each costs every write")
-          .defaulting("active", Scalars.TRUTH, "false", "whether it can be read at once")
-          .defaulting("readOnly", Scalars.TRUTH, "true", "whether it cannot be written")
+              "the maximum number of classic snapshots per volume; each one slows writes")
+          .defaulting("active", Scalars.TRUTH, "false", "whether to activate the snapshot on creation")
+          .defaulting("readOnly", Scalars.TRUTH, "true", "whether the snapshot is read-only")
           .checked(SnapshotSettings::checkStore);
 
   /// Which kind of snapshot.
@@ -50,7 +51,7 @@ public record SnapshotSettings(
     if (values.is("kind", Kind.THIN)) {
       values.forbid(
           List.of("store", "storeMaximum"),
-          "a thin snapshot has no store; remove the key or make the kind classic");
+          "a thin snapshot has no store; remove the key or set kind to classic");
     }
     var store = values.find("store", Amount.class).orElse(null);
     var maximum = values.find("storeMaximum", Amount.class).orElse(null);
@@ -59,7 +60,7 @@ public record SnapshotSettings(
         && maximum != null
         && store.getClass() == maximum.getClass()
         && store.of(100) > maximum.of(100)) {
-      values.mistake("storeMaximum", "is less than the store itself");
+      values.mistake("storeMaximum", "must not be less than 'store'");
     }
   }
 }

@@ -8,31 +8,31 @@ import java.time.Duration;
 import java.time.ZoneId;
 import java.util.Optional;
 
-/// The settings of a schedule: a timetable without its owner's id.
+/// The settings of a schedule, without its owner's id.
 ///
-/// @param schedule an expression that [CronSchedule] takes; its `H` is drawn from the owner's id
+/// @param schedule a [CronSchedule] expression; `H` is derived from the owner's id
 public record TimetableSettings(
     String schedule, ZoneId zone, Duration jitter, Optional<Duration> catchUp) {
-  /// Its keys stand among those of whatever has a schedule.
+  /// These keys are inlined into each section that has a schedule.
   static final Section<TimetableSettings> SECTION =
-      Section.of(TimetableSettings.class, "timetable", "When something runs")
+      Section.of(TimetableSettings.class, "timetable", "A schedule")
           .required(
-              "schedule", Scalars.SCHEDULE, "when, as cron has it: minute hour day month weekday")
+              "schedule", Scalars.SCHEDULE, "a cron expression: minute hour day month weekday")
           .defaulting(
-              "zone", Scalars.ZONE, ZoneId.of("UTC"), "UTC", "whose clock the schedule means")
+              "zone", Scalars.ZONE, ZoneId.of("UTC"), "UTC", "the time zone of the schedule")
           .defaulting(
               "jitter",
               Scalars.duration("0s", "1d"),
               "0s",
-              "by how much a run may be late, so that not all begin at once")
+              "the maximum delay added to each run, to spread the load")
           .optional(
               "catchUp",
               Scalars.DURATION,
-              "how late a missed run is still made (default: one period of the schedule)");
+              "how late a missed run may still start (default: one period of the schedule)");
 
-  /// The timetable of what is known by `id`.
+  /// Creates the schedule for an owner.
   ///
-  /// @param id 1 to 63 of `a-z0-9._-`
+  /// @param id 1 to 63 characters of `a-z0-9._-`
   public Timetable of(String id) {
     return new Timetable(id, CronSchedule.parse(schedule, id), zone, jitter, catchUp.orElse(null));
   }

@@ -4,23 +4,23 @@ import io.lumeo.configuration.syntax.Scalars;
 import io.lumeo.configuration.syntax.Section;
 import java.time.Duration;
 
-/// How long snapshots deleted by a policy can be restored from the trash.
+/// The trash retention of snapshots that a policy deletes.
 ///
-/// @param thin for thin snapshots and those of Lumeo's own pools
-/// @param classic for classic ones, each of which costs every write to its origin until it is gone,
-///   and counts against the limit of its policy
+/// @param thin for thin snapshots and those of Lumeo pools
+/// @param classic for classic snapshots, which slow writes to their origin and count against the
+///     policy's limit until purged
 public record TrashSettings(Duration thin, Duration classic) {
   public static final Section<TrashSettings> SECTION =
       Section.of(
               TrashSettings.class,
               "trash",
-              "How long what a policy no longer keeps can be taken back; 0s for not at all")
-          .defaulting("thin", Scalars.duration("0s", "365d"), "1d", "of a thin snapshot")
+              "How long expired snapshots stay in the trash; 0s deletes them immediately")
+          .defaulting("thin", Scalars.duration("0s", "365d"), "1d", "the retention of thin snapshots")
           .defaulting(
               "classic",
               Scalars.duration("0s", "365d"),
               "10m",
-              "of a classic one, which costs every write to its origin until it is gone");
+              "the retention of classic snapshots, which slow writes to their origin until purged");
 
   /// The defaults.
   public static TrashSettings standard() {

@@ -14,10 +14,10 @@ public record TrimSettings(
       Section.of(
               TrimSettings.class,
               "trim",
-              "When the blocks that file systems have freed return to their pools")
-          .required("name", Scalars.naming(Reading.Names.TRIM, Scalars.ID), "what messages call it")
-          .required("volumes", Listing.atLeastOne(Selector.SECTION), "what any of these selects")
+              "A scheduled trim, which returns blocks freed by file systems to their pools")
+          .required("name", Scalars.naming(Reading.Names.TRIM, Scalars.ID), "the rule name, used in messages")
+          .required("volumes", Listing.atLeastOne(Selector.SECTION), "volume selectors; a volume must match at least one")
           .inline("timetable", TimetableSettings.SECTION)
           .defaulting(
-              "deadline", Scalars.duration("1s", "7d"), "1h", "how long one volume may take");
+              "deadline", Scalars.duration("1s", "7d"), "1h", "the timeout for each volume");
 }

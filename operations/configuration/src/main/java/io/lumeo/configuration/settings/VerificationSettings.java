@@ -18,18 +18,18 @@ public record VerificationSettings(
       Section.of(
               VerificationSettings.class,
               "verification",
-              "How it is proven that snapshots can be read")
+              "Scheduled checks that snapshots are readable")
           .inline("timetable", TimetableSettings.SECTION)
           .list(
               "sentinels",
               Scalars.PATH,
-              "files that must be in it, from the root of its file system")
+              "files that must exist in the snapshot, relative to its file system root")
           .optional(
-              "manifest", Scalars.PATH, "a file in it with sums of others, as sha256sum writes it")
-          .defaulting("deadline", Scalars.duration("1s", "7d"), "1h", "how long it may take")
+              "manifest", Scalars.PATH, "a checksum file in the snapshot, in sha256sum format")
+          .defaulting("deadline", Scalars.duration("1s", "7d"), "1h", "the verification timeout")
           .defaulting(
               "maximumAge",
               Scalars.duration("1h", "3650d"),
               "8d",
-              "how old the last success may be before it is said");
+              "the age of the last successful verification that triggers an alert");
 }

@@ -18,7 +18,7 @@ public record Choice<T>(Map<String, Section<? extends T>> sections) implements S
     var kind = yaml.get("kind").orElse(null);
     if (!(yaml instanceof Yaml.Mapping)) {
       reading.mistake(
-          yaml.place(), path, "expected keys, 'kind' among them, and found " + yaml.kind());
+          yaml.place(), path, "expected a mapping with the key 'kind' but found " + yaml.kind());
     } else if (kind == null) {
       reading.mistake(yaml.place(), path, "the key 'kind' is missing: one of " + names);
     } else {
@@ -29,7 +29,7 @@ public record Choice<T>(Map<String, Section<? extends T>> sections) implements S
       reading.mistake(
           kind.place(),
           path + ".kind",
-          "expected one of %s and found %s%s".formatted(names, kind.kind(), hint));
+          "expected one of %s but found %s%s".formatted(names, kind.kind(), hint));
     }
     return Optional.empty();
   }

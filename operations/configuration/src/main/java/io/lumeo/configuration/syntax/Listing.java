@@ -7,9 +7,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
 
-/// A list of values of one shape.
+/// The configuration type of a list whose items have one type.
 ///
-/// @param minimum how many there are at least
+/// @param minimum the minimum number of items
 public record Listing<T>(Shape<T> item, int minimum) implements Shape<List<T>> {
 
   public static <T> Listing<T> of(Shape<T> item) {
@@ -26,11 +26,11 @@ public record Listing<T>(Shape<T> item, int minimum) implements Shape<List<T>> {
       reading.mistake(
           yaml.place(),
           path,
-          "expected a list ('- …' on lines of its own, or [ … ]) and found " + yaml.kind());
+          "expected a list ('- …' lines or [ … ]) but found " + yaml.kind());
       return Optional.empty();
     }
     if (sequence.items().size() < minimum) {
-      reading.mistake(yaml.place(), path, "is an empty list; give at least one");
+      reading.mistake(yaml.place(), path, "must not be an empty list");
       return Optional.empty();
     }
     var values = new ArrayList<T>();

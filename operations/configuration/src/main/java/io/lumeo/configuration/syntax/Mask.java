@@ -30,14 +30,14 @@ public final class Mask {
     return USER_IN_ADDRESS.matcher(masked).replaceAll("$1" + MASKED + "@");
   }
 
-  /// Whether a text names a secret and gives it away.
+  /// Returns whether the text contains a secret-like name with a value.
   public static boolean holdsSecret(String text) {
     return NAMED.matcher(text).find();
   }
 
   private static String maskKnown(SourceText source) {
     var found = new ArrayList<Yaml.Scalar>();
-    // Mistakes are ignored: the second pass handles what cannot be parsed.
+    // Errors are ignored: the second pass handles text that cannot be parsed.
     YamlText.parse(source, new ArrayList<>())
         .ifPresent(root -> Configuration.SECTION.findConfidential(root, found::add));
     return replace(source.text(), found);

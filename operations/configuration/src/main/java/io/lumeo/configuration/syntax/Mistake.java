@@ -4,10 +4,10 @@ import io.lumeo.common.text.UrlCredentials;
 
 /// A configuration error with its position.
 ///
-/// @param line from 1
-/// @param column from 1, in characters
-/// @param path which key, as `policies[databases].retention.daily`; empty for the file itself
-/// @param message what is wrong and what to write instead, on one line, without any secret
+/// @param line 1-based
+/// @param column 1-based, in characters
+/// @param path the key, such as `policies[databases].retention.daily`; empty for the file itself
+/// @param message the problem and its fix, on one line and without secrets
 public record Mistake(String file, int line, int column, String path, String message)
     implements Comparable<Mistake> {
 

@@ -11,10 +11,10 @@ import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 
-/// The context of parsing a configuration: collects mistakes, names and references. References are
-/// resolved at the end, since they may come before their names.
+/// The context of parsing a configuration: collects errors, names and references. References are
+/// resolved at the end, since they may precede their declarations.
 public final class Reading {
-  /// Rules that contradict each other make a mistake for each pair.
+  /// Needed because conflicting rules produce one error per pair.
   static final int MAX_MISTAKES = 1000;
 
   private final List<Mistake> mistakes;
@@ -44,7 +44,7 @@ public final class Reading {
     }
   }
 
-  /// Ends a reading early; the message says why.
+  /// Thrown to stop parsing early.
   public static final class Abandoned extends RuntimeException {
     private static final long serialVersionUID = 1;
 
@@ -58,15 +58,15 @@ public final class Reading {
     this.cancelled = cancelled;
   }
 
-  /// Called wherever the work grows faster than the text.
+  /// Called wherever the work grows faster than the input.
   ///
-  /// @throws Abandoned if there is no point in going on
+  /// @throws Abandoned if there are too many errors, or parsing was cancelled
   void checkpoint() {
     if (mistakes.size() >= MAX_MISTAKES) {
-      throw new Abandoned("has too many mistakes to list; mend these and check it again");
+      throw new Abandoned("has too many errors to list; fix these and check again");
     }
     if (cancelled.getAsBoolean()) {
-      throw new Abandoned("was not read to its end: the check was cancelled");
+      throw new Abandoned("validation was cancelled");
     }
   }
 
@@ -87,7 +87,7 @@ public final class Reading {
       mistake(
           place,
           path,
-          "there is already a %s '%s', at %s; give this one another name"
+          "%s '%s' is already defined at %s; choose another name"
               .formatted(names.word, Words.shown(name), first));
     }
   }
@@ -105,7 +105,7 @@ public final class Reading {
         mistake(
             place,
             path,
-            "there is no %s '%s'%s"
+            "unknown %s '%s'%s"
                 .formatted(names.word, Words.shown(text), Words.suggestion(text, known)));
       }
     });

@@ -10,13 +10,13 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 
-/// The shape of a scalar value: a kind of text, an integer or a boolean.
+/// The configuration type of a scalar: a string format, an integer or a boolean.
 ///
-/// @param what for messages, with an example: `a duration such as 30s`
-/// @param type what YAML must see in it
-/// @param schema what JSON Schema says of it
-/// @param hasUnit whether a bare number lacks a unit, and not quotes
-/// @param meanings checks after parsing: names that it declares or refers to, schedules
+/// @param what a description with an example, for messages: `a duration such as 30s`
+/// @param type the required YAML type
+/// @param schema the JSON Schema constraints
+/// @param hasUnit whether a bare number is reported as missing a unit rather than quotes
+/// @param meanings checks that run after parsing, such as name declarations and references
 public record Scalar<T>(
     String what,
     Yaml.Type type,
@@ -30,13 +30,19 @@ public record Scalar<T>(
   /// The longest quantity: thousands of digits would take minutes, or overflow the stack.
   private static final int LONGEST_QUANTITY = 100;
 
-  /// Text → value.
+  /// Converts text to a value.
   public interface Parser<T> {
+    /// Parses the text.
+    ///
+    /// @throws WrongValue if it is invalid
     T parse(String text) throws WrongValue;
   }
 
-  /// Registers what a valid value means for the rest of the file.
+  /// Validates a parsed value in the context of the configuration.
   public interface Meaning<T> {
+    /// Validates the value and registers any names.
+    ///
+    /// @throws WrongValue if the value is not allowed
     void note(T value, Yaml.Scalar yaml, String path, Reading reading) throws WrongValue;
   }
 
@@ -49,7 +55,7 @@ public record Scalar<T>(
     return of(what, Yaml.Type.TEXT, schema, parser);
   }
 
-  /// Text of the form `pattern`, which the schema knows as well.
+  /// Returns a type for text that matches `pattern`, which is also published in the schema.
   public static <T> Scalar<T> matching(String what, String pattern, Parser<T> parser) {
     var compiled = Pattern.compile(pattern);
     return text(
@@ -63,18 +69,18 @@ public record Scalar<T>(
         });
   }
 
-  /// The same for text that is its own value.
+  /// Returns a string type that matches `pattern`.
   public static Scalar<String> matching(String what, String pattern) {
     return matching(what, pattern, text -> text);
   }
 
-  /// The same text, with its value converted. Its meanings are dropped.
+  /// Returns a type that converts the parsed value. Validators are dropped.
   public <U> Scalar<U> map(Function<T, U> function) {
     Parser<U> mapped = text -> function.apply(parser.parse(text));
     return new Scalar<>(what, type, schema, mapped, List.of(), confidential, hasUnit);
   }
 
-  /// The same, where a value that fails `test` is a mistake.
+  /// Returns a copy that rejects values that fail `test`.
   public Scalar<T> where(Predicate<T> test, String problem) {
     return meaning((value, _, _, _) -> {
       if (!test.test(value)) {
@@ -89,12 +95,12 @@ public record Scalar<T>(
     return new Scalar<>(what, type, schema, parser, List.copyOf(more), confidential, hasUnit);
   }
 
-  /// The same, of whose text the unit is a part.
+  /// Returns a copy whose values require a unit.
   Scalar<T> withUnit() {
     return new Scalar<>(what, type, schema, parser, meanings, confidential, true);
   }
 
-  /// The same, but masked wherever it is shown.
+  /// Returns a copy whose values are masked in all output.
   public Scalar<T> asConfidential() {
     return new Scalar<>(what, type, schema, parser, meanings, true, hasUnit);
   }
@@ -122,7 +128,7 @@ public record Scalar<T>(
 
   private String shown(Yaml.Scalar scalar) {
     if (confidential) {
-      return "what is written here (and not repeated)";
+      return "the value (redacted)";
     }
     return type == Yaml.Type.TEXT
         ? "'" + Words.shown(scalar.text()) + "'"
@@ -136,16 +142,16 @@ public record Scalar<T>(
         return "has no value; expected " + what;
       }
       if (confidential) {
-        return "expected " + what + "; what is written here is not repeated";
+        return "expected " + what + "; the value is redacted";
       }
       if (number && type == Yaml.Type.TEXT && hasUnit) {
         return "%s has no unit; expected %s".formatted(Words.shown(scalar.text()), what);
       }
       if (number && type == Yaml.Type.TEXT) {
-        return "expected %s and found %s; put it in quotes".formatted(what, scalar.kind());
+        return "expected %s but found %s; put it in quotes".formatted(what, scalar.kind());
       }
     }
-    return "expected %s and found %s".formatted(what, yaml.kind());
+    return "expected %s but found %s".formatted(what, yaml.kind());
   }
 
   @Override

@@ -49,7 +49,7 @@ public final class Scalars {
           "^[A-Za-z0-9._+*?-]{1,128}$",
           Glob::new);
 
-  /// A pattern for what has a slash: `vg0/thin`.
+  /// A pattern that may contain a slash: `vg0/thin`.
   public static final Scalar<Glob> PATH_GLOB =
       Scalar.matching(
           "a name such as vg0/data, or a pattern with * and ?",
@@ -58,7 +58,7 @@ public final class Scalars {
 
   /// Free text.
   public static final Scalar<String> PROSE =
-      Scalar.matching("a text on one line", "^[^\\r\\n\\t]{1,500}$");
+      Scalar.matching("a single line of text", "^[^\\r\\n\\t]{1,500}$");
 
   public static final Scalar<Duration> DURATION =
       Scalar.<Duration>matching(
@@ -76,7 +76,7 @@ public final class Scalars {
 
   public static final Scalar<Amount> AMOUNT =
       Scalar.<Amount>text(
-              "a size such as 10GiB or a share such as 20%",
+              "a size such as 10GiB or a percentage such as 20%",
               Map.of("pattern", "^([0-9]{1,4}%|[0-9]+(\\.[0-9]+)? ?(B|[KMGTPE](iB)?))$"),
               text ->
                   text.endsWith("%")
@@ -92,7 +92,7 @@ public final class Scalars {
 
   public static final Scalar<Instant> MOMENT =
       Scalar.matching(
-          "a moment such as 2026-12-24T18:00:00Z",
+          "a timestamp such as 2026-12-24T18:00:00Z",
           "^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}(:[0-9]{2})?(Z|[+-][0-9]{2}:[0-9]{2})$",
           Scalars::moment);
 
@@ -100,10 +100,10 @@ public final class Scalars {
   public static final Scalar<Path> PATH =
       Scalar.matching("an absolute path", "^/[^\\x00-\\x1f]*$", Scalars::path);
 
-  /// A host as ssh knows it. What begins with `-` would be an option to ssh.
+  /// An SSH destination. It must not start with `-`, which ssh would treat as an option.
   public static final Scalar<String> SSH_DESTINATION =
       Scalar.matching(
-          "a host as ssh knows it: backup@db1.example.com, or a Host of ssh_config",
+          "an SSH destination such as backup@db1.example.com or a Host from ssh_config",
           "^([A-Za-z0-9_][A-Za-z0-9._-]*@)?[A-Za-z0-9\\[][A-Za-z0-9._:%\\]-]*$");
 
   public static final Scalar<String> HOST_NAME =
@@ -121,18 +121,18 @@ public final class Scalars {
 
   /// An argument of a command.
   public static final Scalar<String> ARGUMENT =
-      Scalar.matching("an argument (text, in quotes if need be)", "^[^\\x00]*$");
+      Scalar.matching("an argument (a string, quoted if necessary)", "^[^\\x00]*$");
 
   public static final Scalar<URI> ADDRESS =
       Scalar.text(
-          "an address such as https://example.com/path",
+          "a URL such as https://example.com/path",
           Map.of("pattern", "^https?://"),
           Scalars::address);
 
   /// A URL that is itself a credential, or where to read it.
   public static final Scalar<SecretSource> SECRET_ADDRESS =
       Scalar.<SecretSource>text(
-              "an address such as https://example.com/path, or env:NAME",
+              "a URL such as https://example.com/path, or env:NAME",
               Map.of("pattern", "^(https?://|env:[A-Za-z_][A-Za-z0-9_]*$)"),
               text ->
                   text.startsWith(ENVIRONMENT)
@@ -140,11 +140,10 @@ public final class Scalars {
                       : new SecretSource.Written(Secret.of(address(text).toString())))
           .asConfidential();
 
-  /// A secret, which is never written here itself.
+  /// A reference to a secret; literal secrets are rejected.
   public static final Scalar<SecretSource> SECRET =
       Scalar.<SecretSource>text(
-              "env:NAME, a variable that holds it (or the key of the same name with 'File', for a"
-                  + " file that does)",
+              "env:NAME for an environment variable (or append 'File' to the key to use a file)",
               Map.of("pattern", "^env:[A-Za-z_][A-Za-z0-9_]*$"),
               Scalars::inEnvironment)
           .asConfidential();
@@ -162,7 +161,7 @@ public final class Scalars {
     var schema = new LinkedHashMap<String, Object>();
     schema.put("minimum", minimum);
     schema.put("maximum", maximum);
-    var what = "a whole number from %d to %d".formatted(minimum, maximum);
+    var what = "an integer from %d to %d".formatted(minimum, maximum);
     return Scalar.of(what, Yaml.Type.WHOLE, schema, text -> whole(text, minimum, maximum));
   }
 
@@ -173,19 +172,19 @@ public final class Scalars {
         return number;
       }
     } catch (NumberFormatException e) {
-      // Too long for an int: as much out of range as any other.
+      // An overflow is reported as out of range.
     }
-    throw new WrongValue("is not from %d to %d".formatted(minimum, maximum));
+    throw new WrongValue("must be between %d and %d".formatted(minimum, maximum));
   }
 
   public static Scalar<Integer> share(int minimum, int maximum) {
     return Scalar.<Integer>text(
-            "a share such as 80%",
+            "a percentage such as 80%",
             Map.of("pattern", "^[0-9]{1,4}%$"),
             text -> {
               var percent = percent(text, maximum);
               if (percent < minimum) {
-                throw new WrongValue("is not from %d%% to %d%%".formatted(minimum, maximum));
+                throw new WrongValue("must be between %d%% and %d%%".formatted(minimum, maximum));
               }
               return percent;
             })
@@ -194,7 +193,7 @@ public final class Scalars {
 
   private static int percent(String text, int maximum) throws WrongValue {
     if (!text.matches("[0-9]{1,4}%")) {
-      throw new WrongValue("is not a share such as 80% (whole percents)");
+      throw new WrongValue("is not an integer percentage such as 80%");
     }
     var percent = Integer.parseInt(text.substring(0, text.length() - 1));
     if (percent > maximum) {
@@ -230,7 +229,7 @@ public final class Scalars {
     var most = Units.duration(maximum);
     return DURATION.where(
         value -> value.compareTo(least) >= 0 && value.compareTo(most) <= 0,
-        "is not from %s to %s".formatted(minimum, maximum));
+        "must be between %s and %s".formatted(minimum, maximum));
   }
 
   /// Declares a name that others refer to.
@@ -245,6 +244,9 @@ public final class Scalars {
         reading.refer(names, name, name::equals, yaml.place(), path));
   }
 
+  /// Parses a duration.
+  ///
+  /// @throws WrongValue if it exceeds 100 years
   public static Duration duration(String text) throws WrongValue {
     var total = Units.duration(text);
     if (total.compareTo(Duration.ofDays(36_525)) > 0) {
@@ -253,6 +255,9 @@ public final class Scalars {
     return total;
   }
 
+  /// Parses a size into bytes.
+  ///
+  /// @throws WrongValue if the number or the unit is invalid
   public static long size(String text) throws WrongValue {
     var parts = SIZE_PARTS.matcher(text);
     if (!parts.matches()) {
@@ -280,9 +285,9 @@ public final class Scalars {
     try {
       return CronSchedule.parse(text).toString();
     } catch (CronSyntaxException e) {
-      // The problem quotes a part of the text, and that of an address may be its password.
-      var problem = Words.mayHoldSecret(text) ? "it looks like an address" : e.problem();
-      throw new WrongValue("is no schedule: " + problem, e.column() - 1);
+      // The error quotes part of the text, which in a URL may be a password.
+      var problem = Words.mayHoldSecret(text) ? "it looks like a URL" : e.problem();
+      throw new WrongValue("is not a valid schedule: " + problem, e.column() - 1);
     }
   }
 
@@ -300,21 +305,21 @@ public final class Scalars {
     }
     var hint = Words.meant(text, ZoneId.getAvailableZoneIds());
     throw new WrongValue(
-        "is not a time zone of the IANA list" + hint.orElse(", such as Europe/Berlin or UTC"));
+        "is not an IANA time zone" + hint.orElse(", such as Europe/Berlin or UTC"));
   }
 
   private static Instant moment(String text) throws WrongValue {
     try {
       return OffsetDateTime.parse(text).toInstant();
     } catch (DateTimeException e) {
-      throw new WrongValue("is not a moment that exists");
+      throw new WrongValue("is not a valid date and time");
     }
   }
 
   private static Path path(String text) throws WrongValue {
     var path = Path.of(text);
     if (!path.normalize().equals(path)) {
-      throw new WrongValue("has . or .. in it; write where it really is");
+      throw new WrongValue("must not contain . or .. components");
     }
     return path;
   }
@@ -324,17 +329,17 @@ public final class Scalars {
       var address = new URI(text);
       var scheme = String.valueOf(address.getScheme());
       if (!scheme.equals("https") && !scheme.equals("http")) {
-        throw new WrongValue("is not an address that begins with https:// or http://");
+        throw new WrongValue("must start with https:// or http://");
       }
       if (address.getHost() == null) {
         throw new WrongValue("has no host");
       }
       if (address.getRawUserInfo() != null) {
-        throw new WrongValue("has a user or password in it; use the keys for them");
+        throw new WrongValue("must not contain a user or password; use the dedicated keys");
       }
       return address;
     } catch (URISyntaxException e) {
-      throw new WrongValue("is not an address", Math.max(0, e.getIndex()));
+      throw new WrongValue("is not a valid URL", Math.max(0, e.getIndex()));
     }
   }
 
@@ -342,8 +347,8 @@ public final class Scalars {
     var name = text.startsWith(ENVIRONMENT) ? text.substring(ENVIRONMENT.length()) : "";
     if (!ENVIRONMENT_NAME.matcher(name).matches()) {
       throw new WrongValue(
-          "should not be here: put it into a file that only its owner can read and name that with"
-              + " the key that ends in 'File', or write env:NAME for a variable");
+          "must not be a literal secret; use env:NAME, or append 'File' to the key and"
+              + " specify a file that only its owner can read");
     }
     return new SecretSource.InEnvironment(name);
   }

@@ -26,10 +26,10 @@ public final class Section<T> implements Shape<T> {
   private final List<Alternatives> alternatives = new ArrayList<>();
   private final List<Consumer<Values>> checks = new ArrayList<>();
 
-  /// One key.
+  /// The definition of a key.
   ///
-  /// @param about what it is for, without a full stop: for the schema and for messages
-  /// @param fallback its default, if it has one
+  /// @param about its description, without a period, for the schema and messages
+  /// @param fallback its default, if any
   record Key(Shape<?> shape, String about, boolean required, Optional<?> fallback) {}
 
   /// Keys that exclude each other.
@@ -45,7 +45,7 @@ public final class Section<T> implements Shape<T> {
       for (var extra : written.stream().skip(1).toList()) {
         values.mistake(
             extra,
-            "only one of %s can be given; '%s' is already".formatted(names, written.getFirst()));
+            "only one of %s is allowed; '%s' is already set".formatted(names, written.getFirst()));
       }
     }
 
@@ -59,8 +59,8 @@ public final class Section<T> implements Shape<T> {
     }
   }
 
-  /// @param name of its definition in the schema, unique among all sections
-  /// @param make builds the value; only called when nothing in the mapping is wrong
+  /// @param name the unique name of its schema definition
+  /// @param make builds the value; called only if the mapping is valid
   public Section(String name, String about, Function<Values, T> make) {
     this.name = name;
     this.about = about;
@@ -124,7 +124,7 @@ public final class Section<T> implements Shape<T> {
     return computed(component, other.make);
   }
 
-  /// Says how a component is made that is not simply the value of a key.
+  /// Defines a component that is derived rather than read from one key.
   public Section<T> computed(String component, Function<Values, ?> value) {
     computed.put(component, value);
     return this;
@@ -135,8 +135,8 @@ public final class Section<T> implements Shape<T> {
     return this;
   }
 
-  /// Adds a constraint between keys. It runs even if some of them are invalid, so that all mistakes
-  /// are found at once.
+  /// Adds a constraint between keys. It runs even if some are invalid, so that one pass finds all
+  /// errors.
   public Section<T> checked(Consumer<Values> check) {
     checks.add(check);
     return this;
@@ -158,7 +158,7 @@ public final class Section<T> implements Shape<T> {
       reading.mistake(
           yaml.place(),
           path,
-          "expected keys (%s) and found %s"
+          "expected a mapping (%s) but found %s"
               .formatted(String.join(", ", keys.keySet()), yaml.kind()));
       return Optional.empty();
     }

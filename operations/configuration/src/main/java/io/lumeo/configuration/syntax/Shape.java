@@ -7,7 +7,7 @@ import java.util.Optional;
 /// masking of secrets.
 public sealed interface Shape<T> permits Scalar, Listing, Section, Choice {
 
-  /// Parses the value at `path`; empty, with at least one mistake noted, if it is invalid.
+  /// Parses the value at `path`. If it is invalid, reports at least one error and returns empty.
   Optional<T> read(Yaml yaml, String path, Reading reading);
 
   /// As JSON Schema. Sections are put into `definitions` and referred to.

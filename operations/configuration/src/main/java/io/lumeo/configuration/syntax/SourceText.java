@@ -1,7 +1,7 @@
 package io.lumeo.configuration.syntax;
 
-/// One file of a configuration.
+/// The name and content of one configuration file.
 ///
-/// @param file how the file is called in messages and in the history: its path below the directory
-///   of the main file, with `/`
+/// @param file its `/`-separated path relative to the main file's directory, as used in messages
+///     and the history
 public record SourceText(String file, String text) {}

@@ -9,7 +9,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
 
-/// The parsed values of one mapping of a [Section]. Its checks read them and report mistakes here.
+/// The parsed values of one [Section]. The section's checks read them and report errors here.
 public final class Values {
   private final Map<String, Section.Key> keys;
   private final Map<String, Function<Values, ?>> computed;
@@ -17,7 +17,7 @@ public final class Values {
   private final String path;
   private final Reading reading;
 
-  /// By key, what the file has; empty if that is invalid.
+  /// The values in the file, by key; empty for an invalid value.
   private final Map<String, Optional<?>> written = new HashMap<>();
 
   private final Map<String, Place> places = new HashMap<>();
@@ -42,7 +42,7 @@ public final class Values {
       reading.mistake(
           entry.place(),
           path(Words.shown(entry.key())),
-          "there is no such key here" + Words.suggestion(entry.key(), keys.keySet()));
+          "unknown key" + Words.suggestion(entry.key(), keys.keySet()));
     } else {
       places.put(entry.key(), entry.place());
       written.put(entry.key(), key.shape().read(entry.value(), path(entry.key()), reading));
@@ -60,7 +60,7 @@ public final class Values {
     return written.getOrDefault(key, fallback).map(type::cast);
   }
 
-  /// The same for a key that is known to have a value.
+  /// Returns the value of a key that is known to have one.
   public <V> V get(String key, Class<V> type) {
     return find(key, type).orElseThrow(() -> new AssertionError("no value for " + path(key)));
   }
@@ -98,12 +98,12 @@ public final class Values {
         });
   }
 
-  /// Reports a mistake of the whole mapping.
+  /// Reports an error for the entire mapping.
   public void mistake(String message) {
     reading.mistake(place, path, message);
   }
 
-  /// Reports a mistake at a key, or at the mapping if the key is left out.
+  /// Reports an error at a key, or at the mapping if the key is absent.
   public void mistake(String key, String message) {
     reading.mistake(place(key), path(key), message);
   }

@@ -16,11 +16,11 @@ public final class Words {
     return Suggestions.meant(word, known).map("; did you mean '%s'?"::formatted);
   }
 
-  /// The same, or else which there are.
+  /// Returns a spelling suggestion, or else the list of valid names.
   public static String suggestion(String word, Collection<String> known) {
     boolean isListed = !known.isEmpty() && known.size() <= LISTED_NAMES;
     return meant(word, known)
-        .orElseGet(() -> isListed ? "; there are: " + String.join(", ", known) : "");
+        .orElseGet(() -> isListed ? "; expected one of: " + String.join(", ", known) : "");
   }
 
   /// Makes text safe to show: one line, shortened, without control characters or URL secrets.

@@ -4,7 +4,7 @@ package io.lumeo.configuration.syntax;
 public final class WrongValue extends Exception {
   private static final long serialVersionUID = 1;
 
-  /// Where in the text it goes wrong, in characters from 0.
+  /// The 0-based character offset of the error.
   final int offset;
 
   public WrongValue(String message) {

@@ -33,7 +33,7 @@ public sealed interface Yaml {
       };
     }
 
-    /// Where the character at `offset` of the text stands, as well as it is known.
+    /// Returns the best known position of the character at `offset`.
     Place at(int offset) {
       if (!verbatim || offset == 0) {
         return place;
@@ -63,7 +63,7 @@ public sealed interface Yaml {
 
     @Override
     public String kind() {
-      return "a block of keys";
+      return "a mapping";
     }
 
     @Override

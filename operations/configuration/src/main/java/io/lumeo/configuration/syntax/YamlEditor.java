@@ -57,7 +57,9 @@ public record YamlEditor(SourceText source) {
     return value;
   }
 
-  /// Sets a key of a mapping. Missing mappings on the way are made.
+  /// Sets a key of a mapping, creating missing parents.
+  ///
+  /// @throws StorageFailure.Refused if the edit would affect other values
   public YamlEditor set(List<Object> path, Object value) throws StorageFailure.Refused {
     var key = (String) path.getLast();
     var parentPath = path.subList(0, path.size() - 1);
@@ -74,6 +76,8 @@ public record YamlEditor(SourceText source) {
   }
 
   /// Adds a mapping at the end of a list.
+  ///
+  /// @throws StorageFailure.Refused if the edit would affect other values
   public YamlEditor append(List<Object> path, Map<String, Object> item)
       throws StorageFailure.Refused {
     var list = collection(path);
@@ -86,6 +90,8 @@ public record YamlEditor(SourceText source) {
   }
 
   /// Removes an item of a list.
+  ///
+  /// @throws StorageFailure.Refused if the edit would affect other values
   public YamlEditor remove(List<Object> path, int index) throws StorageFailure.Refused {
     var list = collection(path);
     var items = list.children;
@@ -194,7 +200,7 @@ public record YamlEditor(SourceText source) {
 
   private StorageFailure.Refused refusal() {
     return new StorageFailure.Refused(
-        "%s cannot be changed in just this place, as when an alias repeats it"
+        "cannot edit %s without affecting other values, possibly because of a YAML alias"
             .formatted(source.file()),
         RemedyAction.APPLY_CONFIG.of().withInstruction("edit the file and run '{command}'"));
   }

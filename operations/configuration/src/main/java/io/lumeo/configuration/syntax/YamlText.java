@@ -30,7 +30,7 @@ public final class YamlText {
   /// Aliases repeat what they stand for, so that a short file can be a large configuration.
   static final int MAX_VALUES = 50_000;
 
-  /// The same for long values and keys.
+  /// Limits the alias expansion of long values and keys.
   private static final int MAX_EXPANDED_CHARACTERS = 4 * MAX_CHARACTERS;
 
   private final String file;
@@ -43,7 +43,7 @@ public final class YamlText {
     this.mistakes = mistakes;
   }
 
-  /// The keys of a file, or empty if it has none; what is wrong with it is added to `mistakes`.
+  /// Returns the file's root mapping, or empty if it has none. Errors are added to the given list.
   public static Optional<Yaml.Mapping> parse(SourceText source, List<Mistake> mistakes) {
     var root = parseAny(source, mistakes).orElse(null);
     if (root instanceof Yaml.Mapping mapping) {
@@ -52,7 +52,7 @@ public final class YamlText {
     if (root != null
         && !(root instanceof Yaml.Scalar scalar && scalar.type() == Yaml.Type.NOTHING)) {
       mistakes.add(
-          root.place().mistake("", "expected keys such as 'hosts:' and found " + root.kind()));
+          root.place().mistake("", "expected keys such as 'hosts:' but found " + root.kind()));
     }
     return Optional.empty();
   }
@@ -74,7 +74,7 @@ public final class YamlText {
             .setLabel(file)
             .setCodePointLimit(MAX_CHARACTERS)
             .setMaxAliasesForCollections(MAX_VALUES)
-            // Both are reported by us, all at once.
+            // This class reports both, in one pass.
             .setAllowDuplicateKeys(true)
             .setAllowNonScalarKeys(true)
             .build();
@@ -86,9 +86,9 @@ public final class YamlText {
           : Optional.empty();
     } catch (MarkedYamlEngineException e) {
       var mark = e.getProblemMark().or(e::getContextMark);
-      refuse(place(mark), "is not YAML: " + Words.shown(problem(e)));
+      refuse(place(mark), "invalid YAML: " + Words.shown(problem(e)));
     } catch (YamlEngineException e) {
-      refuse(Place.start(file), "is not YAML: " + Words.shown(String.valueOf(e.getMessage())));
+      refuse(Place.start(file), "invalid YAML: " + Words.shown(String.valueOf(e.getMessage())));
     }
     return Optional.empty();
   }
@@ -96,11 +96,11 @@ public final class YamlText {
   /// The most common error has its advice beyond the length shown.
   private static String problem(MarkedYamlEngineException failure) {
     var said = String.valueOf(failure.getProblem());
-    return said.contains("(TAB)") ? "a tab stands where only spaces can; indent with spaces" : said;
+    return said.contains("(TAB)") ? "tabs are not allowed here; indent with spaces" : said;
   }
 
-  /// Looks at the text as a stream, before anything is built of it: composing is recursive, and
-  /// deep nesting would end in a stack overflow.
+  /// Checks the limits on the event stream first: composing is recursive, so deep nesting would
+  /// overflow the stack.
   private boolean isBounded(String text, LoadSettings settings) {
     var depth = 0;
     var documents = 0;
@@ -119,7 +119,7 @@ public final class YamlText {
           if (++documents > 1) {
             refuse(
                 place(start.getStartMark()),
-                "is a second document; put it into a file of its own in conf.d");
+                "only one YAML document is allowed; move this one to a file in conf.d");
             return false;
           }
         }
@@ -141,7 +141,7 @@ public final class YamlText {
       if (values <= MAX_VALUES + 1) {
         refuse(
             place(node.getStartMark()),
-            "has more values than we take; are its aliases in a circle?");
+            "has too many values; check for circular aliases");
         values = MAX_VALUES + 1;
       }
       return Optional.empty();
@@ -150,7 +150,7 @@ public final class YamlText {
       case MappingNode mapping -> Optional.of(mapping(mapping, depth));
       case SequenceNode sequence -> Optional.of(sequence(sequence, depth));
       case ScalarNode scalar -> Optional.of(scalar(scalar));
-      default -> throw new AssertionError("a node that is none of three: " + node.getClass());
+      default -> throw new AssertionError("unexpected node type: " + node.getClass());
     };
   }
 
@@ -162,7 +162,7 @@ public final class YamlText {
         break;
       }
       if (!(tuple.getKeyNode() instanceof ScalarNode keyNode)) {
-        refuse(place(tuple.getKeyNode().getStartMark()), "a key is a word here");
+        refuse(place(tuple.getKeyNode().getStartMark()), "a key must be a scalar");
         continue;
       }
       var key = keyNode.getValue();
@@ -172,7 +172,7 @@ public final class YamlText {
       if (first != null) {
         refuse(
             place,
-            "the key '%s' is already in line %d; remove one of the two"
+            "duplicate key '%s': already defined on line %d"
                 .formatted(Words.shown(key), first.line()));
         continue;
       }
@@ -193,7 +193,7 @@ public final class YamlText {
     return new Yaml.Sequence(place(node.getStartMark()), List.copyOf(items));
   }
 
-  /// The file is refused by now, and each alias would repeat its mistakes.
+  /// The file is already rejected, and each alias would repeat its errors.
   private boolean isOverLimit() {
     return values > MAX_VALUES || mistakes.size() >= Reading.MAX_MISTAKES;
   }
@@ -227,7 +227,7 @@ public final class YamlText {
     }
     refuse(
         place(node.getStartMark()),
-        "the tag '%s' means nothing here".formatted(Words.shown(tag.getValue())));
+        "unsupported tag '%s'".formatted(Words.shown(tag.getValue())));
     return Yaml.Type.TEXT;
   }
 

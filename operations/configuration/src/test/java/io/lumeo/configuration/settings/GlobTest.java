@@ -21,7 +21,7 @@ class GlobTest {
     assertThat(Glob.ANY).hasToString("*");
   }
 
-  /// Beside regular expressions, which would cost a thousand volumes much at every poll.
+  /// Compares with regular expressions, which are too slow for a thousand volumes per poll.
   @SeededTest(seeds = 200)
   void aPatternMatchesWhatItsRegularExpressionDoes(Random random) {
     var pattern = pattern(random);
@@ -78,7 +78,7 @@ class GlobTest {
     assertThat(new Glob("vg0/thin").overlapsPath(new Glob("vg1/thin"))).isFalse();
   }
 
-  /// Beside the obvious way: look at every short name.
+  /// Compares with a brute-force search of all short names.
   @SeededTest(seeds = 200)
   void patternsOverlapWhenSomeNameMatchesBoth(Random random) {
     var one = pattern(random);

@@ -8,19 +8,19 @@ import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/// Short texts that would make much work: every viewer may have one checked.
+/// Tests short inputs that could be expensive to parse, since any viewer can submit one.
 class BoundedReadingTest {
   @Test
   void aliasesDoNotMultiplyALongValue() {
     var yaml = "hosts: [&a %s%s]".formatted("x".repeat(50_000), ", *a".repeat(200));
-    assertThat(Sample.mistakes(yaml)).anyMatch(line -> line.contains("more values than we take"));
+    assertThat(Sample.mistakes(yaml)).anyMatch(line -> line.contains("too many values"));
   }
 
   @Test
   void theListOfMistakesEnds() {
     assertThat(Sample.mistakes("hosts: [%s]".formatted("1, ".repeat(3000))))
         .hasSize(Reading.MAX_MISTAKES + 1)
-        .anyMatch(line -> line.contains("too many mistakes"));
+        .anyMatch(line -> line.contains("too many errors"));
   }
 
   @Test
@@ -34,6 +34,6 @@ class BoundedReadingTest {
     assertThat(Sample.READER.read(List.of(Sample.source(Sample.example())), () -> true))
         .isInstanceOf(ReadResult.Refused.class)
         .asString()
-        .contains("the check was cancelled");
+        .contains("validation was cancelled");
   }
 }

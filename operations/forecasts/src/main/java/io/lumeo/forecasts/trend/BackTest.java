@@ -4,13 +4,12 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
-/// Back-test of the forecast methods: forecasts from several past moments and measures the errors.
+/// A backtest of a forecast method: it forecasts from several past points and measures the errors.
 ///
-/// @param horizonSteps how far ahead was looked
-/// @param meanAbsoluteError at that horizon
-/// @param spread what four in five errors stay within at that horizon, corrected for how few they
-///   are
-/// @param spreadGrowth how the errors grow with the distance: as its power, 0.5 to 1
+/// @param horizonSteps the forecast horizon
+/// @param meanAbsoluteError the error at that horizon
+/// @param spread the 80 % error bound at that horizon, corrected for sample size
+/// @param spreadGrowth the exponent of error growth with distance, 0.5 to 1
 public record BackTest(
     Method method,
     int horizonSteps,
@@ -26,7 +25,7 @@ public record BackTest(
 
   private static final double BAND = 0.8;
 
-  /// How much farther than the horizon is looked to see how errors grow.
+  /// The multiple of the horizon at which error growth is measured.
   private static final int FARTHER = 4;
 
   /// Tests each method that fits the series, and returns the one to use.

@@ -22,7 +22,7 @@ public final class EvenSeries {
     this.values = values;
   }
 
-  /// Samples, of which there are at least two, in the order of time and at different times.
+  /// Resamples at least two samples with strictly increasing times.
   public static EvenSeries of(List<Sample> samples) {
     var end = samples.getLast().at();
     var span = Duration.between(samples.getFirst().at(), end);
@@ -57,7 +57,7 @@ public final class EvenSeries {
     return before.value() + Math.clamp(share, 0, 1) * (after.value() - before.value());
   }
 
-  /// The same steps with other values, or with the newest of them only.
+  /// Returns a series with the same step and end but other values.
   EvenSeries withValues(double[] newValues) {
     return new EvenSeries(end, step, newValues);
   }

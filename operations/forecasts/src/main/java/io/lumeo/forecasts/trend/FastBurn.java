@@ -6,13 +6,13 @@ import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// The short-term fill rate, to catch bursts that forecasts miss: a restore, a runaway log. This
-/// pages people; slow filling can wait for working hours.
+/// The short-term fill rate, which catches bursts that forecasts miss, such as a restore or a
+/// runaway log. Bursts page the operator; slow growth can wait for working hours.
 ///
-/// @param bytesPerSecond what 95 % of the last ten minutes' rates do not exceed, and no more than
-///   the fastest of the last five: a burst that has ended is none; at least 0
-/// @param toFull how long until it is full at that rate, but no less than the time for which it has
-///   hardly grown; null when it does not grow
+/// @param bytesPerSecond the P95 rate of the last ten minutes, capped at the peak of the last five
+///     so that finished bursts are ignored; at least 0
+/// @param toFull the time to full at that rate, but at least the length of the current pause; null
+///     if usage is not growing
 public record FastBurn(double bytesPerSecond, @Nullable Duration toFull) {
   private static final Duration WINDOW = Duration.ofMinutes(10);
   private static final Duration ENDED_AFTER = Duration.ofMinutes(5);
@@ -23,11 +23,10 @@ public record FastBurn(double bytesPerSecond, @Nullable Duration toFull) {
   /// Below this share of the rate, a burst pauses.
   private static final double PAUSE_SHARE = 0.1;
 
-  /// Looks at the ten minutes before `now`.
+  /// Computes the rate over the ten minutes before `now`.
   ///
-  /// @param samples of used bytes, oldest first; fewer than four in the window say nothing, and
-  ///   count as no growth
-  /// @param limitBytes at which it is full
+  /// @param samples used bytes, oldest first; fewer than four in the window count as no growth
+  /// @param limitBytes the capacity
   public static FastBurn of(List<Sample> samples, double limitBytes, Instant now) {
     var recent =
         samples.stream()
@@ -59,10 +58,10 @@ public record FastBurn(double bytesPerSecond, @Nullable Duration toFull) {
     return fillsWithin(pause) ? new FastBurn(bytesPerSecond, pause) : this;
   }
 
-  /// The same for series sampled only every few minutes, such as file systems: the rate sustained
-  /// over two intervals in a row.
+  /// Computes the rate sustained over two consecutive intervals, for series sampled only every few
+  /// minutes, such as file systems.
   ///
-  /// @param samples of used bytes, oldest first; fewer than three count as no growth
+  /// @param samples used bytes, oldest first; fewer than three count as no growth
   public static FastBurn ofFew(List<Sample> samples, double limitBytes) {
     if (samples.size() < 3) {
       return new FastBurn(0, null);

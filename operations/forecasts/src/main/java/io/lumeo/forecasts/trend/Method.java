@@ -7,6 +7,6 @@ public enum Method {
   THEIL_SEN_LINE,
   /// Exponential smoothing with a damped trend (Holt; Gardner).
   DAMPED_TREND,
-  /// The same, with a pattern that repeats every seven days (Holt, Winters).
+  /// A damped trend with weekly seasonality (Holt, Winters).
   WEEKLY_PATTERN
 }

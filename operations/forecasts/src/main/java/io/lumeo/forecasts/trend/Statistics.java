@@ -17,7 +17,7 @@ public final class Statistics {
   /// @param share 0 to 1
   static double quantile(double[] values, double share) {
     if (values.length == 0) {
-      throw new IllegalArgumentException("there is no quantile of nothing");
+      throw new IllegalArgumentException("cannot compute a quantile of no values");
     }
     var copy = values.clone();
     var position = share * (copy.length - 1);

@@ -76,7 +76,7 @@ class ModelsTest {
     assertThat(Statistics.deviation(new double[] {1, 2, 3, 4, 100}))
         .isCloseTo(1.4826, within(1e-9));
     assertThatThrownBy(() -> Statistics.median(new double[0]))
-        .hasMessage("there is no quantile of nothing");
+        .hasMessage("cannot compute a quantile of no values");
   }
 
   @Test

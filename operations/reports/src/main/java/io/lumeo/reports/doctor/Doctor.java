@@ -24,10 +24,10 @@ import java.util.stream.Stream;
 public final class Doctor {
   private Doctor() {}
 
-  /// All that is wrong, worst first.
+  /// Returns all problems, most severe first.
   ///
-  /// @param advisor of the inventory of the diagnosis
-  /// @param rules with the thresholds in force
+  /// @param advisor the advisor for the diagnosed inventory
+  /// @param rules the rules with their configured thresholds
   public static Examination examine(CheckResult diagnosis, Advisor advisor, List<Rule> rules) {
     var inventory = diagnosis.inventory();
     var now = inventory.takenAt();
@@ -46,7 +46,7 @@ public final class Doctor {
         gauges(inventory, new StatusBoard(rules, alerts)));
   }
 
-  /// What the system's own checks and those of every system find.
+  /// Adds the results of the system-independent checks to the system's own.
   public static CheckResult withCommonChecks(CheckResult diagnosis, Advisor advisor) {
     var common = new ProblemCollector(diagnosis.inventory());
     new InventoryChecks(advisor, common).run();

@@ -11,12 +11,12 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
 
-/// The doctor's result for one system.
+/// The health check result of one system.
 ///
-/// @param system its name
-/// @param takenAt when it was looked at
-/// @param findings worst first
-/// @param gauges how full its pools and snapshots are
+/// @param system the system's name
+/// @param takenAt the time of the inventory
+/// @param findings most severe first
+/// @param gauges the usage of its pools and snapshots
 public record Examination(
     String system, Instant takenAt, List<Problem> findings, List<Gauge> gauges) {
 
@@ -34,11 +34,11 @@ public record Examination(
     return findings.stream().filter(finding -> finding.severity() == severity).count();
   }
 
-  /// The same for a host where Lumeo's growth rules extend some things. LVM's own autoextend would
-  /// keep Lumeo from doing so.
+  /// Returns a copy adjusted for objects that Lumeo's growth rules extend, since LVM's auto-extend
+  /// would conflict with those rules.
   ///
-  /// @param extended their uuids
-  /// @param watched whether an agent is seen to run that does it
+  /// @param extended the uuids of those objects
+  /// @param watched whether an agent is running to apply the rules
   public Examination whereLumeoExtends(Set<String> extended, boolean watched) {
     var others = new ArrayList<Problem>();
     for (var finding : findings) {
@@ -50,8 +50,8 @@ public record Examination(
             finding.withRemedies(
                 List.of(
                     manual(
-                        "A growth rule of Lumeo's is to extend it, and no agent is seen to run here."),
-                    manual("Start the service lumeo-agent."),
+                        "A Lumeo growth rule covers it, but no running agent was detected."),
+                    manual("Start the lumeo-agent service."),
                     look("systemctl status lumeo-agent"))));
       }
     }

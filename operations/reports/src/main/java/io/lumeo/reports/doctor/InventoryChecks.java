@@ -23,7 +23,7 @@ import java.util.stream.Stream;
 
 /// The checks that need only an inventory, and so hold for every system.
 record InventoryChecks(Advisor advisor, ProblemCollector problems) {
-  /// From this fill of a file system on it will soon want to grow.
+  /// A file system above this usage will soon need an extension.
   private static final double WANTS_TO_GROW = 0.70;
 
   /// A classic snapshot slows every write for as long as it exists.
@@ -32,7 +32,6 @@ record InventoryChecks(Advisor advisor, ProblemCollector problems) {
   /// Longer than the twelve months that are kept by default, with a month to spare.
   private static final Duration THIN_SNAPSHOT_AGE = Duration.ofDays(400);
 
-  /// Clocks of machines differ by less.
   private static final Duration CLOCK_DIFFERENCE = Duration.ofHours(1);
 
   void run() {
@@ -93,17 +92,17 @@ record InventoryChecks(Advisor advisor, ProblemCollector problems) {
             problems.add(
                 ProblemCode.TRASH_EXPIRED,
                 volume,
-                "%s has been in the trash past its time, which was %s"
+                "%s is still in the trash, although it expired at %s"
                     .formatted(name(volume), until),
                 advisor.propose(new Change.Purge(volume.uuid()))));
     if (volume.tags().contains(OwnTags.VERIFY)) {
       problems.add(
           ProblemCode.INSPECTION_LEFT,
           volume,
-          "%s is the clone of an inspection".formatted(name(volume)),
+          "%s is a temporary clone from a verification".formatted(name(volume)),
           List.of(
               advisor.targeted(RemedyAction.LIST_PLANS.of().readOnly()),
-              manual("Finish the plan that is listed for it; an agent does so by itself.")));
+              manual("Resume the plan listed for it; a running agent does this automatically.")));
     }
   }
 
@@ -120,7 +119,7 @@ record InventoryChecks(Advisor advisor, ProblemCollector problems) {
       problems.add(
           ProblemCode.SNAPSHOT_FROM_THE_FUTURE,
           snapshot,
-          "snapshot %s was made at %s, which is to come".formatted(name(snapshot), created),
+          "snapshot %s has a creation time in the future: %s".formatted(name(snapshot), created),
           List.of(advisor.look("timedatectl")));
     } else if (age.compareTo(classic ? CLASSIC_SNAPSHOT_AGE : THIN_SNAPSHOT_AGE) > 0
         && state != Health.State.INVALID

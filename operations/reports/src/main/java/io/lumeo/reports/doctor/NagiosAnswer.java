@@ -7,12 +7,12 @@ import java.util.List;
 import java.util.Locale;
 import java.util.stream.Collectors;
 
-/// An examination in the Nagios plugin format: an exit status, one line with performance data after
-/// a bar, and more lines for other findings.
+/// A health check result in the Nagios plugin format: an exit status, one line with performance
+/// data after a bar, and one line per further problem.
 ///
-/// @param exit 0 for OK (notes are), 1 for WARNING, 2 for CRITICAL, 3 for UNKNOWN
-/// @param lines the first is shown in lists; none holds another bar
-/// @see <a href="https://nagios-plugins.org/doc/guidelines.html">the plugins' guidelines</a>
+/// @param exit 0 for OK (including notes), 1 for WARNING, 2 for CRITICAL, 3 for UNKNOWN
+/// @param lines the first is the summary; none contains another bar
+/// @see <a href="https://nagios-plugins.org/doc/guidelines.html">the plugin guidelines</a>
 public record NagiosAnswer(int exit, List<String> lines) {
   private static final String NAME = "LUMEO";
   private static final int UNKNOWN = 3;
@@ -21,7 +21,7 @@ public record NagiosAnswer(int exit, List<String> lines) {
     lines = List.copyOf(lines);
   }
 
-  /// What was found.
+  /// Formats a result.
   public static NagiosAnswer of(Examination examination) {
     var findings =
         examination.findings().stream()
@@ -36,7 +36,7 @@ public record NagiosAnswer(int exit, List<String> lines) {
     return new NagiosAnswer(exit(findings), lines);
   }
 
-  /// That the host could not be examined.
+  /// Reports that the host could not be checked.
   public static NagiosAnswer unknown(String reason) {
     return new NagiosAnswer(UNKNOWN, List.of(plain("%s UNKNOWN: %s".formatted(NAME, reason))));
   }

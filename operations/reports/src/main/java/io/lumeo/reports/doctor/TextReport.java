@@ -11,11 +11,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 
-/// An examination as text: worst first, each finding with its consequence and fix.
+/// Formats health check problems as text, worst first, each with its consequence and fix.
 ///
 /// ```text
 /// CRITICAL  main/pool  Metadata of thin pool main/pool on db1 is 91 % full
-///     When it is full, the whole pool turns read-only and needs a repair, …
+///     When the metadata is full, the pool becomes read-only and needs a repair, …
 ///     $ lumeo pool extend main/pool --metadata 8M
 ///
 /// 1 critical, 0 warnings, 0 notes
@@ -46,7 +46,7 @@ public final class TextReport {
     return problem.severity() == Severity.INFO ? "NOTE" : problem.severity().name();
   }
 
-  /// What is wrong, with its figures.
+  /// The problem and its figures, on one line.
   public static String headline(Problem problem) {
     return oneLine(Rules.of(problem.code()).isChecked() ? problem.detail() : problem.title());
   }
@@ -60,7 +60,7 @@ public final class TextReport {
   /// `1 critical, 2 warnings, 0 notes`.
   static String summary(Examination examination) {
     return examination.findings().isEmpty()
-        ? "nothing found that would bite"
+        ? "no problems found"
         : "%d critical, %s, %s"
             .formatted(
                 examination.count(Severity.CRITICAL),

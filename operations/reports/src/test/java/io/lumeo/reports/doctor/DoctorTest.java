@@ -37,10 +37,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/// One line for each thing that bites: what is wrong with a host, and what is said of it.
+/// Table-driven tests of each host problem and its report.
 class DoctorTest {
 
-  /// What is wrong with a host.
+  /// A fault injected into a host.
   @FunctionalInterface
   interface Ill {
     void make(SampleHost host);
@@ -207,7 +207,7 @@ class DoctorTest {
             CRITICAL,
             "vg/pool",
             host -> host.transactions(3, 5),
-            "at transaction 5 and LVM's metadata at 3"),
+            "at transaction 5, but LVM's metadata is at 3"),
         row(
             ProblemCode.POOL_DATA_FULL,
             WARNING,
@@ -241,7 +241,7 @@ class DoctorTest {
             WARNING,
             "vg/pool",
             host -> host.poolMetadata(0.50),
-            "suffice for only",
+            "is sufficient for only",
             "extend-pool-metadata vg/pool 256M"),
         row(
             ProblemCode.SNAPSHOTS_REFUSED,
@@ -269,14 +269,14 @@ class DoctorTest {
             WARNING,
             "vg/pool",
             host -> host.poolExtendsItself(new Pool.SelfExtension(70, 20, false, null)),
-            "LVM will not do it",
+            "relies on LVM auto-extend, which is not active",
             "maintain-lvm monitor vg/pool"),
         row(
             ProblemCode.MONITOR_NOT_RUNNING,
             WARNING,
             "here",
             host -> host.watching(true, false, 100),
-            "dmeventd does not run"),
+            "dmeventd is not running"),
         row(
             ProblemCode.MONITOR_NOT_RUNNING,
             WARNING,
@@ -288,7 +288,7 @@ class DoctorTest {
             WARNING,
             "vg",
             host -> host.groupFree(2 * GIB),
-            "has free only 25 % of what its next extension needs"),
+            "has only 25 % of the free space needed for its next extension"),
         row(
             ProblemCode.POOL_OVER_PROVISIONED,
             WARNING,
@@ -296,26 +296,26 @@ class DoctorTest {
             host ->
                 host.poolExtendsItself(null)
                     .volume(SampleHost.volume("more", Volume.Kind.THIN, "P", 30 * GIB)),
-            "has 40 GiB and has promised 60 GiB",
+            "has 40 GiB, but its volumes total 60 GiB",
             "set-auto-extend vg/pool 70 20"),
         row(
             ProblemCode.POOL_OVER_PROVISIONED,
             INFO,
             "vg/pool",
             host -> host.volume(SampleHost.volume("more", Volume.Kind.THIN, "P", 90 * GIB)),
-            "has promised 120 GiB to its volumes, and with all of its group it has 80 GiB"),
+            "total 120 GiB, but its volume group lets it grow to only 80 GiB"),
         row(
             ProblemCode.NO_METADATA_SPARE,
             WARNING,
             "vg/pool",
             host -> host.groupFacts(0),
-            "has no spare"),
+            "has no metadata spare"),
         row(
             ProblemCode.NO_METADATA_SPARE,
             WARNING,
             "vg/pool",
             host -> host.groupFacts(64 * MIB),
-            "the spare of group vg has 64 MiB and the metadata of pool vg/pool 128 MiB"),
+            "the metadata spare of volume group vg is 64 MiB, but pool vg/pool needs 128 MiB"),
         row(
             ProblemCode.DISCARDS_IGNORED,
             INFO,
@@ -328,7 +328,7 @@ class DoctorTest {
             INFO,
             "vg/pool",
             host -> host.discards("passdown", true),
-            "has reserved a metadata snapshot"));
+            "is reserved"));
   }
 
   private static Stream<Row> snapshots() {
@@ -367,7 +367,7 @@ class DoctorTest {
             INFO,
             "vg/old",
             host -> host.classic("old", 0.20).lvm.set("old", "seg_monitor", "not monitored"),
-            "dmeventd was not told to watch it",
+            "dmeventd is not monitoring it",
             "maintain-lvm monitor vg/old"),
         row(
             ProblemCode.CLASSIC_SNAPSHOT_OF_THIN,
@@ -407,13 +407,13 @@ class DoctorTest {
             WARNING,
             "vg/night",
             host -> host.change("night", v -> made(v, NOW.plus(Duration.ofDays(1)))),
-            "which is to come"),
+            "creation time in the future"),
         row(
             ProblemCode.MERGE_WAITING,
             WARNING,
             "vg/night",
             host -> host.lvm.set("night", "lv_name", "[night]").set("night", "lv_merging", 1),
-            "is to be merged into vg/data, and is not yet",
+            "is waiting to be merged into vg/data",
             "activate-volume vg/data"),
         row(
             ProblemCode.MERGE_FAILED,
@@ -470,14 +470,14 @@ class DoctorTest {
             WARNING,
             "vg/data",
             host -> host.lvm.set("data", "lv_skip_activation", 1),
-            "marked to be skipped",
+            "activation skip flag",
             "maintain-lvm autoactivate vg/data"),
         row(
             ProblemCode.SIGNATURES_AMBIGUOUS,
             WARNING,
             "vg/data",
             host -> host.lvm.content("data", null, false, true),
-            "signatures of several"),
+            "multiple file system signatures"),
         row(
             ProblemCode.MOUNTED_READ_ONLY,
             INFO,
@@ -489,7 +489,7 @@ class DoctorTest {
             WARNING,
             "vg/data",
             host -> host.lvm.content("data", 20 * GIB, false, false),
-            "has 30 GiB and its ext4 file system only 20 GiB",
+            "is 30 GiB, but its ext4 file system is only 20 GiB",
             "resize-volume vg/data"),
         row(
             ProblemCode.FILE_SYSTEM_FULL,
@@ -521,20 +521,20 @@ class DoctorTest {
                 host.change(
                     "night",
                     v -> with(v, "lumeo.trash-until=" + NOW.minusSeconds(60).getEpochSecond())),
-            "past its time, which was 2026-11-27T01:59:00Z",
+            "although it expired at 2026-11-27T01:59:00Z",
             "purge-from-trash vg/night"),
         row(
             ProblemCode.INSPECTION_LEFT,
             INFO,
             "vg/night",
             host -> host.change("night", v -> with(v, "lumeo.verify")),
-            "the clone of an inspection"),
+            "a temporary clone from a verification"),
         row(
             ProblemCode.REPAIR_COPY_KEPT,
             INFO,
             "vg/pool_meta0",
             host -> host.volume(SampleHost.volume("pool_meta0", Volume.Kind.THICK, "G", MIB)),
-            "before it was repaired"));
+            "from before a repair"));
   }
 
   private static Stream<Row> groups() {
@@ -558,7 +558,7 @@ class DoctorTest {
                         g.tags(),
                         new Health(Health.State.DEGRADED, "1 of the devices is missing"),
                         g.capabilities())),
-            "misses 1 of its devices"),
+            "is missing 1 of its devices"),
         row(
             ProblemCode.GROUP_NOT_USABLE,
             INFO,
@@ -584,14 +584,14 @@ class DoctorTest {
             WARNING,
             "vg",
             host -> host.groupFree(0).device("/dev/sdb", "", GIB, GIB, GIB, true, false),
-            "no extent free",
+            "no free extents",
             "add-device vg /dev/sdb"),
         row(
             ProblemCode.GROUP_NAME_TOO_LONG,
             WARNING,
             "g".repeat(90),
             host -> host.groupNamed("g".repeat(90)),
-            "leaves no room"),
+            "too long for snapshot names"),
         row(
             ProblemCode.GROUP_METADATA_FULL,
             WARNING,
@@ -623,14 +623,14 @@ class DoctorTest {
             WARNING,
             "vg",
             host -> host.lvm.backups(true, 5, 0),
-            "at sequence 5 and the group at 7",
+            "at sequence 5, but the current sequence is 7",
             "maintain-lvm backup vg"),
         row(
             ProblemCode.BACKUP_OUTDATED,
             WARNING,
             "vg",
             host -> host.lvm.backups(true, 0, 0),
-            "there is no backup of the metadata of group vg in /etc/lvm/backup",
+            "volume group vg has no metadata backup in /etc/lvm/backup",
             "maintain-lvm backup vg"),
         row(
             ProblemCode.ARCHIVE_CROWDED,
@@ -643,7 +643,7 @@ class DoctorTest {
             WARNING,
             "vg",
             host -> host.groupFacts(128 * MIB, "pvmove0"),
-            "data are being moved in group vg (pvmove0)"));
+            "data is being moved in volume group vg (pvmove0)"));
   }
 
   private static Stream<Row> devices() {
@@ -659,14 +659,14 @@ class DoctorTest {
             INFO,
             "/dev/sdc",
             host -> host.device("/dev/sdc", "vg", GIB, 0, 2 * GIB, true, false),
-            "has 2 GiB and LVM uses 1 GiB",
+            "has 2 GiB, but LVM uses only 1 GiB",
             "maintain-lvm resize vg"),
         row(
             ProblemCode.DEVICE_NOT_ALLOCATABLE,
             INFO,
             "/dev/sdc",
             host -> host.device("/dev/sdc", "vg", GIB, GIB, GIB, false, false),
-            "1 GiB of group vg are free on /dev/sdc"),
+            "1 GiB of volume group vg is free on /dev/sdc"),
         row(
             ProblemCode.DEVICE_OFFLINE,
             CRITICAL,
@@ -710,13 +710,13 @@ class DoctorTest {
             host ->
                 host.warning(
                     "Device mismatch detected for vg/root which is accessing /dev/sdb instead of /dev/sda."),
-            "runs on /dev/sdb"),
+            "is using /dev/sdb"),
         row(
             ProblemCode.DEVICE_ORPHANED,
             CRITICAL,
             "/dev/sdb",
             host -> host.warning("PV /dev/sdb is marked in use but no VG was found using it."),
-            "not found"),
+            "metadata is missing"),
         row(
             ProblemCode.GROUP_METADATA_DAMAGED,
             CRITICAL,
@@ -728,26 +728,26 @@ class DoctorTest {
             WARNING,
             "/dev/sda",
             host -> host.warning("PV /dev/sda in VG vg is using an old PV header"),
-            "not up to date",
+            "out of date",
             "maintain-lvm metadata vg"),
         row(
             ProblemCode.DEVICE_RETURNED,
             WARNING,
             "/dev/sda",
             host -> host.warning("VG vg was missing PV /dev/sda a-b."),
-            "is back"),
+            "has reappeared"),
         row(
             ProblemCode.DEVICE_RETURNED,
             WARNING,
             "/dev/sdb",
             host -> host.warning("outdated PV /dev/sdb seqno 2 has been removed"),
-            "taken out"),
+            "was removed from"),
         row(
             ProblemCode.GROUP_NAME_DUPLICATE,
             WARNING,
             "vg",
             host -> host.warning("VG name vg is used by VGs a and b."),
-            "several"),
+            "multiple"),
         row(
             ProblemCode.DEVICES_FILE_STALE,
             WARNING,

@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
-/// What Nagios is answered: status, one line, and figures that it can read.
+/// Tests the Nagios status, summary line and performance data.
 class NagiosAnswerTest {
   private static final String NUMBER = "-?[0-9]+(\\.[0-9]+)?";
 
@@ -28,9 +28,8 @@ class NagiosAnswerTest {
     assertThat(answer.exit()).isZero();
     assertThat(answer.lines())
         .containsExactly(
-            "LUMEO OK: nothing found that would bite |"
-                + " 'vg/pool data'=25.00%;80;90;0;100 'vg/pool metadata'=6.25%;70;85;0;100"
-                + " critical=0;;0;0 warnings=0;0;;0 notes=0;;;0");
+            "LUMEO OK: no problems found | 'vg/pool data'=25.00%;80;90;0;100 'vg/pool"
+                + " metadata'=6.25%;70;85;0;100 critical=0;;0;0 warnings=0;0;;0 notes=0;;;0");
   }
 
   @Test
@@ -48,14 +47,14 @@ class NagiosAnswerTest {
     assertThat(warning.exit()).isEqualTo(1);
     assertThat(warning.lines().getFirst())
         .startsWith(
-            "LUMEO WARNING: group vg has no spare for the metadata of pool vg/pool (0 crit");
+            "LUMEO WARNING: volume group vg has no metadata spare for pool vg/pool (0 crit");
 
     var critical = NagiosAnswer.of(new SampleHost().groupFacts(0).poolData(0.95).examine());
     assertThat(critical.exit()).isEqualTo(2);
     assertThat(critical.lines().getFirst())
         .startsWith("LUMEO CRITICAL: Data of thin pool vg/pool on here is 95 % full (1 critical");
     assertThat(critical.lines().subList(1, critical.lines().size()))
-        .contains("WARNING: group vg has no spare for the metadata of pool vg/pool");
+        .contains("WARNING: volume group vg has no metadata spare for pool vg/pool");
   }
 
   @Test
@@ -81,8 +80,7 @@ class NagiosAnswerTest {
     var answer = NagiosAnswer.of(SampleHost.examine(nothing));
     assertThat(answer.lines())
         .containsExactly(
-            "LUMEO OK: nothing found that would bite |"
-                + " critical=0;;0;0 warnings=0;0;;0 notes=0;;;0");
+            "LUMEO OK: no problems found | critical=0;;0;0 warnings=0;0;;0 notes=0;;;0");
   }
 
   @Test

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// What is said of a real host, recorded in the rig as two LVMs reported it.
+/// Checks a real host, using output recorded from two LVM versions.
 class RecordedHostTest {
   /// Half a day after the recordings.
   private static final Instant NOW = Instant.parse("2026-11-27T12:00:00Z");
@@ -60,7 +60,7 @@ class RecordedHostTest {
     assertThat(directory).as("nothing is written").isEmptyDirectory();
   }
 
-  /// What the recordings do not hold: a backup of `main` that is up to date, and none of `wide`.
+  /// Adds data missing from the recordings: a current backup of `main`, and none of `wide`.
   private static CommandResult backups(Command command) {
     return switch (command.program()) {
       case "lvm" ->

@@ -27,7 +27,7 @@ import java.util.TreeSet;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/// A host of LVM's on which nothing is wrong, and ways to make something wrong with it.
+/// A healthy LVM host, with methods that inject faults.
 final class SampleHost {
   static final Instant NOW = Instant.parse("2026-11-27T02:00:00Z");
   static final long GIB = 1L << 30;
@@ -38,7 +38,7 @@ final class SampleHost {
   private final List<Inventory.Device> devices = new ArrayList<>();
   private final List<String> warnings = new ArrayList<>();
 
-  /// What only LVM says of it.
+  /// The LVM-specific report.
   final SampleReport lvm = new SampleReport();
 
   SampleHost() {
@@ -136,7 +136,7 @@ final class SampleHost {
     lvm.content(volume.uuid(), volume.sizeBytes(), false, false);
   }
 
-  // --- what is made wrong
+  // --- faults
 
   SampleHost group(UnaryOperator<Pool> change) {
     pools.set(0, change.apply(pools.get(0)));
@@ -402,7 +402,7 @@ final class SampleHost {
         List.of());
   }
 
-  /// The commands of a finding that change something.
+  /// Returns the modifying commands of a problem's remedies.
   static List<String> changes(Problem finding) {
     return finding.remedies().stream()
         .filter(advice -> advice.kind() == Remedy.Kind.CHANGE)

@@ -13,7 +13,7 @@ class TextReportTest {
         .isEqualTo(
             """
             CRITICAL  vg/pool  Metadata of thin pool vg/pool on here is 90 % full
-                When it is full, the whole pool turns read-only and needs a repair, however much data space is
+                When the metadata is full, the pool becomes read-only and needs a repair, even if data space is
                 free.
                 $ extend-pool-metadata vg/pool 256M
 
@@ -24,7 +24,7 @@ class TextReportTest {
   @Test
   void nothingIsSaidInOneLine() {
     assertThat(TextReport.lines(new SampleHost().examine()))
-        .containsExactly("nothing found that would bite");
+        .containsExactly("no problems found");
   }
 
   @Test

@@ -10,10 +10,10 @@ import java.util.OptionalLong;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// Maps the uuids in audit records to names and back. The names come from the records, not from an
-/// inventory, so they are known for deleted volumes and for hosts that do not answer.
+/// Maps the UUIDs in audit records to names and back. The names come from the records, not from an
+/// inventory, so they are available for deleted volumes and unreachable hosts.
 public final class AuditNames {
-  /// How many of the latest records with a name are read to find its uuids.
+  /// The number of recent records that are searched for the UUIDs of a name.
   private static final int SEARCHED = 1000;
 
   private final Map<String, String> byUuid = new HashMap<>();
@@ -23,8 +23,8 @@ public final class AuditNames {
     lines.forEach(line -> names(line).forEach(byUuid::putIfAbsent));
   }
 
-  /// The first target of a record, and how many more there are. A uuid beside a path is the same
-  /// object. Of a new volume the volume is shown, not its pool.
+  /// Formats the first target of a record and the number of others. A UUID next to a path denotes
+  /// the same object. For a new volume, shows the volume instead of its pool.
   public @Nullable String object(Line line) {
     var paths = line.targets().stream().filter(target -> target.contains("/")).toList();
     var objects = paths.isEmpty() ? line.targets() : paths;
@@ -74,7 +74,7 @@ public final class AuditNames {
         .distinct();
   }
 
-  /// The fields describe the first target; what a change has made is its second.
+  /// The fields describe the first target; a created object is the second target.
   private static Map<String, String> names(Line line) {
     var names = new HashMap<String, String>();
     var first = line.after().getOrDefault("newName", line.before().get("name"));

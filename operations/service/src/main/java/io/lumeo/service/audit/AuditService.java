@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 /// Searches and verifies the audit log of a configuration, with or without a running agent.
 public record AuditService(LocalContext context) {
 
-  /// A record as programs read it.
+  /// An audit record in JSON output.
   public record Line(
       long sequence,
       String id,
@@ -80,10 +80,10 @@ public record AuditService(LocalContext context) {
     }
   }
 
-  /// What came of a check.
+  /// The result of verifying the audit log.
   ///
-  /// @param unwitnessed how many records at the end no second witness knows of
-  /// @param withoutOutcome the intents that no outcome follows
+  /// @param unwitnessed the number of trailing records that no second source confirms
+  /// @param withoutOutcome the intents that have no outcome record
   public record Checked(
       boolean intact,
       long records,
@@ -119,6 +119,10 @@ public record AuditService(LocalContext context) {
   /// Matching records, the latest first, and the names of their objects.
   public record Matches(List<Line> lines, AuditNames names) {}
 
+  /// Finds the records that match a filter.
+  ///
+  /// @throws StorageFailure if the target's system is invalid
+  /// @throws IOException if the configuration or the audit log cannot be read
   public Matches search(Filter filter) throws StorageFailure, IOException {
     int limit = filter.limit();
     var target = AuditTarget.of(filter.target(), context);
@@ -150,7 +154,7 @@ public record AuditService(LocalContext context) {
       return switch (AuditLog.verify(location, Optional.ofNullable(state))) {
         case Verification.Broken broken ->
             throw new StorageException.Damaged(
-                "the record was changed: %s; compare it with a copy of yours".formatted(broken));
+                "the audit log was modified: %s; compare it with a backup".formatted(broken));
         case Verification.Intact intact ->
             new Checked(
                 true,

@@ -10,11 +10,11 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// What `audit list --target` names. No system is asked, so what is deleted is found too.
+/// The argument of `audit list --target`. No system is contacted, so deleted objects are found too.
 ///
-/// @param configuration whose record is read
-/// @param system the name of its storage system; empty for any
-/// @param path an address without its SYSTEM, a uuid, or another object as the records have it
+/// @param configuration the configuration whose audit log is read
+/// @param system the storage system's name; empty for any
+/// @param path an address without its SYSTEM, a UUID, or another audit target
 record AuditTarget(Configuration configuration, String system, String path) {
   /// @param text as it was typed; null gives null
   static @Nullable AuditTarget of(@Nullable String text, LocalContext context)
@@ -28,16 +28,17 @@ record AuditTarget(Configuration configuration, String system, String path) {
     }
     if (text.endsWith(":")) {
       throw new StorageException.InvalidArgument(
-          "--target names only a system; write a volume, snapshot or pool after the ':'");
+          "--target names only a system; add a volume, snapshot or pool after the ':'");
     }
     var system = context.covered(text.substring(0, colon));
     return new AuditTarget(system.configuration(), system.host(), text.substring(colon + 1));
   }
 
-  /// What records may call it. They have the path of a pool, but only the own name of a volume or
-  /// snapshot, so its namesakes in other pools are found too.
+  /// The names under which records may refer to the target. Records hold the path of a pool but
+  /// only the simple name of a volume or snapshot, so objects of that name in other pools match
+  /// too.
   ///
-  /// @param isRecorded whether records have the path as it is: `users/ada` is no volume `ada`
+  /// @param isRecorded whether records contain the exact path: `users/ada` is not a volume `ada`
   List<String> names(boolean isRecorded) {
     var name = path.substring(path.lastIndexOf('@') + 1);
     return isRecorded || !name.contains("/")
@@ -45,9 +46,9 @@ record AuditTarget(Configuration configuration, String system, String path) {
         : List.of(name, name.substring(name.lastIndexOf('/') + 1));
   }
 
-  /// The objects to look for: the path, and the uuids of what has one of its [#names].
+  /// The targets to search for: the path, and the UUIDs of objects with one of its [#names].
   ///
-  /// @param naming the records that mention those
+  /// @param naming the records that mention those names
   Stream<String> objects(List<String> names, List<Line> naming) {
     var own =
         naming.stream().filter(line -> system.isEmpty() || line.system().equals(system)).toList();

@@ -10,10 +10,10 @@ import org.jspecify.annotations.Nullable;
 public record Difference(Map<String, String> before, Map<String, String> after) {
   private static final int LONGEST = 500;
 
-  /// Compares them.
+  /// Compares two versions of an object.
   ///
-  /// @param before the tree of the object, or null when there was none
-  /// @param after the same afterwards
+  /// @param before the old JSON tree, or null if the object is new
+  /// @param after the new JSON tree, or null if it was deleted
   public static Difference of(@Nullable Object before, @Nullable Object after) {
     var old = fields(before);
     var now = fields(after);

@@ -35,6 +35,8 @@ public record BackupService(LocalContext context) {
   ///
   /// @param target a directory, a configured name, `HOST:GROUP/POOL`, or `s3://BUCKET/PREFIX`
   /// @param name of the copy; null for that of the snapshot
+  /// @throws StorageFailure if the source does not exist or the transfer fails
+  /// @throws IOException if the target is invalid or the audit log cannot be written
   public CopyReport copy(Address source, String target, @Nullable String name)
       throws StorageFailure, IOException {
     if (BucketUrl.isMeant(source.system())) {
@@ -50,10 +52,13 @@ public record BackupService(LocalContext context) {
   }
 
   /// Compares the copies in a pool with their source snapshots.
+  ///
+  /// @throws StorageFailure if the target is a bucket or the comparison fails
+  /// @throws IOException if the audit log cannot be written
   public SnapshotReport compare(Address source, String target) throws StorageFailure, IOException {
     if (BucketUrl.isMeant(target)) {
       throw new StorageFailure.Unsupported(
-          "backups in a bucket are checked against their checksums",
+          "backups in a bucket cannot be compared, only verified against their checksums",
           RemedyAction.VERIFY_BACKUP.of(target).withInstruction("run: {command}"));
     }
     var found = ResolvedSnapshot.find(context, VolumeLookup.any(source));
@@ -116,7 +121,7 @@ public record BackupService(LocalContext context) {
   }
 
   private static String words(Bucket bucket, SnapshotUpload.Uploaded done) {
-    return "in %s as %s: %s read, %s sent"
+    return "backed up to %s as %s: %s read, %s sent"
         .formatted(
             bucket.name(),
             done.copy().manifest().name(),
@@ -128,13 +133,13 @@ public record BackupService(LocalContext context) {
     if (!found.snapshot().isSnapshot()) {
       var _ = bucket.contents();
       var _ = found.host().system().plan(copies().snapshotting(found));
-      return found.would("take a snapshot, and copy it to " + bucket.name());
+      return found.would("take a snapshot and copy it to " + bucket.name());
     }
     var bytes = Words.bytes(uploadOf(found, bucket).rehearse());
-    return found.would("read %s, and send what of it %s lacks".formatted(bytes, bucket.name()));
+    return found.would("read %s and upload the chunks that are missing from %s".formatted(bytes, bucket.name()));
   }
 
-  /// Whoever names `photos.img` expects a file, and would get a pool's directory of that name.
+  /// A user who specifies `photos.img` expects a file, but would get a pool directory of that name.
   private void refuseImage(ResolvedSnapshot found, String target) throws IOException {
     var image = IMAGE.matcher(target);
     if (!image.matches() || Files.isDirectory(Path.of(target))) {
@@ -142,7 +147,9 @@ public record BackupService(LocalContext context) {
     }
     var export = RemedyAction.EXPORT_VOLUME.of(found.name()).withOptions(context.commandOptions());
     throw new StorageException.InvalidArgument(
-        "copies go to a pool, not into an image file; end the name with '/' for a pool's directory, or make an image while the volume is served: qemu-img convert -f raw -O %s \"$(%s | head -n 1)\" %s"
+        ("the target must be a pool, not an image file; append '/' for a pool directory, or"
+            + " create an image while the volume is served: qemu-img convert -f raw -O %s \"$(%s"
+            + " | head -n 1)\" %s")
             .formatted(
                 image.group(1) == null ? "raw" : image.group(1),
                 export.command(),

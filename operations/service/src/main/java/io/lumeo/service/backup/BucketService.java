@@ -23,7 +23,7 @@ import java.util.stream.Collectors;
 /// Lists, verifies, deletes and restores the backups in a bucket. A bucket has no audit log, so
 /// changes go into that of the selected configuration.
 public final class BucketService implements AutoCloseable {
-  private static final String GARBAGE = "the chunks of no copy";
+  private static final String GARBAGE = "unreferenced chunks";
 
   private final LocalContext context;
   private final S3Store store;
@@ -43,6 +43,7 @@ public final class BucketService implements AutoCloseable {
   /// Opens a bucket.
   ///
   /// @param url `s3://BUCKET/PREFIX`
+  /// @throws StorageFailure if the URL or the credentials are invalid
   public static BucketService open(LocalContext context, String url) throws StorageFailure {
     return new BucketService(
         context, S3Store.open(BucketUrl.parse(url), context.environment().environment()));
@@ -53,11 +54,16 @@ public final class BucketService implements AutoCloseable {
     return bucket.name();
   }
 
+  /// Lists the backups.
+  ///
+  /// @throws StorageFailure if the bucket is inaccessible
   public BucketContents contents() throws StorageFailure {
     return bucket.contents();
   }
 
   /// Reads a backup and verifies its checksums.
+  ///
+  /// @throws StorageFailure if the backup is missing, unreadable or damaged
   public StoredCopy verify(String name) throws StorageFailure {
     try (var progress = context.progress(Activity.TRANSFER)) {
       return bucket.verify(name, progress);
@@ -65,13 +71,16 @@ public final class BucketService implements AutoCloseable {
   }
 
   /// Moves backups to the bucket's trash.
+  ///
+  /// @throws StorageFailure if the bucket is inaccessible or a backup does not exist
+  /// @throws IOException if the audit log cannot be written
   public List<StoredCopy> trash(List<String> names) throws StorageFailure, IOException {
     var contents = bucket.contents();
     var chosen = new LinkedHashMap<String, StoredCopy>();
     for (var name : names) {
       if (contents.unreadable().containsKey(name)) {
         throw new StorageFailure.Refused(
-            "%s cannot be read, so the trash cannot keep it; delete it with --now".formatted(name));
+            "cannot move %s to the trash because it is unreadable; delete it with --now".formatted(name));
       }
       var copy = contents.find(name);
       chosen.put(copy.id(), copy);
@@ -92,7 +101,10 @@ public final class BucketService implements AutoCloseable {
         });
   }
 
-  /// Takes a backup out of the trash.
+  /// Restores a backup from the trash.
+  ///
+  /// @throws StorageFailure if the bucket is inaccessible or a backup does not exist
+  /// @throws IOException if the audit log cannot be written
   public StoredCopy restore(String name) throws StorageFailure, IOException {
     var copy = bucket.contents().findInTrash(name);
     var what = copy.manifest().name();
@@ -102,7 +114,7 @@ public final class BucketService implements AutoCloseable {
     }
     return recorded(
         "bucket.restore",
-        "take out of the trash",
+        "restore from the trash",
         Map.of(copy.id(), what),
         () -> {
           bucket.restore(copy);
@@ -111,6 +123,9 @@ public final class BucketService implements AutoCloseable {
   }
 
   /// Deletes backups permanently, after confirmation.
+  ///
+  /// @throws StorageFailure if the bucket is inaccessible or a backup does not exist
+  /// @throws IOException if the caller declines or the audit log cannot be written
   public Deleted delete(List<String> names) throws StorageFailure, IOException {
     var contents = bucket.contents();
     var chosen = new LinkedHashMap<String, String>();
@@ -126,6 +141,9 @@ public final class BucketService implements AutoCloseable {
   }
 
   /// Deletes expired backups and unreferenced chunks, after confirmation.
+  ///
+  /// @throws StorageFailure if the bucket is inaccessible or a backup does not exist
+  /// @throws IOException if the caller declines or the audit log cannot be written
   public Deleted prune() throws StorageFailure, IOException {
     var expired = namesById(bucket.contents().expired(context.now()));
     return free("bucket.prune", expired, progress -> bucket.prune(expired.keySet(), progress));
@@ -151,11 +169,11 @@ public final class BucketService implements AutoCloseable {
     if (context.dryRun()) {
       return new Deleted(what, bucket.wouldFree(copies.keySet()));
     }
-    context.confirm("this deletes %s in %s for good".formatted(what, bucket.name()));
+    context.confirm("%s in %s will be permanently deleted".formatted(what, bucket.name()));
 
     try (var progress = context.progress(Activity.TRANSFER)) {
       return new Deleted(
-          what, recorded(verb, "delete for good", copies, () -> freeing.run(progress)));
+          what, recorded(verb, "permanently delete", copies, () -> freeing.run(progress)));
     }
   }
 
@@ -165,7 +183,7 @@ public final class BucketService implements AutoCloseable {
     return names;
   }
 
-  /// @param copies their names by their ids
+  /// @param copies backup names by ID
   private <T> T recorded(
       String verb, String action, Map<String, String> copies, ChangeService.Unplanned<T> change)
       throws StorageFailure, IOException {
@@ -181,7 +199,7 @@ public final class BucketService implements AutoCloseable {
         change);
   }
 
-  /// That of the pool or cluster which the options or the environment name, else the usual one.
+  /// The configuration of the selected pool or cluster, otherwise the default one.
   private Optional<Configuration> configuration() throws StorageFailure, IOException {
     var environment = context.environment();
     var named = context.selector().configuration();

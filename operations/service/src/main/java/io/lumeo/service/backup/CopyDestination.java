@@ -25,20 +25,24 @@ import java.util.Optional;
 /// @param system the SYSTEM of its addresses
 /// @param pool empty for the only thin pool there
 public record CopyDestination(String system, Optional<String> pool) {
-  /// Reads it, and refuses with the commands to use what cannot hold copies as it is.
+  /// Parses a target.
   ///
-  /// @param retry the caller's action without its target
+  /// @param retry the caller's command without its target, for suggestions
+  /// @throws StorageFailure if the system cannot be opened
+  /// @throws IOException if the target is unknown or cannot store snapshots
   public static CopyDestination parse(String text, Remedy retry, SystemLocator locator)
       throws StorageFailure, IOException {
     var command = retry.command();
     if (text.startsWith("/dev/") && !text.startsWith("/dev/shm/")) {
       throw new StorageException.InvalidArgument(
-          "%1$s is a device, and copies go to a directory; if it is blank: mkfs.ext4 %1$s && mkdir -p /mnt/backup && mount %1$s /mnt/backup && %2$s /mnt/backup"
+          ("%1$s is a device, but the target must be a directory; if the device is blank,"
+              + " run: mkfs.ext4 %1$s && mkdir -p /mnt/backup && mount %1$s /mnt/backup && %2$s"
+              + " /mnt/backup")
               .formatted(Words.quoted(text), command));
     }
     if (Address.isForeignUrl(text)) {
       throw new StorageException.InvalidArgument(
-          "'%s' is a URL; name a directory, HOST:GROUP/POOL, or s3://BUCKET/PREFIX"
+          "unsupported URL '%s': expected a directory, HOST:GROUP/POOL or s3://BUCKET/PREFIX"
               .formatted(text));
     }
     int colon = text.lastIndexOf(':');
@@ -52,34 +56,36 @@ public record CopyDestination(String system, Optional<String> pool) {
     var pool = text.substring(colon + 1);
     if (pool.matches("[/~].*|\\.\\.?(/.*)?")) {
       throw new StorageException.InvalidArgument(
-          "a directory on another machine cannot hold copies directly; name a thin pool there (%s:GROUP/POOL), or mount the directory: mkdir -p remote && sshfs %s remote && %s ./remote"
+          ("cannot copy directly to a remote directory; specify a thin pool on that host"
+              + " (%s:GROUP/POOL), or mount the directory: mkdir -p remote && sshfs %s remote &&"
+              + " %s ./remote")
               .formatted(system, Words.quoted(text), command));
     }
     if (system.isEmpty() || system.startsWith("-")) {
       throw new StorageException.InvalidArgument(
-          "'%s' names no system before its ':'; write HOST:GROUP/POOL".formatted(text));
+          "invalid target '%s': expected HOST:GROUP/POOL".formatted(text));
     }
     return new CopyDestination(system, Optional.of(pool).filter(name -> !name.isEmpty()));
   }
 
-  /// A bare word could be a directory or an ssh host too, so only a configured name is taken.
+  /// A bare word could also be a directory or an SSH host, so only a configured name is accepted.
   private static CopyDestination configured(String name, SystemLocator locator)
       throws StorageFailure, IOException {
     if (name.matches("[^-/][^/]*") && locator.locate(name).configured().isListed()) {
       return new CopyDestination(name, Optional.empty());
     }
     throw new StorageException.NotFound(
-        "no configured system is called '%1$s'; write ./%1$s for a directory, or %2$s"
+        "system '%1$s' is not configured; use ./%1$s for a directory, or %2$s"
             .formatted(
                 name,
                 name.contains("/")
-                    ? "local:%s for a thin pool of this machine".formatted(name)
-                    : "%s: for a machine that ssh reaches".formatted(name)));
+                    ? "local:%s for a local thin pool".formatted(name)
+                    : "%s: for an SSH host".formatted(name)));
   }
 
-  /// Whether it is a directory that needs a new pool.
+  /// Whether the target is a directory that needs a new pool.
   ///
-  /// @throws StorageException if none may be made there
+  /// @throws StorageException if its parent directory does not exist
   boolean needsPool() throws StorageException {
     var directory = Address.directoryOf(system).orElse(null);
     if (directory == null
@@ -90,19 +96,20 @@ public record CopyDestination(String system, Optional<String> pool) {
     var parent = directory.toAbsolutePath().normalize().getParent();
     if (parent != null && !Files.isDirectory(parent)) {
       throw new StorageException.NotFound(
-          "there is no directory %s; mount its disk, or make it".formatted(parent));
+          "directory %s does not exist; create it or mount its disk".formatted(parent));
     }
     return true;
   }
 
-  /// Makes the pool, and says so.
+  /// Creates the pool.
   OperationResult makePool() throws IOException {
     var size = Words.bytes(NewPool.makeIn(Address.directoryOf(system).orElseThrow()));
     return OperationResult.done(
-        system, "", "made a pool of %s; it takes space as it fills".formatted(size));
+        system, "", "created a pool of %s; it uses disk space only as it fills".formatted(size));
   }
 
-  /// Reads the pool. Messages call its system as the user did, since every directory's is `local`.
+  /// Reads the pool. Messages use the system name that the user typed, since every directory's own
+  /// name is `local`.
   CopyTarget open(ServiceContext context) throws StorageFailure, IOException {
     var host = context.open(system).host();
     var named = new HostSettings(system, host.settings().location());

@@ -22,14 +22,14 @@ import org.jspecify.annotations.Nullable;
 /// Restores a backup from a bucket into a pool.
 record CopyFromBucket(LocalContext context) {
 
-  /// Copies a backup.
+  /// Restores a backup.
   ///
-  /// @param name what the snapshot is to be called; null for as in the bucket
+  /// @param name the new snapshot's name; null to keep the name in the bucket
   List<OperationResult> copy(Address source, String target, @Nullable String name)
       throws StorageFailure, IOException {
     if (BucketUrl.isMeant(target)) {
       throw new StorageFailure.Unsupported(
-          "a copy cannot go from one bucket to another directly; copy it to a directory first");
+          "cannot copy directly between buckets; copy to a directory first");
     }
     var lines = new ArrayList<OperationResult>();
     try (var buckets = BucketService.open(context, source.system())) {
@@ -40,7 +40,7 @@ record CopyFromBucket(LocalContext context) {
           CopyDestination.parse(target, RemedyAction.COPY_SNAPSHOT.of(source), locator);
       if (destination.needsPool()) {
         if (context.dryRun()) {
-          var what = "make a pool, and fetch " + Words.bytes(copy.manifest().dataBytes());
+          var what = "create a pool and download " + Words.bytes(copy.manifest().dataBytes());
           return List.of(OperationResult.would(destination.system(), copy.manifest().name(), what));
         }
         lines.add(destination.makePool());
@@ -72,14 +72,14 @@ record CopyFromBucket(LocalContext context) {
     var download =
         new SnapshotDownload(bucket, copy, host.system(), there.inventory(), there.pool());
     if (context.dryRun() && download.there().isPresent()) {
-      return OperationResult.done(host.name(), source, "nothing would change: it is there already");
+      return OperationResult.done(host.name(), source, "already up to date");
     }
     if (context.dryRun()) {
       download.rehearse(name);
       return OperationResult.would(
           host.name(),
           source,
-          "fetch up to "
+          "download up to "
               + Words.bytes(manifest.dataBytes())
               + CopyRun.suffix(download.sectorSizes().warnings()));
     }
@@ -98,8 +98,8 @@ record CopyFromBucket(LocalContext context) {
   private static String words(CopyTarget there, StoredCopy copy, Copied copied) {
     var name = there.nameOf(copy.manifest().volume() + "@" + copied.name());
     return copied.unchanged()
-        ? "unchanged: it is here as %s already".formatted(name)
-        : "here as %s: %s fetched, all sums match"
+        ? "unchanged: already exists as %s".formatted(name)
+        : "restored as %s: %s downloaded, all checksums match"
                 .formatted(name, Words.bytes(copied.carriedBytes()))
             + CopyRun.suffix(copied.warnings());
   }

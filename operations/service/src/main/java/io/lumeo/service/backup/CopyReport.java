@@ -13,9 +13,9 @@ import org.jspecify.annotations.Nullable;
 /// @param copy null in a dry run, and for a copy from a bucket
 public record CopyReport(
     List<OperationResult> results, @Nullable SnapshotReport source, @Nullable Copy copy) {
-  /// Where a new copy is.
+  /// The location of a new copy.
   ///
-  /// @param home the target that names the pool of the source, to copy it back
+  /// @param home the source's pool as a target argument, for copying back
   public record Copy(Address address, boolean inBucket, String home) {}
 
   static CopyReport of(ResolvedSnapshot found, List<OperationResult> results, @Nullable Copy copy) {

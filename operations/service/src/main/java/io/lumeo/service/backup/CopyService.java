@@ -37,6 +37,8 @@ public record CopyService(ServiceContext context, Set<String> running) {
   /// Copies a snapshot, or a new snapshot of a volume. A directory without a pool gets one.
   ///
   /// @param name of the copy; null for that of the snapshot
+  /// @throws StorageFailure if the source does not exist or is busy, or the transfer fails
+  /// @throws IOException if the pool cannot be created or the audit log cannot be written
   public CopyReport copy(VolumeLookup source, CopyDestination destination, @Nullable String name)
       throws StorageFailure, IOException {
     return copy(ResolvedSnapshot.find(context, source), destination, name);
@@ -47,7 +49,7 @@ public record CopyService(ServiceContext context, Set<String> running) {
     var results = new ArrayList<OperationResult>();
     if (destination.needsPool()) {
       if (context.dryRun()) {
-        var what = "make a pool in %s, and carry all that it holds".formatted(destination.system());
+        var what = "create a pool in %s and transfer all data".formatted(destination.system());
         return CopyReport.of(found, List.of(found.would(what)), null);
       }
       results.add(destination.makePool());
@@ -78,6 +80,9 @@ public record CopyService(ServiceContext context, Set<String> running) {
   }
 
   /// Compares all copies of a volume with their source snapshots, and marks those that differ.
+  ///
+  /// @throws StorageFailure if the source does not exist or the comparison fails
+  /// @throws IOException if the audit log cannot be written
   public SnapshotReport compare(VolumeLookup source, CopyDestination destination)
       throws StorageFailure, IOException {
     return compare(ResolvedSnapshot.find(context, source), destination);
@@ -110,7 +115,7 @@ public record CopyService(ServiceContext context, Set<String> running) {
     var key = snapshot.origin() + " " + job.to().pool().uuid();
     if (!running.add(key)) {
       throw new StorageFailure.Busy(
-          "a snapshot of the same volume is being copied to %s; wait until that has ended"
+          "another snapshot of this volume is being copied to %s; wait for that copy to finish"
               .formatted(job.to().host().name()));
     }
     try (var progress = context.progress(Activity.TRANSFER)) {
@@ -129,7 +134,7 @@ public record CopyService(ServiceContext context, Set<String> running) {
     var warnings = CopyRun.planWarnings(found.host(), found.snapshot(), there);
     if (!found.snapshot().isSnapshot()) {
       var _ = found.host().system().plan(snapshotting(found));
-      return found.would("take a snapshot, and copy it to " + there.host().name() + warnings);
+      return found.would("take a snapshot and copy it to " + there.host().name() + warnings);
     }
     var proposal = run.rehearse(job);
     var status =
@@ -164,7 +169,8 @@ public record CopyService(ServiceContext context, Set<String> running) {
     var pool = found.inventory().pool(volume.pool()).orElseThrow();
     if (!pool.isThin()) {
       throw new StorageFailure.Unsupported(
-          "%s is not thin, so nobody can tell which of its blocks have changed; move it to a thin pool, or copy its files"
+          ("%s is not a thin volume, so its changed blocks are not tracked; move it to a"
+              + " thin pool, or copy its files")
               .formatted(found.name()));
     }
     var wanted = volume.name() + "-" + UTC.format(context.now());
@@ -174,7 +180,7 @@ public record CopyService(ServiceContext context, Set<String> running) {
 
   void warnIfTaken(ResolvedSnapshot named, ResolvedSnapshot source) {
     if (!named.snapshot().isSnapshot()) {
-      context.warn("%s was taken and stays; copy that to go on".formatted(source.name()));
+      context.warn("snapshot %s was created and kept; copy it to resume".formatted(source.name()));
     }
   }
 

@@ -31,7 +31,10 @@ public record MigrationLocator(LocalContext context, MigrationService migrations
   public record Result(
       String action, @Nullable MigrationStatus status, @Nullable Long carriedBytes) {}
 
-  /// The migration of an address, by its id or by the name that its volume had at the start.
+  /// Finds a migration by its ID or by the original name of its volume.
+  ///
+  /// @throws IOException if no migration or more than one matches, or the configuration cannot be
+  ///     read
   public Migration find(Address address) throws IOException {
     var configuration = migrations.store().read();
     var host =
@@ -45,20 +48,23 @@ public record MigrationLocator(LocalContext context, MigrationService migrations
             .toList();
     if (found.isEmpty()) {
       throw new StorageException.NotFound(
-          "%s has no migration under way".formatted(address.quoted()),
-          RemedyAction.LIST_MIGRATIONS.of().withInstruction("'{command}' shows those that are"));
+          "no migration of %s is in progress".formatted(address.quoted()),
+          RemedyAction.LIST_MIGRATIONS.of().withInstruction("list the migrations with '{command}'"));
     }
     if (found.size() > 1) {
       throw new StorageException.InvalidArgument(
-          "several volumes of that name move; name one of the migrations: "
+          "several volumes with that name are being migrated; specify one of: "
               + found.stream().map(Migration::id).collect(Collectors.joining(", ")));
     }
     return found.getFirst();
   }
 
-  /// Starts a migration; one that is under way catches up.
+  /// Starts a migration, or catches up if it is already in progress.
   ///
-  /// @param name of the new volume; null for that of the old
+  /// @param name the new volume's name; null to keep the name
+  /// @throws StorageFailure if the volume cannot be migrated to the target
+  /// @throws IOException if the new configuration is invalid or cannot be written or activated
+  /// @throws InterruptedException if the thread is interrupted
   public Result start(Address address, String target, @Nullable String name, String schedule)
       throws StorageFailure, IOException, InterruptedException {
     var configuration = migrations.store().read();
@@ -66,7 +72,7 @@ public record MigrationLocator(LocalContext context, MigrationService migrations
     var volume = names.volume(address.path());
     var destination = destination(address, target, configuration);
     var isDry = context.dryRun();
-    var what = "begin to move %s to %s".formatted(address, target);
+    var what = "start migrating %s to %s".formatted(address, target);
     if (!isDry) {
       identify(configuration);
     }
@@ -78,7 +84,7 @@ public record MigrationLocator(LocalContext context, MigrationService migrations
         return new Result("catch up: " + running.id(), isDry ? null : sides.status(), carried);
       }
     }
-    Migration.checkArrivalFinished(configuration, volume); // before a pool is made
+    Migration.checkArrivalFinished(configuration, volume); // before a pool is created
     if (Address.directoryOf(destination.system()).isPresent() && !destination.needsPool()) {
       // A directory that the volume came from may have that migration in a configuration of its
       // own.
@@ -87,7 +93,7 @@ public record MigrationLocator(LocalContext context, MigrationService migrations
     }
     if (destination.needsPool()) {
       if (isDry) {
-        return new Result("make a pool there, and " + what, null, null);
+        return new Result("create the target pool and " + what, null, null);
       }
       context.warn(target + ": " + destination.makePool().message());
     }
@@ -104,8 +110,8 @@ public record MigrationLocator(LocalContext context, MigrationService migrations
             target, RemedyAction.START_MIGRATION.of(address), context.locator());
   }
 
-  /// A host that the configuration lacks becomes the migration's own. Under `hosts`, the policies
-  /// and growth rules for all hosts would begin to act on it.
+  /// An unconfigured host is stored in the migration itself. Listing it under `hosts` would subject
+  /// it to the policies and growth rules for all hosts.
   private Target target(
       CopyDestination destination, @Nullable String name, Configuration configuration)
       throws StorageFailure, IOException {
@@ -137,7 +143,7 @@ public record MigrationLocator(LocalContext context, MigrationService migrations
         || (name != null && !name.equals(migration.settings().name()))
         || !isSamePool(sides, target(destination, name, sides.configuration()))) {
       throw new StorageFailure.Refused(
-          "it moves to %s already; finish or cancel that first".formatted(migration.destination()));
+          "the volume is already being migrated to %s; finish or cancel that migration first".formatted(migration.destination()));
     }
   }
 
@@ -158,8 +164,8 @@ public record MigrationLocator(LocalContext context, MigrationService migrations
         .contains(path);
   }
 
-  /// Gives the state its installation ID, if no agent has yet. Without one, an agent of the target
-  /// would take half a copy for its own, and remove it.
+  /// Assigns the installation ID if no agent has yet. Without one, the target's agent would treat
+  /// the incomplete copy as its own and remove it.
   private void identify(Configuration configuration) throws IOException {
     try (var place = context.workspace(Optional.of(configuration))) {
       place.identify();

@@ -51,18 +51,22 @@ public record MigrationService(ServiceContext context, ConfigurationStore store,
     }
   }
 
-  /// A cancelled migration.
+  /// A canceled migration.
   ///
-  /// @param notes what stays behind
+  /// @param notes describes any leftovers
   public record CancelledMigration(String migration, List<String> notes) {}
 
-  /// For the configuration that covers a system.
+  /// Creates the service for the configuration that covers a system.
+  ///
+  /// @throws IOException if the configuration is unreadable or invalid
   public static MigrationService of(ServiceContext context, String system, String reason)
       throws IOException {
     return new MigrationService(context, context.configurationStore(system), reason);
   }
 
   /// The status of each migration. One whose hosts fail is listed as unknown, with a warning.
+  ///
+  /// @throws IOException if the configuration is unreadable or invalid
   public HostResults<MigrationStatus> list() throws IOException {
     var rows = new ArrayList<MigrationStatus>();
     var failures = new ArrayList<StorageFailure>();
@@ -78,12 +82,19 @@ public record MigrationService(ServiceContext context, ConfigurationStore store,
     return new HostResults<>(rows, rows.size() - failures.size(), failures);
   }
 
-  /// Reads both hosts.
+  /// Reads a migration's status from both hosts.
+  ///
+  /// @throws StorageFailure if the system cannot be read or the object does not exist
+  /// @throws IOException if the configuration is unreadable or invalid
   public MigrationStatus status(Migration migration) throws StorageFailure, IOException {
     return sides(migration).status();
   }
 
   /// Checks both pools, adds the policy, and takes the first snapshot.
+  ///
+  /// @throws StorageFailure if the volume cannot be migrated to the target
+  /// @throws IOException if the new configuration is invalid or cannot be written or activated
+  /// @throws InterruptedException if the thread is interrupted
   public Started start(Address volume, Target target, String schedule)
       throws StorageFailure, IOException, InterruptedException {
     var migrator = migrator(Progress.none(), false);
@@ -95,7 +106,7 @@ public record MigrationService(ServiceContext context, ConfigurationStore store,
       migrator.checkAddable(proposal);
       return new Started(migration, proposal.warnings(), null);
     }
-    context.warn("both pools are checked; adding the policy '%s'".formatted(migration.id()));
+    context.warn("both pools passed the checks; adding policy '%s'".formatted(migration.id()));
     return new Started(migration, proposal.warnings(), catchUp(migrator.start(proposal)));
   }
 
@@ -104,6 +115,9 @@ public record MigrationService(ServiceContext context, ConfigurationStore store,
   /// @param stop a command that stops the writer
   /// @param timeout how long to wait until the volume is unused
   /// @return empty in a dry run
+  /// @throws StorageFailure if the volume stays in use or the cutover fails
+  /// @throws IOException if the new configuration is invalid or cannot be written or activated
+  /// @throws InterruptedException if the thread is interrupted
   public Optional<MovedVolume> finish(Migration migration, Optional<Hook> stop, Duration timeout)
       throws StorageFailure, IOException, InterruptedException {
     var sides = sides(migration);
@@ -122,6 +136,9 @@ public record MigrationService(ServiceContext context, ConfigurationStore store,
   /// Deletes the copies and snapshots of a migration, after confirmation.
   ///
   /// @param name of the migration in that confirmation
+  /// @throws StorageFailure if the object does not exist, or the change is rejected or fails
+  /// @throws IOException if the caller declines or the audit log cannot be written
+  /// @throws InterruptedException if the thread is interrupted
   public CancelledMigration cancel(Migration migration, String name)
       throws StorageFailure, IOException, InterruptedException {
     var sides = sides(migration);
@@ -130,7 +147,7 @@ public record MigrationService(ServiceContext context, ConfigurationStore store,
       return new CancelledMigration(migration.id(), List.of());
     }
     context.confirm(
-        "what was copied of %s to %s is deleted".formatted(name, migration.targetSystem()));
+        "the data copied from %s to %s will be deleted".formatted(name, migration.targetSystem()));
     return new CancelledMigration(
         migration.id(), run(sides, true, migrator -> migrator.cancel(sides)));
   }
@@ -138,11 +155,11 @@ public record MigrationService(ServiceContext context, ConfigurationStore store,
   /// Takes a snapshot. Returns the bytes copied, or null if an agent copies it.
   @Nullable Long catchUp(Sides sides) throws StorageFailure, IOException, InterruptedException {
     if (!context.hasAgent(sides.configuration())) {
-      context.warn("taking a snapshot and carrying it; if you stop this, the same command goes on");
+      context.warn("taking and transferring a snapshot; if interrupted, run the same command to resume");
       return run(sides, false, migrator -> migrator.catchUp(sides));
     }
     context.warn(
-        "taking a snapshot for the agent; '%s' shows how far it has come"
+        "taking a snapshot for the agent to transfer; '%s' shows the progress"
             .formatted(RemedyAction.LIST_MIGRATIONS.of().command()));
     run(
         sides,
@@ -179,11 +196,11 @@ public record MigrationService(ServiceContext context, ConfigurationStore store,
       case CHECKING -> "checking both pools";
       case CATCHING_UP -> "catching up while the volume is in use";
       case STOPPING_WRITER -> "running the command that stops the writer";
-      case AWAITING_WRITER -> "waiting until nothing uses the volume";
-      case FENCING -> "renaming the old volume, so that no writer finds it";
-      case CARRYING -> "carrying the last difference";
-      case COMPARING -> "checking that nothing was written meanwhile";
-      case CREATING -> "making the new volume";
+      case AWAITING_WRITER -> "waiting until the volume is unused";
+      case FENCING -> "renaming the old volume to prevent further writes";
+      case CARRYING -> "transferring the final changes";
+      case COMPARING -> "checking for writes during the transfer";
+      case CREATING -> "creating the new volume";
       case CONFIRMING -> "checking that the old volume is still unchanged";
       case TIDYING -> "deleting the migration's snapshots and copies";
     };
@@ -240,7 +257,7 @@ public record MigrationService(ServiceContext context, ConfigurationStore store,
 
     @Override
     public void waiting() {
-      context.warn("waiting for the run that is under way");
+      context.warn("waiting for the current run to finish");
     }
   }
 }

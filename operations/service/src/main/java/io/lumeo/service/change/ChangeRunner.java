@@ -21,7 +21,8 @@ import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/// Takes the changes of one request through the change pipeline, on the terms of its [Requester].
+/// Runs the changes of one request through the change pipeline, with the options of its
+/// [Requester].
 public final class ChangeRunner {
   private final ServiceContext context;
   private final Requester requester;
@@ -39,16 +40,26 @@ public final class ChangeRunner {
   /// Builds a value from the current inventory. Called again if the pool changes concurrently.
   @FunctionalInterface
   public interface Lookup<T> {
+    /// Builds the value.
+    ///
+    /// @throws StorageFailure if a name cannot be resolved
+    /// @throws IOException if the request is invalid
     T in(NameResolver names) throws StorageFailure, IOException;
   }
 
   /// Applies one change, or plans it in a dry run.
+  ///
+  /// @throws StorageFailure if the object does not exist, or the change is rejected or fails
+  /// @throws IOException if the caller declines or the audit log cannot be written
   public static ChangeReport one(ServiceContext context, String system, Lookup<Change> change)
       throws StorageFailure, IOException {
     return run(context, system, names -> ChangeSet.of(change.in(names)));
   }
 
   /// Applies changes in order until one fails, or plans them in a dry run.
+  ///
+  /// @throws StorageFailure if the object does not exist, or the change is rejected or fails
+  /// @throws IOException if the caller declines or the audit log cannot be written
   public static ChangeReport run(ServiceContext context, String system, Lookup<ChangeSet> changes)
       throws StorageFailure, IOException {
     var target = context.open(system);
@@ -107,7 +118,7 @@ public final class ChangeRunner {
     return verdict;
   }
 
-  /// Asks once for each loss, however often the change is tried. Moving to the trash is no loss.
+  /// Prompts once per loss, even across retries. Moving to the trash needs no confirmation.
   private boolean confirm(PlanView plan) throws IOException {
     var wanted = Objects.requireNonNull(request);
     var loss = wanted.loss() == null ? plan.loss() : wanted.loss();

@@ -27,7 +27,7 @@ public record ChangeSet(
     return new ChangeSet(changes, sentence, hints, loss);
   }
 
-  /// The same with further hints.
+  /// Returns a copy with additional hints.
   public ChangeSet hinting(Remedy... more) {
     return new ChangeSet(
         changes, summary, Stream.concat(hints.stream(), Stream.of(more)).toList(), loss);

@@ -38,7 +38,7 @@ public final class Guards {
                   .judge(system.inventory(), change, context.now()));
     } catch (IOException e) {
       throw new StorageFailure.Refused(
-          "what the agent has measured cannot be read: " + e.getMessage());
+          "cannot read the agent's usage samples: " + e.getMessage());
     }
   }
 }

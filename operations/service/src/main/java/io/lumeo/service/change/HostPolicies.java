@@ -21,11 +21,11 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/// What a change made by hand means for the policies of one host. It reads and asks nothing, so it
-/// cannot make that change fail.
+/// Determines how a manual change affects the policies of one host. It performs no I/O, so it
+/// cannot make the change fail.
 ///
-/// @param host its configured name
-/// @param configuration empty if none covers it
+/// @param host the configured host name
+/// @param configuration empty if none covers the host
 record HostPolicies(String host, Optional<Configuration> configuration) {
   /// The policies that select some of these volumes and no others.
   List<String> onlyOf(List<Volume> volumes, Inventory inventory) {
@@ -64,12 +64,12 @@ record HostPolicies(String host, Optional<Configuration> configuration) {
         || !mends(paths, policy, renamed, after)) {
       return RemedyAction.SHOW_POLICY
           .of(policy.id())
-          .withInstruction("correct its volumes in the configuration: {command}")
+          .withInstruction("update its volumes in the configuration: {command}")
           .withOptions(options(List.of()));
     }
     return RemedyAction.EDIT_POLICY
         .of(policy.id())
-        .withInstruction("to go on: {command}")
+        .withInstruction("to keep taking snapshots: {command}")
         .withOptions(options(List.copyOf(paths)));
   }
 
@@ -92,12 +92,12 @@ record HostPolicies(String host, Optional<Configuration> configuration) {
         selectors.add(PolicyEditor.selector(names, path));
       }
     } catch (StorageFailure _) {
-      return false; // another of its volumes is gone, and only its owner knows whether for good
+      return false; // another of its volumes is missing, possibly only temporarily
     }
     return VolumeSelection.selected(host, after, selectors, policy.except()).contains(renamed);
   }
 
-  /// It names the file and the host, so that it runs in any directory.
+  /// Includes the file and the host, so that the command works in any directory.
   private List<String> options(List<String> paths) {
     var words = new ArrayList<String>();
     paths.forEach(path -> words.addAll(List.of("--volume", new Address(host, path).toString())));

@@ -40,7 +40,7 @@ final class PlanProgress implements Progress {
       } catch (StorageFailure.Cancelled cancelled) {
         throw requester.timeout() == null || requester.stop().isAsked()
             ? cancelled
-            : new StorageFailure.TimedOut("its time was over: " + cancelled.getMessage());
+            : new StorageFailure.TimedOut("timed out: " + cancelled.getMessage());
       }
     }
   }

@@ -15,18 +15,28 @@ import java.util.Optional;
 
 /// Lists, resumes and rolls back interrupted plans.
 public record PlanService(LocalContext context) {
-  /// Does not open the state database.
+  /// Lists the interrupted plans, without opening the state database.
+  ///
+  /// @throws StorageFailure if the system cannot be read or the object does not exist
+  /// @throws IOException if the configuration is unreadable or invalid
   public List<PlanView> list(String system) throws StorageFailure, IOException {
     return context.locator().locate(system).configured().setup().system().unfinished().stream()
         .map(PlanView::of)
         .toList();
   }
 
+  /// Returns an interrupted plan.
+  ///
+  /// @throws StorageFailure if the system cannot be read or the object does not exist
+  /// @throws IOException if the configuration is unreadable or invalid
   public PlanView show(String system, String id) throws StorageFailure, IOException {
     return PlanView.of(find(context.open(system).host().system(), id));
   }
 
   /// Completes a plan, or with `undo` rolls it back after confirmation.
+  ///
+  /// @throws StorageFailure if the object does not exist, or the change is rejected or fails
+  /// @throws IOException if the caller declines or the audit log cannot be written
   public ChangeReport settle(String system, String id, boolean undo)
       throws StorageFailure, IOException {
     var target = context.open(system);
@@ -38,7 +48,7 @@ public record PlanService(LocalContext context) {
               new ChangeResult(half.plan(), Optional.of(storage.inventory()), Optional.empty())));
     }
     if (undo) {
-      context.confirm("what plan %s has done so far is taken back".formatted(id));
+      context.confirm("the completed steps of plan %s will be rolled back".formatted(id));
     }
     var changes = context.changes(target.configuration());
     var outcome =
@@ -60,7 +70,7 @@ public record PlanService(LocalContext context) {
         .findFirst()
         .orElseThrow(() ->
             new StorageFailure.NotFound(
-                "there is no unfinished plan %s on %s"
+                "unfinished plan %s does not exist on %s"
                     .formatted(Words.printable(id), system.name()),
                 RemedyAction.LIST_PLANS.of().withInstruction("see '{command}'")));
   }

@@ -25,20 +25,21 @@ import java.util.List;
 import java.util.Optional;
 import java.util.random.RandomGenerator;
 
-/// The pool of a directory as a `StorageSystem`: its server while one runs, else its files. That is
-/// decided at each use, so a server may start and stop in between. Safe for use by several threads.
+/// The `StorageSystem` for a pool directory. It uses the pool's server if one is running, and
+/// otherwise the pool's files. The choice is made per call, so a server may start or stop between
+/// calls. Thread-safe.
 public final class DirectoryPool extends ForwardingSystem {
   private final Path directory;
   private final PoolSystem local;
 
-  /// What the last use found; empty if it found no server.
+  /// The server found by the last call, if any.
   private volatile Optional<RemoteSystem> remote = Optional.empty();
 
-  /// The server that was found for as long as the pool is [kept open][#keepOpen].
+  /// The server to use while the pool is [kept open][#keepOpen].
   private volatile Optional<RemoteSystem> kept = Optional.empty();
 
-  /// @param host looks into its volumes
-  /// @param state keeps the locks, and the journal of what is done without a server
+  /// @param host inspects the pool's volumes
+  /// @param state the directory for locks and for the journal of changes made without a server
   public DirectoryPool(
       String name,
       Path directory,
@@ -57,7 +58,7 @@ public final class DirectoryPool extends ForwardingSystem {
     this.local = local;
   }
 
-  /// One whose volumes are not looked into.
+  /// Creates a system that does not support inspections.
   public DirectoryPool(
       String name, Path directory, Path state, InstantSource clock, RandomGenerator random) {
     this(name, directory, VolumeInspector.NONE, state, clock, random);
@@ -71,7 +72,7 @@ public final class DirectoryPool extends ForwardingSystem {
         return Turn.await(() -> openUnlessServed(directory))
             .orElseThrow(() ->
                 new StorageException.Busy(
-                    "a server has just opened the pool of %s; try again".formatted(directory)));
+                    "a server has just opened the pool in %s; try again".formatted(directory)));
       }
 
       @Override
@@ -88,11 +89,12 @@ public final class DirectoryPool extends ForwardingSystem {
     var files = PoolFiles.in(directory);
     if (Files.notExists(files.metadata()) && !files.hasLostMetadata()) {
       throw new StorageException.NotFound(
-          "there is no pool in %s".formatted(directory),
+          "no pool found in %s".formatted(directory),
           RemedyAction.SERVE_POOL
               .of(directory)
               .withInstruction(
-                  "make one with '{command}', or name its directory: with --dir, or as the host's 'directory' in the configuration"));
+                  "create one with '{command}', or specify its directory with --dir or as"
+                      + " the host's 'directory' in the configuration"));
     }
     return Optional.of(OpenPool.open(files));
   }
@@ -106,7 +108,7 @@ public final class DirectoryPool extends ForwardingSystem {
     try {
       return operation.on(local);
     } catch (StorageFailure.Busy busy) {
-      // A server that was starting may be what has the files.
+      // A starting server may have locked the files.
       return operation.on(findServer().orElseThrow(() -> busy));
     }
   }
@@ -170,13 +172,13 @@ public final class DirectoryPool extends ForwardingSystem {
     return change(target -> target.undo(half, progress));
   }
 
-  /// The caller may count on the server to record the change, so it is not made without it.
+  /// The caller may rely on the server to audit the change, so there is no fallback to the files.
   private Outcome change(Operation<Outcome> change) throws StorageFailure {
     boolean wasServed = recordsChanges();
     return forward(target -> {
       if (wasServed && target.equals(local)) {
         throw new StorageFailure.Moved(
-            "the server of %s has stopped since the plan was made; plan again"
+            "the server for %s stopped after the change was planned; plan again"
                 .formatted(directory));
       }
       return change.on(target);

@@ -5,26 +5,27 @@ import io.lumeo.storage.plan.UnfinishedPlan;
 import java.util.List;
 import java.util.Map;
 
-/// The bodies that [RemoteSystem] and the server exchange, beside the records of the model.
+/// The request and response bodies between [RemoteSystem] and the server, other than the storage
+/// model's records.
 public final class DriverBodies {
 
-  /// Stands in a path for the served pool and its system, whatever the server calls them.
+  /// The path segment that stands for the served pool and its system, regardless of their names.
   public static final String OWN = "_own";
 
   private DriverBodies() {}
 
-  /// What is to be counted.
+  /// A request to compute exclusive space.
   ///
-  /// @param volumes uuids of volumes and snapshots, in the trash or not; none for all
+  /// @param volumes UUIDs of volumes and snapshots, including trashed ones; empty for all
   public record UsageRequest(List<String> volumes) {}
 
-  /// What was counted.
+  /// The computed exclusive space.
   ///
-  /// @param exclusiveBytes what deleting each alone would free, by uuid; without those that are
-  ///   gone or cannot be counted
+  /// @param exclusiveBytes the bytes that deleting each volume alone would free, by UUID; omits
+  ///     volumes that are gone or cannot be measured
   public record UsageView(Map<String, Long> exclusiveBytes) {}
 
-  /// The plans that were begun and not ended.
+  /// The interrupted plans of a system.
   public record UnfinishedPlans(List<UnfinishedPlan> unfinished) {}
 
   /// The properties of a pool or volume that only its driver has.

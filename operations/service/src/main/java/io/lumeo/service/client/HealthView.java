@@ -3,12 +3,11 @@ package io.lumeo.service.client;
 import io.lumeo.thin.PoolMode;
 import org.jspecify.annotations.Nullable;
 
-/// The server's health. It is public, so it says little.
+/// The server's health. It needs no authentication, so it reveals little.
 ///
-/// @param status `ok`, or `degraded` when the pool cannot do all it should
-/// @param instance names this run of the server; a client knows by it that it speaks to the run
-///   that wrote `server.json`
-/// @param mode of the pool, or null when none is served
+/// @param status `ok`, or `degraded` if the pool is not fully functional
+/// @param instance identifies the server process, so that a client can match it to `server.json`
+/// @param mode the pool's mode, or null if no pool is served
 public record HealthView(String status, String version, String instance, @Nullable PoolMode mode) {
   public static final String OK = "ok";
 }

@@ -12,20 +12,20 @@ import java.util.List;
 import java.util.SortedSet;
 import org.jspecify.annotations.Nullable;
 
-/// A page of an inventory as the server sends it. What volumes have in common is sent once, as a
-/// template: parsing it for each of thousands was the largest cost of a list.
+/// A page of an inventory in wire format. Fields that volumes share are sent once, as a template,
+/// because parsing them per volume dominated the cost of a listing.
 ///
 /// @param system the inventory without its volumes
 /// @param templates volumes in which the fields of a [Row] are blank
-/// @param rows one for each volume of the page
+/// @param rows one per volume
 public record InventoryPage(Inventory system, List<Volume> templates, List<Row> rows) {
   private static final Row BLANK =
       new Row(0, "", "", null, null, 0, Collections.emptySortedSet(), null, null);
 
-  /// What differs from volume to volume.
+  /// The per-volume fields.
   ///
-  /// @param template the index of the one that has its other fields
-  /// @param usedBytes of its data; 0 if it has none
+  /// @param template the index of the template with the remaining fields
+  /// @param usedBytes data usage; 0 if the volume reports none
   public record Row(
       int template,
       String uuid,
@@ -59,7 +59,7 @@ public record InventoryPage(Inventory system, List<Volume> templates, List<Row> 
       return usedBytes >= 0 && usedBytes <= (data == null ? 0 : data.sizeBytes());
     }
 
-    /// The volume with the fields of this row, and the others of `like`.
+    /// Combines this row with a template.
     private Volume filling(Volume like) {
       var data = like.data();
       var attributes = like.attributes();
@@ -94,7 +94,7 @@ public record InventoryPage(Inventory system, List<Volume> templates, List<Row> 
   public InventoryPage {
     for (var row : rows) {
       if (!row.fitsOneOf(templates)) {
-        throw new IllegalArgumentException("a row of the inventory does not fit its template");
+        throw new IllegalArgumentException("inventory row does not match its template");
       }
     }
   }

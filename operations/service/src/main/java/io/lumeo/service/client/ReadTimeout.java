@@ -8,22 +8,22 @@ import java.net.SocketTimeoutException;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
-/// How long a client waits for a silent server.
+/// A read timeout with periodic liveness checks.
 ///
-/// @param step how long it may be silent before it is asked whether it lives
-/// @param limit how long it may be silent though it lives; null for work that takes its time
-/// @param probe asks whether it lives
+/// @param step the idle time between liveness checks
+/// @param limit the maximum idle time of a live server; null for no limit
+/// @param probe the liveness check
 record ReadTimeout(Duration step, @Nullable Duration limit, Probe probe) {
-  /// Asks a server whether it lives.
+  /// A liveness check of a server.
   @FunctionalInterface
   interface Probe {
-    /// Returns if it lives.
+    /// Checks that the server is alive.
     ///
-    /// @throws IOException if it does not say so
+    /// @throws IOException if it does not respond
     void requireAlive() throws IOException;
   }
 
-  /// Waits so long and asks nobody.
+  /// A fixed timeout without liveness checks.
   static ReadTimeout of(Duration limit) {
     return new ReadTimeout(limit, limit, () -> {});
   }
@@ -58,17 +58,17 @@ record ReadTimeout(Duration step, @Nullable Duration limit, Probe probe) {
     };
   }
 
-  /// Returns if there is reason to go on waiting.
+  /// Throws unless the client should keep waiting.
   void bear(Duration silence) throws IOException {
     if (limit != null && silence.compareTo(limit) >= 0) {
-      throw new SocketTimeoutException("silent for %d s".formatted(silence.toSeconds()));
+      throw new SocketTimeoutException("no response for %d s".formatted(silence.toSeconds()));
     }
     try {
       probe.requireAlive();
     } catch (IOException e) {
       var dead =
           new SocketTimeoutException(
-              "silent for %d s, and whether it lives: %s"
+              "no response for %d s, and the liveness check failed: %s"
                   .formatted(silence.toSeconds(), e.getMessage()));
       dead.initCause(e);
       throw dead;

@@ -45,26 +45,27 @@ import java.util.stream.Gatherers;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// The pool of a running server as a [StorageSystem]: it is asked over HTTP, and read and written
-/// over NBD. The server plans, makes and records each change. Inspections run here, where the
-/// caller may be root and the server is not.
+/// The [StorageSystem] for a running server's pool: management over HTTP, data over NBD. The server
+/// plans, applies and audits each change. Inspections run in this process, which may be root while
+/// the server is not.
 ///
-/// @param name the caller's name for it; the server may have another
+/// @param name the caller's name for the system; the server may use another
 record RemoteSystem(
     String name, ServerClient server, Function<StorageSystem, CloneInspector> inspections)
     implements StorageSystem {
   private static final String PLANS = SYSTEM + "/plans";
 
-  /// How often a pool that changes between two pages is read again.
+  /// The maximum number of reads of a pool that changes between pages.
   private static final int LOOKS = 5;
 
-  /// How many uuids one request to count takes.
+  /// The maximum number of UUIDs per usage request.
   private static final int MOST_COUNTED = 2000;
 
-  /// So many characters fit a request line however they are encoded.
+  /// This many characters fit in a request line in any encoding.
   private static final int LONGEST_REASON = 600;
 
-  /// Consistent unless others change the pool all the time; then each volume is right by itself.
+  /// The result is consistent unless the pool changes continuously; then each volume is
+  /// individually correct.
   @Override
   public Inventory inventory() throws StorageFailure {
     for (int look = 1; ; look++) {
@@ -142,7 +143,7 @@ record RemoteSystem(
       var request = new UsageRequest(batch);
       var counted =
           server.work(
-              SYSTEM + "/usage", request, UsageView.class, "count what deleting frees", progress);
+              SYSTEM + "/usage", request, UsageView.class, "compute exclusive space", progress);
       bytes.putAll(counted.exclusiveBytes());
     }
     return bytes;
@@ -186,7 +187,7 @@ record RemoteSystem(
             .volume(volume)
             .orElseThrow(() ->
                 new StorageFailure.NotFound(
-                    "there is no volume %s in the pool; look at the inventory"
+                    "volume %s does not exist in the pool"
                         .formatted(Words.printable(volume))));
     BlockDeviceParts.checkAccess(found.name(), found.tags(), writable);
     var export =
@@ -207,7 +208,7 @@ record RemoteSystem(
     return named(server.ask(PLANS, change, Plan.class));
   }
 
-  /// The server plans from its last read, so it is quick to ask.
+  /// The server plans from its cached inventory, so this is fast.
   @Override
   public Plan preview(Change change) throws StorageFailure {
     return plan(change);
@@ -230,14 +231,15 @@ record RemoteSystem(
             encode(reason.substring(0, Math.min(reason.length(), LONGEST_REASON))));
   }
 
-  /// Only the plan's id is sent: the server does what it has planned itself, and nothing else.
+  /// Sends only the plan's ID: the server executes only plans that it created.
   private Outcome run(Plan plan, String verb, Progress progress) throws StorageFailure {
     var what = plan.steps().stream().map(Plan.Step::title).collect(Collectors.joining(", "));
     var path = PLANS + "/" + encode(plan.id()) + "/" + verb;
     return server.work(path, null, Outcome.class, what, progress);
   }
 
-  /// What inspections have left is judged and removed here, where it may still be mounted.
+  /// Inspection leftovers are detected and removed in this process, where they may still be
+  /// mounted.
   @Override
   public List<UnfinishedPlan> unfinished() throws StorageFailure {
     var begun =

@@ -22,16 +22,16 @@ import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/// The file `server.json` in a served directory, by which commands find the server.
+/// The contents of `server.json` in a served directory, which commands use to find the server.
 ///
-/// @param instance names the run of the server
-/// @param pid its process
-/// @param restHost where it answers REST
-/// @param restPort where it answers REST
-/// @param nbdSocket the Unix socket it serves NBD on, or null
-/// @param nbdHost where it serves NBD over TCP, or null
-/// @param nbdPort where it serves NBD over TCP, or null
-/// @param networkNamespace in which its addresses hold, or null if that is not known
+/// @param instance identifies the server process
+/// @param pid the process ID
+/// @param restHost the REST listener's host
+/// @param restPort the REST listener's port
+/// @param nbdSocket the NBD Unix socket, or null
+/// @param nbdHost the NBD TCP host, or null
+/// @param nbdPort the NBD TCP port, or null
+/// @param networkNamespace the namespace in which the addresses are valid, or null if unknown
 public record RunningServer(
     String instance,
     long pid,
@@ -43,7 +43,7 @@ public record RunningServer(
     String version,
     Instant startedAt,
     @Nullable String networkNamespace) {
-  /// The name of the NBD socket in the directory, unless another place is chosen.
+  /// The default name of the NBD socket in the directory.
   public static final String SOCKET = "nbd.sock";
 
   /// The timeout of the liveness check. A dead server refuses at once, so only a stopped or
@@ -56,12 +56,11 @@ public record RunningServer(
   private static final String FILE = "server.json";
   private static final int MAX_BYTES = 1 << 16;
 
-  /// The server of a directory, if one is running. What a killed server left behind is ignored:
-  /// nobody has its port, or not the instance that wrote the file. So is the file in a copy of a
-  /// served directory: that server has the original.
+  /// Finds the running server of a directory. Ignores the file of a killed server, whose port is
+  /// closed or used by another instance, and the file in a copy of a served directory.
   ///
-  /// @throws StorageException.Busy if it runs and does not answer, or runs in another network
-  ///   namespace. That is no reason to take it for gone: it has the pool
+  /// @throws StorageException.Busy if the server holds the pool but does not respond, or runs in
+  ///     another network namespace
   /// @throws StorageException.Denied if the file is not trusted
   public static Optional<RunningServer> find(Path directory) throws IOException {
     return find(directory, HEALTH_LIMIT);
@@ -87,7 +86,7 @@ public record RunningServer(
           ? Optional.of(Records.fromTree(fields, RunningServer.class))
           : Optional.empty();
     } catch (InvalidJson _) {
-      return Optional.empty(); // as a power cut leaves it
+      return Optional.empty(); // truncated by a power failure
     }
   }
 
@@ -100,7 +99,8 @@ public record RunningServer(
     return numbers.get("dev") + ":" + numbers.get("ino");
   }
 
-  /// It is asked even if there is no such process here: a container numbers its own.
+  /// Contacts the server even if its PID does not exist here: a container has its own PID
+  /// namespace.
   private boolean isAlive(TrustedDirectory dir, Path directory, Duration limit) throws IOException {
     if (networkNamespace != null && !networkNamespace.equals(NetworkNamespace.OWN)) {
       requireGone(networkNamespace, dir, directory);
@@ -114,26 +114,28 @@ public record RunningServer(
         return false;
       }
       throw new StorageException.Busy(
-          "the server of %s, process %d, runs and does not answer; see whether it or this machine is stopped or overloaded"
+          ("the server for %s (process %d) is running but not responding; check whether it"
+              + " is suspended or overloaded")
               .formatted(directory, pid));
     } catch (IOException _) {
       return false;
     }
   }
 
-  /// A server in another network namespace cannot be asked, but its process or its Unix socket
-  /// shows that it runs.
+  /// A server in another network namespace is unreachable, but its process or Unix socket shows
+  /// that it is running.
   private void requireGone(String namespace, TrustedDirectory dir, Path directory)
       throws IOException {
     boolean isVisible = namespace.equals(NetworkNamespace.of(pid));
     if (isVisible || hasListeningSocket(dir, directory)) {
       throw new StorageException.Busy(
-          "the server of %s runs in another network namespace and cannot be reached from here; run this command %s"
+          ("cannot reach the server for %s because it runs in another network namespace;"
+              + " run this command %s")
               .formatted(
                   directory,
                   isVisible
-                      ? "there, after 'nsenter --net --target %d'".formatted(pid)
-                      : "where the server runs, as with 'podman exec' or 'docker exec'"));
+                      ? "under 'nsenter --net --target %d'".formatted(pid)
+                      : "in that namespace, for example with 'podman exec' or 'docker exec'"));
     }
   }
 
@@ -149,12 +151,12 @@ public record RunningServer(
     }
   }
 
-  /// Asks it whether it lives.
+  /// Checks that this server is alive.
   ///
-  /// @throws IOException if nobody answers, or another
+  /// @throws IOException if no server or a different one responds
   void requireAlive(Duration limit) throws IOException {
     if (!ServerClient.health(rest(), limit).instance().equals(instance)) {
-      throw new IOException("another server answers in its place");
+      throw new IOException("a different server is listening on its port");
     }
   }
 
@@ -162,7 +164,7 @@ public record RunningServer(
     return new InetSocketAddress(restHost, restPort);
   }
 
-  /// Where it serves volumes over NBD, if it does.
+  /// The NBD address, if NBD is enabled.
   Optional<SocketAddress> nbd() {
     if (nbdSocket != null) {
       return Optional.of(UnixDomainSocketAddress.of(nbdSocket));
@@ -172,7 +174,9 @@ public record RunningServer(
         : Optional.of(new InetSocketAddress(nbdHost, nbdPort));
   }
 
-  /// Says that the server is there. Whole or not at all: a command may be reading.
+  /// Writes the file atomically, since a command may be reading it.
+  ///
+  /// @throws IOException if the directory is untrusted or not writable
   public void write(Path directory) throws IOException {
     try (var dir = TrustedDirectory.open(directory)) {
       var fields = Records.fields(this);
@@ -184,14 +188,16 @@ public record RunningServer(
     }
   }
 
-  /// Takes the word back, if it is still ours.
+  /// Deletes the file if it still describes this server.
+  ///
+  /// @throws IOException if the file cannot be read or deleted
   public void remove(Path directory) throws IOException {
     try (var dir = TrustedDirectory.open(directory)) {
       if (read(dir, directory).filter(written -> written.instance().equals(instance)).isPresent()) {
         dir.delete(FILE);
       }
     } catch (NoSuchFileException _) {
-      return; // as wanted
+      return; // already gone
     }
   }
 }

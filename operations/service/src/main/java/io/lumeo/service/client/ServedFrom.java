@@ -8,8 +8,8 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Optional;
 
-/// A note beside the catalog that names the directory from which the pool is served, for commands
-/// that name the pool by its files.
+/// A marker file next to the catalog that records the directory from which the pool is served.
+/// Commands that specify the pool by its files use it to find the server.
 public final class ServedFrom {
   private static final int MAX_BYTES = 1 << 16;
 
@@ -19,7 +19,9 @@ public final class ServedFrom {
     return files.catalog().getFileName() + ".served";
   }
 
-  /// Says that the pool is served from `directory`, by this run of a server.
+  /// Records that this server serves the pool from `directory`.
+  ///
+  /// @throws IOException if the marker cannot be written
   public static void write(PoolFiles files, Path directory, RunningServer server)
       throws IOException {
     var text = server.instance() + "\n" + directory.toAbsolutePath() + "\n";
@@ -28,7 +30,9 @@ public final class ServedFrom {
     }
   }
 
-  /// Takes the word back.
+  /// Deletes the marker.
+  ///
+  /// @throws IOException if it cannot be deleted
   public static void remove(PoolFiles files) throws IOException {
     try (var dir = TrustedDirectory.around(files.catalog())) {
       dir.delete(note(files));
@@ -37,7 +41,9 @@ public final class ServedFrom {
     }
   }
 
-  /// The directory whose running server has this pool, which is known to be in use.
+  /// Finds the directory of the server that holds a pool known to be in use.
+  ///
+  /// @throws IOException if the marker is unreadable or the server does not respond
   public static Optional<Path> find(PoolFiles files) throws IOException {
     var noted = noted(files);
     if (noted.isPresent()) {
@@ -47,8 +53,8 @@ public final class ServedFrom {
     return own.isPresent() && RunningServer.find(own.get()).isPresent() ? own : Optional.empty();
   }
 
-  /// A killed server's note is ignored, since the directory may serve another pool by now. So is
-  /// one that a power cut left empty or zeroed.
+  /// Ignores the marker of a killed server, since the directory may serve another pool by now, and
+  /// one that a power failure left empty or zeroed.
   private static Optional<Path> noted(PoolFiles files) throws IOException {
     try (var dir = TrustedDirectory.around(files.catalog())) {
       var lines =

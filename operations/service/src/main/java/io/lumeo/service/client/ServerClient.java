@@ -28,15 +28,15 @@ import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/// The client of the server that serves a pool's directory. It sends requests with the owner's
-/// token, and turns answers into records and failures. Safe for use by several threads.
+/// The REST client for the server of a pool directory. It authenticates with the owner's token and
+/// converts responses to records and exceptions. Thread-safe.
 ///
-/// A silent server gets periodic liveness checks, which it answers at once even when busy. While it
-/// does, work is awaited without limit.
+/// While waiting, it sends periodic liveness checks, which even a busy server answers immediately.
+/// Long operations have no timeout as long as these succeed.
 public final class ServerClient {
   static final String SYSTEM = "/api/v1/systems/" + DriverBodies.OWN;
 
-  /// How much of a long list is asked for at once.
+  /// The number of items requested per page.
   static final int PAGE = 5000;
 
   private final RunningServer server;
@@ -46,12 +46,12 @@ public final class ServerClient {
   /// For reads: they may wait for a change, but not forever.
   private final ReadTimeout looking;
 
-  /// Deleting and trimming, say, may take as long as the disk takes.
+  /// For long operations such as deleting and trimming: no limit.
   private final ReadTimeout working;
 
-  /// @param step how long the server may be silent before it is asked whether it lives
-  /// @param limit how long it may be silent, living, when it is only to look
-  /// @param healthLimit how long it may take to say that it lives
+  /// @param step the idle time between liveness checks
+  /// @param limit the timeout of a query to a live server
+  /// @param healthLimit the timeout of a liveness check
   ServerClient(
       RunningServer server, Token token, Duration step, Duration limit, Duration healthLimit) {
     this.server = server;
@@ -62,6 +62,8 @@ public final class ServerClient {
   }
 
   /// The client of a directory's server, if one is [running][RunningServer#find].
+  ///
+  /// @throws IOException if the server does not respond or its token cannot be read
   public static Optional<ServerClient> find(Path directory) throws IOException {
     var server = RunningServer.find(directory);
     return server.isEmpty()
@@ -83,17 +85,23 @@ public final class ServerClient {
   }
 
   /// The URL of a new link that signs the server's owner in to the console.
+  ///
+  /// @throws StorageFailure if the server is unreachable or returns an error
   public String signInLink() throws StorageFailure {
     var path = ask("/api/v1/links", null, LinkView.class).path();
     return "http://" + SocketAddresses.toText(server.rest()) + path;
   }
 
   /// The kernel's status line of the pool.
+  ///
+  /// @throws StorageFailure if the server is unreachable or returns an error
   public StatusView status() throws StorageFailure {
     return get(SYSTEM + "/pools/" + DriverBodies.OWN + "/status", StatusView.class);
   }
 
-  /// What is served over NBD, and to whom.
+  /// Lists the NBD exports and their clients.
+  ///
+  /// @throws StorageFailure if the server is unreachable or returns an error
   public List<ExportView> exports() throws StorageFailure {
     var all = new ArrayList<ExportView>();
     for (var after = ""; ; after = all.getLast().name()) {
@@ -116,14 +124,15 @@ public final class ServerClient {
             .nbd()
             .orElseThrow(() ->
                 new StorageException.Unsupported(
-                    "the server serves no volumes over NBD, so '%s' cannot be read from outside; start it with --socket"
+                    "cannot read '%s' because the server has NBD disabled; start it with --socket"
                         .formatted(name)));
     var client = NbdClient.connect(address, name);
     try {
       var user = client.serverUser().orElse(owner);
       if (!user.equals(owner)) {
         throw new StorageException.Denied(
-            "'%s' is not opened: the pool belongs to user %s, but its NBD socket is served by user %s; see who wrote its server.json"
+            ("refusing to open '%s': the pool belongs to user %s, but its NBD socket is"
+                + " served by user %s; check who wrote its server.json")
                 .formatted(name, owner.getName(), user.getName()));
       }
       return client;
@@ -145,13 +154,14 @@ public final class ServerClient {
         false, () -> Records.listFromTree(body(http.send("GET", path, null, looking)), type));
   }
 
-  /// Posts what is soon answered.
+  /// Posts a short request.
   <T> T ask(String path, @Nullable Object body, Class<T> type) throws StorageFailure {
     return exchange(
         false, () -> Records.fromTree(body(http.send("POST", path, body, looking)), type));
   }
 
-  /// Posts what may take long. When `progress` cancels it, the server stops at its next safe point.
+  /// Posts a long-running request. If `progress` cancels it, the server stops at its next safe
+  /// point.
   <T> T work(String path, @Nullable Object body, Class<T> type, String what, Progress progress)
       throws StorageFailure {
     if (progress.isCancelled()) {
@@ -177,7 +187,7 @@ public final class ServerClient {
     T run() throws StorageFailure, IOException;
   }
 
-  /// Runs a request, and turns what can go wrong on the way into the failure of a system.
+  /// Runs a request and converts transport errors to storage exceptions.
   private static <T> T exchange(boolean isWork, Exchange<T> exchange) throws StorageFailure {
     try {
       return exchange.run();
@@ -185,7 +195,7 @@ public final class ServerClient {
       throw senseless(e);
     } catch (StorageException.Denied e) {
       throw new StorageFailure.Denied(
-          String.valueOf(e.getMessage())); // it answers, but is not the one
+          String.valueOf(e.getMessage())); // a different server responded
     } catch (ConnectException e) {
       throw silent(false, e);
     } catch (SocketTimeoutException e) {
@@ -199,17 +209,17 @@ public final class ServerClient {
 
   private static StorageFailure silent(boolean mayHaveWorked, IOException cause) {
     return new StorageFailure.Unreachable(
-        "the server does not answer (%s); see whether it still runs%s"
+        "the server is not responding (%s); check whether it is still running%s"
             .formatted(
                 cause.getMessage(),
-                mayHaveWorked ? ", and what it has done before you ask again" : ""),
+                mayHaveWorked ? ", and whether the change was applied before you retry" : ""),
         cause);
   }
 
   /// The server is at fault, so the advice for clients is left out.
   private static StorageFailure senseless(InvalidJson cause) {
     return new StorageFailure.Unreachable(
-        "the server's answer makes no sense (%s); see whether it is a Lumeo of this version"
+        "invalid response from the server (%s); check that it runs the same Lumeo version"
             .formatted(cause.problem().detail()),
         cause);
   }
@@ -246,7 +256,7 @@ public final class ServerClient {
           new StorageFailure.CommandFailed(reason, steps);
       default ->
           new StorageFailure.CommandFailed(
-              "the server answered %d: %s".formatted(error.status(), error.detail()));
+              "the server returned %d: %s".formatted(error.status(), error.detail()));
     };
   }
 }

@@ -22,9 +22,9 @@ import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/// JSON requests to the local server, each on its own connection.
+/// Sends JSON requests to the local server, each on its own connection.
 ///
-/// The token is shown only to a server that has proved to know it; any other is refused with
+/// The token is sent only to a server that passes a challenge; any other is rejected with
 /// [StorageException.Denied].
 record ServerRequests(InetSocketAddress address, @Nullable Token token) {
   private static final int MAX_BODY_BYTES = 256 << 20;
@@ -58,7 +58,7 @@ record ServerRequests(InetSocketAddress address, @Nullable Token token) {
     }
   }
 
-  /// A server whose queue of connections is full is silent, not gone.
+  /// A connect timeout may only mean that the server's accept queue is full.
   private Socket connect(ReadTimeout timeout) throws IOException {
     long begunNanos = System.nanoTime();
     while (true) {
@@ -91,7 +91,7 @@ record ServerRequests(InetSocketAddress address, @Nullable Token token) {
         socket, method, path, headers, body == null ? new byte[0] : Json.write(body));
   }
 
-  /// Asked on every connection: anybody can take the port of a server that has just ended.
+  /// Runs on every connection: any process can bind the port of a server that has just exited.
   private void requireProof(Token secret, Socket socket) throws IOException {
     var challenge = Secrets.next();
     var response =
@@ -102,7 +102,8 @@ record ServerRequests(InetSocketAddress address, @Nullable Token token) {
     // A challenge is used once, so the comparison's timing leaks nothing.
     if (!expected.equals(response.header(Token.PROOF))) {
       throw new StorageException.Denied(
-          "the server at %s does not prove that it knows the token, so it is not shown the token; see who listens there, and if it is your server, restart it"
+          ("the server at %s failed authentication, so the token was not sent; check which"
+              + " process is listening, and restart it if it is your server")
               .formatted(SocketAddresses.toText(address)));
     }
   }
@@ -111,14 +112,14 @@ record ServerRequests(InetSocketAddress address, @Nullable Token token) {
     return new Response(response.status(), Json.read(response.bytes(MAX_BODY_BYTES)));
   }
 
-  /// Reports each line to `progress`; the last one is the answer.
+  /// Reports each line to `progress`; the last line is the response.
   private static Response lastLine(InputStream in, String what, Progress progress)
       throws IOException {
     var text = new ByteArrayOutputStream();
     while (text.size() <= MAX_BODY_BYTES) {
       int octet = in.read();
       if (octet < 0) {
-        throw new EOFException("the server closed the connection before the work was done");
+        throw new EOFException("the server closed the connection before the operation finished");
       }
       text.write(octet);
       if (octet == '\n') {
@@ -129,14 +130,14 @@ record ServerRequests(InetSocketAddress address, @Nullable Token token) {
         text.reset();
       }
     }
-    throw new IOException("the server sends a line that has no end");
+    throw new IOException("the server sent a line that is too long");
   }
 
-  /// Returns the answer, or null for a line of progress.
+  /// Returns the response, or null for a progress line.
   private static @Nullable Response handleLine(
       @Nullable Object tree, String what, Progress progress) throws IOException {
     if (!(tree instanceof Map<?, ?> line)) {
-      throw new IOException("the server sends a line that is no object");
+      throw new IOException("the server sent a line that is not a JSON object");
     }
     if (line.get("problem") instanceof Map<?, ?> problem) {
       return new Response(
@@ -145,7 +146,7 @@ record ServerRequests(InetSocketAddress address, @Nullable Token token) {
     if (line.get("done") instanceof Long done && line.get("total") instanceof Long total) {
       progress.report(what, done, total);
       if (progress.isCancelled()) {
-        throw new InterruptedIOException("stopped; what was done so far stays");
+        throw new InterruptedIOException("stopped; completed work is kept");
       }
     }
     return line.containsKey("result") ? new Response(200, line.get("result")) : null;

@@ -13,14 +13,14 @@ import io.lumeo.storage.content.VolumeInspector;
 import java.io.IOException;
 import java.nio.file.Files;
 
-/// Serves a volume on a private Unix socket while `host` inspects it. What the host writes, as when
-/// it replays a log, goes to a temporary file: an inspection takes no data space of the pool.
+/// Serves a volume on a private Unix socket while `host` inspects it. The host's writes, such as a
+/// log replay, go to a temporary file, so an inspection uses no pool space.
 ///
-/// @param scratchBytes how much the host may write
+/// @param scratchBytes the maximum that the host may write
 public record ServingInspector(VolumeInspector host, long scratchBytes)
     implements FileSystemInspector {
 
-  /// One with room for the largest log of XFS, 2 GiB.
+  /// Creates an inspector with space for the largest XFS log, 2 GiB.
   public ServingInspector(VolumeInspector host) {
     this(host, 2L << 30);
   }
@@ -33,7 +33,7 @@ public record ServingInspector(VolumeInspector host, long scratchBytes)
         var overlay = new OverlayDevice(device, scratch);
         var server = temporary(() -> PrivateServer.start(overlay))) {
       var result = host.inspect(inspection, server.address(), request, progress);
-      // After either of these the host has met an I/O error, and would call a sound disk damaged.
+      // In either case the host saw an I/O error and would report a healthy volume as damaged.
       if (overlay.baseFailure().isPresent()) {
         throw overlay.baseFailure().get();
       }
@@ -48,7 +48,7 @@ public record ServingInspector(VolumeInspector host, long scratchBytes)
     T make() throws IOException;
   }
 
-  /// Makes what needs temporary files, whose failure is not the pool's.
+  /// Creates a resource that needs temporary files. A failure is not attributed to the pool.
   private static <T> T temporary(Making<T> making) throws StorageFailure {
     try {
       return making.make();
@@ -59,7 +59,8 @@ public record ServingInspector(VolumeInspector host, long scratchBytes)
 
   private static StorageFailure noRoom(IOException cause) {
     return new StorageFailure.OutOfSpace(
-        "the inspection has no result, as its temporary files could not be written: %s; make room for temporary files, or look into a clone yourself"
+        ("cannot write the inspection's temporary files: %s; free space in the temporary"
+            + " directory, or inspect a clone manually")
             .formatted(cause.getMessage()),
         0);
   }

@@ -43,8 +43,8 @@ public final class Token {
     this.owner = owner;
   }
 
-  /// Reads the token of a directory for its server, or makes one. A token that others can read is
-  /// refused: it is not known who has read it.
+  /// Reads or creates the token for a directory's server. A token that other users can read is
+  /// rejected as possibly compromised.
   ///
   /// @throws StorageException.Denied if another user could have chosen it
   public static Token in(Path directory) throws IOException {
@@ -62,7 +62,10 @@ public final class Token {
     }
   }
 
-  /// An unusable token, for a server that has no room to write one into `directory`.
+  /// Creates a token that no client can use, for a server that has no space to write one to
+  /// `directory`.
+  ///
+  /// @throws IOException if the directory's owner cannot be read
   public static Token unwritten(Path directory) throws IOException {
     return new Token(Secrets.next(), Files.getOwner(directory));
   }
@@ -71,7 +74,7 @@ public final class Token {
       throws StorageException {
     if (!OWNER_ONLY.containsAll(permissions)) {
       throw new StorageException.InvalidArgument(
-          "%s can be read by others (%s); delete it and start again, a new one is made"
+          "%s is readable by other users (%s); delete it and restart to create a new token"
               .formatted(file, PosixFilePermissions.toString(permissions)));
     }
   }
@@ -90,18 +93,19 @@ public final class Token {
     if (!text.matches("[0-9a-f]{64}")) {
       throw new StorageException.InvalidArgument(
           directory.resolve(FILE)
-              + " does not hold a token; stop the server, delete the file and start again");
+              + " does not contain a valid token; stop the server, delete the file and restart");
     }
     // Another user could have put any file of root's in its place since it was read.
     var isForeign = dir.foreignOwner().isPresent();
     return new Token(text, isForeign ? dir.owner() : dir.check(FILE).owner());
   }
 
-  /// Proves that a server knows the token without revealing it: an HMAC of the challenge and the
-  /// connection. A relay to the true server uses another connection, and so gets another proof.
+  /// Computes the challenge response, which shows that the server knows the token without revealing
+  /// it: an HMAC of the challenge and the connection. A relay to the real server uses another
+  /// connection and so gets a different value.
   ///
-  /// @param client the end of the TCP connection that sent the challenge
-  /// @param server its other end
+  /// @param client the TCP endpoint that sent the challenge
+  /// @param server the other endpoint
   public String proof(String challenge, SocketAddress client, SocketAddress server) {
     var message =
         String.join(
@@ -126,24 +130,25 @@ public final class Token {
     return HexFormat.of().formatHex(internet.getAddress().getAddress()) + ":" + internet.getPort();
   }
 
-  /// As whom its server runs: the owner of another user's directory, else that of the file.
+  /// The user that the server runs as: the owner of another user's directory, otherwise the file's
+  /// owner.
   public UserPrincipal owner() {
     return owner;
   }
 
-  /// What a client sends in `Authorization`.
+  /// The value of the `Authorization` header.
   public String authorization() {
     return "Bearer " + new String(text, StandardCharsets.US_ASCII);
   }
 
-  /// Takes the same time whether little or much of it is right.
+  /// Compares an `Authorization` header with this token in constant time.
   public boolean isShownBy(String authorization) {
     return MessageDigest.isEqual(
         authorization().getBytes(StandardCharsets.US_ASCII),
         authorization.getBytes(StandardCharsets.UTF_8));
   }
 
-  /// Never the secret: tokens end up in logs.
+  /// Omits the secret, since tokens may be logged.
   @Override
   public String toString() {
     return "Token(…)";

@@ -15,6 +15,9 @@ import org.jspecify.annotations.Nullable;
 
 /// Manages the S3 access keys of a cluster. A key is identified by its name or ID.
 public record AccessKeyService(ChosenCluster cluster) {
+  /// Lists the access keys.
+  ///
+  /// @throws StorageFailure if the cluster is unreachable or rejects the request
   public List<AccessKeyView> list() throws StorageFailure {
     return with("list the keys", AccessKeys::list);
   }
@@ -23,17 +26,22 @@ public record AccessKeyService(ChosenCluster cluster) {
   ///
   /// @param limits each `BUCKET` or `BUCKET/PREFIX`; empty for all buckets
   /// @param validFor null until it is revoked
+  /// @throws StorageFailure if the cluster is unreachable or rejects the request
+  /// @throws IOException if the audit log cannot be written
   public AccessKeys.Issued create(
       String name, Role role, List<String> limits, @Nullable Duration validFor)
       throws StorageFailure, IOException {
     return cluster.change(
         "key.create",
         "keys/" + name,
-        "make the access key %s, as %s of %s".formatted(name, Records.word(role), reach(limits)),
-        () -> with("make the key", keys -> keys.create(name, role, limits, validFor)));
+        "create access key %s with role %s for %s".formatted(name, Records.word(role), reach(limits)),
+        () -> with("create the key", keys -> keys.create(name, role, limits, validFor)));
   }
 
   /// Enables a key that a restore has suspended.
+  ///
+  /// @throws StorageFailure if the cluster is unreachable or rejects the request
+  /// @throws IOException if the audit log cannot be written
   public AccessKey confirm(String name) throws StorageFailure, IOException {
 
     var key = with("confirm the key", keys -> keys.named(name));
@@ -52,10 +60,13 @@ public record AccessKeyService(ChosenCluster cluster) {
   }
 
   /// Revokes a key, after confirmation.
+  ///
+  /// @throws StorageFailure if the cluster is unreachable or rejects the request
+  /// @throws IOException if the caller declines or the audit log cannot be written
   public AccessKey revoke(String name) throws StorageFailure, IOException {
 
     var key = with("revoke the key", keys -> keys.named(name));
-    cluster.context().confirm("whoever uses the key '%s' is locked out".formatted(key.name()));
+    cluster.context().confirm("clients that use key '%s' will lose access".formatted(key.name()));
     cluster.change(
         "key.delete",
         "keys/" + key.name(),

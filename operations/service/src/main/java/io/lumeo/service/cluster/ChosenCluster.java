@@ -36,7 +36,10 @@ public record ChosenCluster(
     Optional<LocatedSystem> target,
     List<String> commandOptions) {
 
-  /// A system of a server, which audits each request itself.
+  /// Selects a cluster of a server, which audits each request itself.
+  ///
+  /// @throws StorageFailure if the system is not a cluster
+  /// @throws IOException if the system does not exist
   public static ChosenCluster of(ServerContext context, String name)
       throws StorageFailure, IOException {
     var system = context.open(name).host().system();
@@ -48,7 +51,11 @@ public record ChosenCluster(
         context.commandOptions());
   }
 
-  /// By `--credentials`; else the default system if that is a cluster; else the only one.
+  /// Selects the cluster of `--credentials`, otherwise the default system if it is a cluster,
+  /// otherwise the only cluster.
+  ///
+  /// @throws StorageFailure if no cluster is found or the choice is ambiguous
+  /// @throws IOException if the configuration is unreadable or invalid
   public static ChosenCluster of(LocalContext context, @Nullable Path credentials)
       throws StorageFailure, IOException {
 
@@ -72,18 +79,21 @@ public record ChosenCluster(
             .toList();
     if (clusters.isEmpty()) {
       throw new StorageFailure.NotFound(
-          "there is no cluster here; name its directory with --dir, its configuration with --config, or give --credentials");
+          "no cluster found; specify one with --dir, --config or --credentials");
     }
     var first = clusters.getFirst();
     if (clusters.size() > 1 && !first.prefix().isEmpty()) {
       throw new StorageFailure.InvalidArgument(
-          "there are several clusters; name one with --host: "
+          "several clusters found; select one with --host: "
               + String.join(", ", clusters.stream().map(LocatedSystem::prefix).toList()));
     }
     return located(context, first);
   }
 
-  /// The one that an address names; without a SYSTEM, as above.
+  /// Selects the cluster of an address, or the default cluster if the address has no SYSTEM.
+  ///
+  /// @throws StorageFailure if no cluster is found or the choice is ambiguous
+  /// @throws IOException if the configuration is unreadable or invalid
   public static ChosenCluster of(LocalContext context, @Nullable Path credentials, Address address)
       throws StorageFailure, IOException {
     if (address.system().isEmpty()) {
@@ -91,7 +101,7 @@ public record ChosenCluster(
     }
     if (credentials != null) {
       throw new StorageFailure.InvalidArgument(
-          "%s and --credentials each name a cluster; give only one of them"
+          "%s and --credentials both specify a cluster; use only one"
               .formatted(address.quoted()));
     }
     return located(context, context.locator().locate(address.system()));
@@ -116,10 +126,10 @@ public record ChosenCluster(
             .selectingByTime(() -> ZonedDateTime.now(ZoneId.systemDefault()));
   }
 
-  /// Makes a change and records it, under the verb that REST has for it.
+  /// Applies a change and audits it under the same verb as the REST API.
   ///
   /// @param object `nodes/datanode-1`, or `cluster`
-  /// @param what for the record: `limit repair to 1 MiB a second`
+  /// @param what the text for the audit log
   <T> T change(String verb, String object, String what, ChangeService.Unplanned<T> change)
       throws StorageFailure, IOException {
     context.requireNoDryRun(verb);

@@ -21,9 +21,10 @@ import org.jspecify.annotations.Nullable;
 
 /// Backs up a cluster, and recovers it after a restore or a loss of replicas.
 public record ClusterRecoveryService(ChosenCluster cluster) {
-  /// The extents that a volume goes on without.
+  /// The result of salvaging a volume.
   ///
-  /// @param summary what that means; also if there are none
+  /// @param extents the extents without a replica
+  /// @param summary describes the effect, even if there are none
   public record Salvaged(List<ExtentView> extents, String summary) {}
 
   /// Takes a backup, and then deletes expired ones.
@@ -32,6 +33,8 @@ public record ClusterRecoveryService(ChosenCluster cluster) {
   /// @param data whether to include volumes and files
   /// @param keep null to delete none
   /// @param done receives the backup before older ones are deleted
+  /// @throws StorageFailure if the cluster is unreachable or rejects the request
+  /// @throws IOException if the backup location or the audit log is inaccessible
   public void backUp(
       String where,
       Variables variables,
@@ -49,7 +52,7 @@ public record ClusterRecoveryService(ChosenCluster cluster) {
             cluster.change(
                 "cluster.backup",
                 "cluster",
-                "take a backup into " + place + expiry,
+                "back up to " + place + expiry,
                 () -> cluster.administration().backUp(place, kind, bar));
       }
       done.accept(taken);
@@ -61,15 +64,17 @@ public record ClusterRecoveryService(ChosenCluster cluster) {
     }
   }
 
-  /// Lets a volume go on without extents that have no replica, after confirmation.
+  /// Makes a volume usable without the extents that have no replica, after confirmation.
   ///
-  /// @param discard whether they read as zeroes from now on, instead of failing
+  /// @param discard whether those extents read as zeroes instead of failing
+  /// @throws StorageFailure if the cluster is unreachable or rejects the request
+  /// @throws IOException if the caller declines or the audit log cannot be written
   public Salvaged salvage(Address volume, boolean discard) throws StorageFailure, IOException {
     var uuid = cluster.uuidOf(volume.path());
     var lost = cluster.administration().unreadable(uuid);
     if (lost.isEmpty()) {
       return new Salvaged(
-          lost, "every extent of %s has a replica; nothing is changed".formatted(volume));
+          lost, "every extent of %s has a replica; nothing was changed".formatted(volume));
     }
     var what =
         "%d extents of %s %s"
@@ -77,14 +82,14 @@ public record ClusterRecoveryService(ChosenCluster cluster) {
                 lost.size(),
                 volume,
                 discard
-                    ? "are lost for good, and read as zeroes"
-                    : "cannot be used until a replica is back");
+                    ? "will be permanently lost and read as zeroes"
+                    : "will be unavailable until a replica returns");
     var nodes =
         lost.stream().flatMap(extent -> extent.located().stream()).distinct().sorted().toList();
     cluster
         .context()
         .confirm(
-            "%s; %s must be stopped or have lost them, not just be cut off"
+            "%s; %s must be stopped or have lost the data, not merely be unreachable"
                 .formatted(what, String.join(", ", nodes)));
     cluster.change(
         "cluster.salvage",
@@ -95,12 +100,16 @@ public record ClusterRecoveryService(ChosenCluster cluster) {
   }
 
   /// Lets a restore proceed without these datanodes, after confirmation.
+  ///
+  /// @throws StorageFailure if the cluster is unreachable or rejects the request
+  /// @throws IOException if the caller declines or the audit log cannot be written
   public void restoreWithout(List<String> leftOut) throws StorageFailure, IOException {
     var names = String.join(", ", leftOut);
     cluster
         .context()
         .confirm(
-            "what only %s holds is left out, and volumes may silently have older data instead"
+            ("data stored only on %s will be left out, and volumes may silently revert to"
+                + " older data")
                 .formatted(names));
     cluster.change(
         "cluster.restore",
@@ -110,6 +119,8 @@ public record ClusterRecoveryService(ChosenCluster cluster) {
   }
 
   /// The state of a restore.
+  ///
+  /// @throws StorageFailure if the cluster is unreachable or rejects the request
   public RestoreReport restore(List<String> leftOut) throws StorageFailure {
     return cluster.administration().restore(leftOut);
   }
@@ -117,22 +128,27 @@ public record ClusterRecoveryService(ChosenCluster cluster) {
   /// Creates a volume from orphan extents, and returns its UUID.
   ///
   /// @param over the snapshot that it was cloned from, or null
+  /// @throws StorageFailure if the cluster is unreachable or rejects the request
+  /// @throws IOException if the audit log cannot be written
   public String adopt(String found, String name, @Nullable String over)
       throws StorageFailure, IOException {
     var base = over == null ? null : cluster.uuidOf(over);
     return cluster.change(
         "cluster.adopt",
         "cluster",
-        "make the volume %s of %s".formatted(name, found),
+        "create volume %s from %s".formatted(name, found),
         () -> cluster.administration().adopt(found, name, base));
   }
 
   /// Recovers the files that were written after the backup. In place, it needs confirmation.
+  ///
+  /// @throws StorageFailure if the cluster is unreachable or rejects the request
+  /// @throws IOException if the caller declines or the audit log cannot be written
   public FileRecovery.Result recoverFiles(String directory, boolean inPlace)
       throws StorageFailure, IOException {
     boolean dryRun = cluster.context().dryRun();
     if (inPlace) {
-      cluster.context().confirm("files of the backup are replaced by what was uploaded since");
+      cluster.context().confirm("files from the backup will be replaced by newer uploads");
     }
     var order = new FileRecovery.Order(directory.replaceFirst("/?$", "/"), inPlace, dryRun);
 
@@ -149,11 +165,14 @@ public record ClusterRecoveryService(ChosenCluster cluster) {
   }
 
   /// Deletes the segments that files were recovered from, after confirmation.
+  ///
+  /// @throws StorageFailure if the cluster is unreachable or rejects the request
+  /// @throws IOException if the caller declines or the audit log cannot be written
   public void discardSegments(FileRecovery.Result result) throws StorageFailure, IOException {
     cluster
         .context()
         .confirm(
-            "%d segments are given up, with all that was not recovered from them"
+            "%d segments will be discarded, including any data that was not recovered"
                 .formatted(result.segments().size()));
     for (var segment : result.segments()) {
       discard(cluster, segment);
@@ -161,6 +180,9 @@ public record ClusterRecoveryService(ChosenCluster cluster) {
   }
 
   /// Deletes orphan extents, after confirmation.
+  ///
+  /// @throws StorageFailure if the cluster is unreachable or rejects the request
+  /// @throws IOException if the caller declines or the audit log cannot be written
   public RestoreReport discard(String found) throws StorageFailure, IOException {
     cluster.context().confirm(loss(restore(List.of()), found));
     return discard(cluster, found);
@@ -175,35 +197,35 @@ public record ClusterRecoveryService(ChosenCluster cluster) {
         () -> cluster.administration().discard(found));
   }
 
-  /// What is lost if this is discarded.
+  /// Describes the data lost by discarding an item.
   ///
   /// @throws StorageFailure.NotFound if the report does not list it
   private static String loss(RestoreReport report, String id) throws StorageFailure {
     if (report.latecomers().contains(id)) {
-      return "all replicas on %s are deleted, also those that are newer than the cluster's"
+      return "all replicas on %s will be deleted, including those newer than the cluster's"
           .formatted(id);
     }
     if (report.heldSegments().contains(id)) {
-      return "the files that %s has got since the backup can no longer be recovered".formatted(id);
+      return "files written to %s since the backup will no longer be recoverable".formatted(id);
     }
     return report.found().stream()
         .filter(found -> found.id().equals(id))
         .map(found ->
-            "%s of %s are deleted".formatted(Words.roughBytes(found.mappedBytes()), meaning(found)))
+            "%s of %s will be deleted".formatted(Words.roughBytes(found.mappedBytes()), meaning(found)))
         .findAny()
         .orElseThrow(() ->
             new StorageFailure.NotFound(
-                "nothing was found that is called %s".formatted(id),
-                RemedyAction.SHOW_RESTORE.of().withInstruction("'{command}' lists what was")));
+                "orphan extent group %s does not exist".formatted(id),
+                RemedyAction.SHOW_RESTORE.of().withInstruction("show the report with '{command}'")));
   }
 
-  /// Describes what orphan extents were.
+  /// Describes the origin of orphan extents.
   public static String meaning(RestoreReport.Found found) {
     return switch (found.kind()) {
-      case NEW_VOLUME -> "a volume, or files, made after the backup";
-      case FRAGMENTS -> "fragments of files coded after the backup";
+      case NEW_VOLUME -> "a volume or files created after the backup";
+      case FRAGMENTS -> "fragments of files erasure-coded after the backup";
       case EARLIER_CONTENT -> "earlier content of " + found.volume();
-      case ROLLED_BACK -> "what was written to %s after a rollback".formatted(found.volume());
+      case ROLLED_BACK -> "data written to %s after a rollback".formatted(found.volume());
     };
   }
 }

@@ -24,25 +24,36 @@ import java.util.function.Consumer;
 /// Inspects a cluster and changes its nodes. A change returns when the masters have accepted it;
 /// [#status] shows the work that follows.
 public record ClusterService(ChosenCluster cluster) {
-  /// An upgrade.
+  /// The plan of a rolling upgrade.
   ///
-  /// @param commands what restarts the node of each step
+  /// @param commands the restart command for each step
   public record Upgrade(String version, List<RollingUpgrade.Step> steps, List<String> commands) {}
 
+  /// Returns the cluster's status.
+  ///
+  /// @throws StorageFailure if the cluster is unreachable or rejects the request
   public ClusterView status() throws StorageFailure {
     return cluster.administration().status();
   }
 
-  /// Counts the space now.
+  /// Recomputes space usage.
+  ///
+  /// @throws StorageFailure if the cluster is unreachable or rejects the request
   public ClusterView scan() throws StorageFailure {
     return cluster.administration().scan();
   }
 
+  /// Lists the extents of a volume or snapshot.
+  ///
+  /// @throws StorageFailure if the cluster is unreachable or rejects the request
   public List<ExtentView> extents(String volume) throws StorageFailure {
     return cluster.administration().extents(cluster.names().volumeOrSnapshot(volume).uuid());
   }
 
   /// Begins or ends the maintenance or decommission of a datanode.
+  ///
+  /// @throws StorageFailure if the cluster is unreachable or rejects the request
+  /// @throws IOException if the audit log cannot be written
   public NodeView setMode(String node, NodeMode mode) throws StorageFailure, IOException {
     var verb =
         switch (mode) {
@@ -57,6 +68,10 @@ public record ClusterService(ChosenCluster cluster) {
         () -> cluster.administration().setMode(node, mode));
   }
 
+  /// Starts or stops a rebalance.
+  ///
+  /// @throws StorageFailure if the cluster is unreachable or rejects the request
+  /// @throws IOException if the audit log cannot be written
   public void rebalance(boolean running) throws StorageFailure, IOException {
     cluster.change(
         "cluster.change",
@@ -68,6 +83,8 @@ public record ClusterService(ChosenCluster cluster) {
   /// Limits the rate of repair.
   ///
   /// @param bytesPerSecond for each datanode; 0 for no limit
+  /// @throws StorageFailure if the cluster is unreachable or rejects the request
+  /// @throws IOException if the audit log cannot be written
   public ClusterView limitRepair(long bytesPerSecond) throws StorageFailure, IOException {
     return cluster.change(
         "cluster.change",
@@ -78,16 +95,22 @@ public record ClusterService(ChosenCluster cluster) {
 
   public static String describeLimit(long bytesPerSecond) {
     return bytesPerSecond == 0
-        ? "repair has no limit"
-        : "repair is limited to %s a second for each datanode"
+        ? "the repair rate is unlimited"
+        : "the repair rate is limited to %s/s per datanode"
             .formatted(Words.bytes(bytesPerSecond));
   }
 
+  /// Returns a datanode's scrub progress.
+  ///
+  /// @throws StorageFailure if the cluster is unreachable or rejects the request
   public ScrubView scrubStatus(String node) throws StorageFailure {
     return cluster.administration().scrub(node, ScrubAction.NONE);
   }
 
   /// Starts or stops the scrub of a datanode.
+  ///
+  /// @throws StorageFailure if the cluster is unreachable or rejects the request
+  /// @throws IOException if the audit log cannot be written
   public ScrubView scrub(String node, ScrubAction action) throws StorageFailure, IOException {
     return action == ScrubAction.NONE
         ? scrubStatus(node)
@@ -98,16 +121,22 @@ public record ClusterService(ChosenCluster cluster) {
             () -> cluster.administration().scrub(node, action));
   }
 
-  /// Creates a secret with which one node can join, once.
+  /// Creates a single-use join token.
+  ///
+  /// @throws StorageFailure if the cluster is unreachable or rejects the request
+  /// @throws IOException if the audit log cannot be written
   public String newToken(Peer.Role role, Duration validFor) throws StorageFailure, IOException {
     return cluster.change(
         "cluster.token",
         "cluster",
-        "make a token for one " + Records.word(role),
+        "create a join token for one " + Records.word(role),
         () -> cluster.administration().newToken(role, validFor));
   }
 
-  /// Has a running datanode use the new disks in its configuration file.
+  /// Adds the new disks in a running datanode's configuration file.
+  ///
+  /// @throws StorageFailure if the cluster is unreachable or rejects the request
+  /// @throws IOException if the audit log cannot be written
   public AddedDisksView addDisks(String node) throws StorageFailure, IOException {
     return cluster.change(
         "node.add-disks",
@@ -116,6 +145,10 @@ public record ClusterService(ChosenCluster cluster) {
         () -> cluster.administration().addDisks(node));
   }
 
+  /// Adds a master.
+  ///
+  /// @throws StorageFailure if the cluster is unreachable or rejects the request
+  /// @throws IOException if the audit log cannot be written
   public NodeView addMaster(String node, String address, String raftAddress)
       throws StorageFailure, IOException {
     return cluster.change(
@@ -126,14 +159,17 @@ public record ClusterService(ChosenCluster cluster) {
   }
 
   /// Removes a node and revokes its certificate, after confirmation.
+  ///
+  /// @throws StorageFailure if the cluster is unreachable or rejects the request
+  /// @throws IOException if the caller declines or the audit log cannot be written
   public void remove(String node) throws StorageFailure, IOException {
     int extents = Objects.requireNonNullElse(cluster.administration().node(node).extents(), 0);
     cluster
         .context()
         .confirm(
             node
-                + " leaves the cluster"
-                + (extents == 0 ? "" : ", and its %d replicas are lost".formatted(extents)));
+                + " will be removed from the cluster"
+                + (extents == 0 ? "" : ", and its %d replicas will be lost".formatted(extents)));
     cluster.change(
         "node.delete",
         "nodes/" + node,
@@ -143,9 +179,12 @@ public record ClusterService(ChosenCluster cluster) {
   }
 
   /// Revokes the certificate of a node or an administrator, after confirmation.
+  ///
+  /// @throws StorageFailure if the cluster is unreachable or rejects the request
+  /// @throws IOException if the caller declines or the audit log cannot be written
   public void revoke(Peer peer) throws StorageFailure, IOException {
     var whose = "the certificate of %s %s".formatted(Records.word(peer.role()), peer.id());
-    cluster.context().confirm(whose + " is refused from now on");
+    cluster.context().confirm(whose + " will be revoked");
     cluster.change(
         "cluster.revoke",
         "cluster",
@@ -159,6 +198,8 @@ public record ClusterService(ChosenCluster cluster) {
   /// Restarts the nodes one at a time, while the cluster stays healthy.
   ///
   /// @param all whether to include nodes that already run this version
+  /// @throws StorageFailure if the cluster is unhealthy or a restart fails
+  /// @throws IOException if the audit log cannot be written
   public Upgrade upgrade(RestartCommand restart, boolean all, Consumer<String> progress)
       throws StorageFailure, IOException {
     var stop = cluster.context().requester().stop();

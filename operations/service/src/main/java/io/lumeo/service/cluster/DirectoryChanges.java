@@ -16,15 +16,15 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
 
-/// Deletes or restores all files of a directory, one after another. They are counted first, and
-/// what is uploaded after that is left alone. A change that breaks off can be repeated.
+/// Deletes or restores all files of a directory, one at a time. The files are counted first, and
+/// later uploads are not affected. An interrupted operation can be repeated.
 final class DirectoryChanges {
-  /// What was done, for programs.
+  /// The result in JSON output.
   ///
-  /// @param files with `--now`, their versions
+  /// @param files the number of files, or of versions with `--now`
   public record Changed(String directory, long files) {}
 
-  /// What a directory holds.
+  /// The totals of a directory.
   private static final class Count {
     long files;
     long bytes;
@@ -49,13 +49,13 @@ final class DirectoryChanges {
     this.progress = progress;
   }
 
-  /// Always asks.
+  /// Always requires confirmation.
   Agreed delete(ServiceContext context) throws IOException {
     var count = count(Scope.CURRENT);
     var fate =
         count.withoutTrash == 0
             ? "will be moved to the trash"
-            : "will be deleted, %d for good: their directory has no trash"
+            : "will be deleted, %d of them permanently because their directory has no trash"
                 .formatted(count.withoutTrash);
     context.confirm(describe(count, "file") + " " + fate);
     return change(
@@ -68,14 +68,15 @@ final class DirectoryChanges {
         });
   }
 
-  /// Always asks. The oldest version of a path goes first, so that none becomes the latest.
+  /// Always requires confirmation. Deletes the oldest version of a path first, so that none becomes
+  /// the latest.
   Agreed purge(ServiceContext context) throws IOException {
     var count = count(Scope.VERSIONS);
-    context.confirm(describe(count, "version") + " will be lost");
+    context.confirm(describe(count, "version") + " will be permanently deleted");
     return change(
         Scope.VERSIONS,
         count,
-        () -> "deleted " + changed("version") + " for good",
+        () -> "deleted " + changed("version") + " permanently",
         versions -> {
           for (var version : versions.reversed()) {
             files.purge(version.id());
@@ -92,12 +93,12 @@ final class DirectoryChanges {
   }
 
   private String describe(Count count, String thing) {
-    return "%s of /%s (%s)"
+    return "%s in /%s (%s)"
         .formatted(FileDescriptions.count(count.files, thing), directory, Words.bytes(count.bytes));
   }
 
   private String changed(String thing) {
-    return FileDescriptions.count(done, thing) + " of /" + directory;
+    return FileDescriptions.count(done, thing) + " in /" + directory;
   }
 
   private Count count(Scope scope) throws IOException {

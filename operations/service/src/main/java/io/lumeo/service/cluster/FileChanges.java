@@ -19,12 +19,12 @@ import java.util.Optional;
 
 /// Prepares changes of files. Each first asks for confirmation if it would lose data.
 record FileChanges(FileStore files, ChosenCluster cluster) {
-  /// A change that needs no further question.
+  /// A change that needs no further confirmation.
   interface Agreed {
     Outcome make() throws IOException;
   }
 
-  /// What keeps an upload to this path from replacing more than was agreed to.
+  /// Returns a precondition that limits an upload to replacing the version that the user confirmed.
   Precondition mayReplace(String path) throws IOException {
     if (!cluster.context().requester().prompts()
         || !DirectoryRule.of(path, files.rules()).keepVersions().isZero()) {
@@ -34,17 +34,17 @@ record FileChanges(FileStore files, ChosenCluster cluster) {
     if (old == null) {
       return new Precondition.Absent();
     }
-    cluster.context().confirm(FileDescriptions.of(old) + " will be replaced for good");
+    cluster.context().confirm(FileDescriptions.of(old) + " will be permanently replaced");
     return new Precondition.HasEtag(old.etag());
   }
 
-  /// @param progress is told of the files of a directory
+  /// @param progress receives the progress of a recursive deletion
   Agreed delete(String name, boolean now, boolean recursive, Progress progress) throws IOException {
-    // A script's "$DIR/" comes to this when the variable is not set.
+    // A script's "$DIR/" expands to this if the variable is unset.
     if (name.equals("/")) {
       throw new ClusterException(
           ClusterException.Code.INVALID,
-          "that is the root, which holds all files and is never deleted; name a directory in it");
+          "the root directory cannot be deleted; specify a subdirectory");
     }
     var scope = now ? Scope.VERSIONS : Scope.CURRENT;
     var directory = recursive ? FileNames.directory(files, name, scope) : Optional.<String>empty();
@@ -69,11 +69,11 @@ record FileChanges(FileStore files, ChosenCluster cluster) {
     if (keep.isZero()) {
       cluster
           .context()
-          .confirm(FileDescriptions.of(file) + " will be lost: its directory has no trash");
+          .confirm(FileDescriptions.of(file) + " will be permanently deleted because its directory has no trash");
     }
     return () -> {
       var _ = files.delete(file.path(), new Precondition.HasEtag(file.etag()));
-      var how = keep.isZero() ? " for good" : "; the trash keeps it " + FileDescriptions.time(keep);
+      var how = keep.isZero() ? " permanently" : "; trash retention: " + FileDescriptions.time(keep);
       return new Outcome("deleted " + FileDescriptions.of(file) + how, file);
     };
   }
@@ -82,12 +82,12 @@ record FileChanges(FileStore files, ChosenCluster cluster) {
   private Agreed purge(FileVersion named, List<FileVersion> versions) throws IOException {
     long count = versions.stream().filter(version -> !version.deleteMarker()).count();
     var what = "%s of %s".formatted(FileDescriptions.count(count, "version"), named.path());
-    cluster.context().confirm(what + " will be lost");
+    cluster.context().confirm(what + " will be permanently deleted");
     return () -> {
       for (var version : versions.reversed()) {
         files.purge(version.id());
       }
-      return new Outcome("deleted " + what + " for good", named);
+      return new Outcome("deleted " + what + " permanently", named);
     };
   }
 
@@ -101,7 +101,7 @@ record FileChanges(FileStore files, ChosenCluster cluster) {
     return found;
   }
 
-  /// @param progress is told of the files of a directory
+  /// @param progress receives the progress of a recursive restore
   Agreed restore(String name, boolean recursive, Progress progress) throws IOException {
     var directory =
         recursive ? FileNames.directory(files, name, Scope.TRASH) : Optional.<String>empty();
@@ -146,7 +146,8 @@ record FileChanges(FileStore files, ChosenCluster cluster) {
         && !prefix.equals(old.prefix())) {
       throw new ClusterException(
           ClusterException.Code.INVALID,
-          "a directory ends with a slash; write %s, or say --prefix for all paths that begin with %s"
+          ("a directory must end with a slash; use %s, or add --prefix to match all paths"
+              + " that start with %s")
               .formatted(Words.quoted(prefix + "/"), Words.quoted(prefix)));
     }
     var rule =
@@ -156,7 +157,7 @@ record FileChanges(FileStore files, ChosenCluster cluster) {
     if (rule.keepsLessThan(old)) {
       cluster
           .context()
-          .confirm("old versions and deleted files in /" + prefix + " will be lost sooner");
+          .confirm("old versions and deleted files in /" + prefix + " will expire sooner");
     }
     return () -> {
       if (options.remove()) {

@@ -35,7 +35,7 @@ public record FileListing(
     boolean trash,
     boolean uploads) {
 
-  /// What a row of a list is.
+  /// The type of a listed entry.
   public enum Kind {
     FILE,
     DIRECTORY,
@@ -84,14 +84,15 @@ public record FileListing(
       throws StorageFailure, IOException {
     if (Stream.of(versions, trash, uploads).filter(given -> given).count() > 1 || limit < 1) {
       throw new StorageException.InvalidArgument(
-          "give only one of --versions, --trash and --uploads, and a limit of at least 1");
+          "--versions, --trash and --uploads are mutually exclusive, and the limit must be"
+              + " at least 1");
     }
     var rows =
         uploads ? cluster.withFiles("list the uploads", this::unfinished) : files(cluster, context);
     for (int end = limit; end < rows.size(); end++) {
       var last = rows.get(end - 1).path();
       if (!rows.get(end).path().equals(last)) {
-        context.warn("there are more; go on with --after " + Words.quoted(last));
+        context.warn("more entries follow; continue with --after " + Words.quoted(last));
         return rows.subList(0, end);
       }
     }
@@ -123,7 +124,7 @@ public record FileListing(
       query = page.next();
     }
     if (stale) {
-      context.warn("no majority of the masters answers, so this list may be old");
+      context.warn("the masters have no quorum, so this list may be stale");
     }
     return rows;
   }

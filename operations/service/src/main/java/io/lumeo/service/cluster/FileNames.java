@@ -16,9 +16,10 @@ import java.nio.file.Path;
 import java.util.Optional;
 import java.util.function.Function;
 
-/// How people name the files of a cluster: by id, or by a path that may begin with `/`.
+/// Resolves the names that users give for cluster files: an ID, or a path with an optional leading
+/// `/`.
 final class FileNames {
-  // Of a file's mode, as in inode(7).
+  // The file type mask of a mode; see inode(7).
   private static final int KIND_BITS = 0xF000;
   private static final int BLOCK_DEVICE = 0x6000;
 
@@ -32,8 +33,8 @@ final class FileNames {
     return name.startsWith("/") ? name.substring(1) : name;
   }
 
-  /// The directory that a name stands for, if a file of `scope` lies in it. The empty name, which a
-  /// script may give by mistake, stands for none.
+  /// Resolves a name to a directory that contains a file in `scope`. The empty name, which a script
+  /// may pass by accident, matches nothing.
   static Optional<String> directory(FileStore files, String name, Scope scope) throws IOException {
     if (name.isEmpty() || isId(name)) {
       return Optional.empty();
@@ -56,9 +57,9 @@ final class FileNames {
     return path.isEmpty() || path.endsWith("/") ? path : path + "/";
   }
 
-  /// Refuses a name that stands for a directory and for no file.
+  /// Rejects a name that denotes a directory and not a file.
   ///
-  /// @param remedy is given the directory as a command takes it, and says what to do
+  /// @param remedy builds the suggested command from the directory
   static void requireNoDirectory(
       FileStore files, String name, Scope scope, Function<String, Remedy> remedy)
       throws IOException {
@@ -80,16 +81,16 @@ final class FileNames {
         .isPresent();
   }
 
-  /// A version that has bytes.
+  /// Resolves a version that is not a delete marker.
   static FileVersion file(FileStore files, String name) throws IOException {
     var found = version(files, name);
     if (found.deleteMarker()) {
       throw new ClusterException(
           Code.NOT_FOUND,
-          "it is deleted",
+          "the file is deleted",
           RemedyAction.UNDELETE_FILE
               .of()
-              .withInstruction("'{command}' brings it back from the trash"));
+              .withInstruction("restore it from the trash with '{command}'"));
     }
     return found;
   }
@@ -105,8 +106,8 @@ final class FileNames {
         .orElseThrow(() ->
             new ClusterException(
                 Code.NOT_FOUND,
-                "there is no such file",
-                RemedyAction.LIST_FILES.of().withInstruction("'{command}' shows what is")));
+                "the file does not exist",
+                RemedyAction.LIST_FILES.of().withInstruction("list the files with '{command}'")));
   }
 
   /// The path that an upload gets. As with `cp`, a directory that exists needs no slash.
@@ -121,12 +122,13 @@ final class FileNames {
     return intoDirectory ? directory + source.getFileName() : path;
   }
 
-  /// Where a download goes. Others chose the file's path, so only a plain last name is taken of it,
-  /// and never one that leads on to a device or another file.
+  /// Returns the local path of a download. The remote path is untrusted, so only its last component
+  /// is used, and never one that resolves to a device or a link.
   static Path local(FileVersion file, Path target) throws StorageException {
     if (Files.isSymbolicLink(target) && Files.isRegularFile(target)) {
       throw new StorageException.InvalidArgument(
-          target + " is a link, and would be replaced; name the file itself, or - for the output");
+          target + " is a symbolic link and would be replaced; specify the file itself, or -"
+              + " for standard output");
     }
     if (!Files.isDirectory(target)) {
       return target;
@@ -134,13 +136,13 @@ final class FileNames {
     var name = file.path().substring(file.path().lastIndexOf('/') + 1);
     if (name.isEmpty() || name.equals(".") || name.equals("..")) {
       throw new StorageException.InvalidArgument(
-          "file %s has no name that a file here can have; give one".formatted(file.path()));
+          "cannot derive a local file name from %s; specify one".formatted(file.path()));
     }
     var local = target.resolve(name);
     if (Files.exists(local, LinkOption.NOFOLLOW_LINKS)
         && !Files.isRegularFile(local, LinkOption.NOFOLLOW_LINKS)) {
       throw new StorageException.InvalidArgument(
-          local + " is there already, and is no plain file; give the download another name");
+          local + " already exists and is not a regular file; choose another name");
     }
     return local;
   }

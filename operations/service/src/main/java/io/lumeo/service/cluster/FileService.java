@@ -27,34 +27,45 @@ import org.jspecify.annotations.Nullable;
 /// path or by the ID of a version.
 public record FileService(ChosenCluster cluster) {
 
-  /// The health of the cluster and the totals of its files.
+  /// The cluster's health and file totals.
   ///
-  /// @param files null without a majority of masters
+  /// @param files null if the masters have no quorum
   public record Status(Health.State health, String healthReason, @Nullable FileTotals files) {}
 
   /// The result of verifying a file.
   ///
-  /// @param rewritten the flaws that are gone because their bytes were written anew
+  /// @param rewritten the defects that were repaired by rewriting the data
   public record Verified(
       FileVersion file, List<Flaw> flaws, List<Flaw> rewritten, List<NotMended> notMended) {}
 
-  /// A segment with wrong bytes that could not be written anew.
+  /// A corrupt segment that could not be repaired.
   public record NotMended(long segment, String reason) {}
 
-  /// A sentence for people, and a result for programs.
+  /// The result of a file change, as a message and as a record for JSON output.
   public record Outcome(String sentence, Record result) {}
 
+  /// Returns the health and file totals.
+  ///
+  /// @throws StorageFailure if the cluster is unreachable or rejects the request
+  /// @throws IOException if local I/O fails
   public Status status() throws StorageFailure, IOException {
     var health = cluster.administration().status();
     var files = health.stale() ? null : withFiles("count the files", ClusterFiles::totals);
     return new Status(health.health(), health.healthReason(), files);
   }
 
+  /// Lists files.
+  ///
+  /// @throws StorageFailure if the cluster is unreachable or rejects the request
+  /// @throws IOException if the request is invalid
   public List<FileListing.Row> list(FileListing listing) throws StorageFailure, IOException {
     return listing.rows(cluster.administration(), cluster.context());
   }
 
   /// Stores a local file atomically. Replacing one whose versions are not kept needs confirmation.
+  ///
+  /// @throws StorageFailure if the cluster is unreachable or rejects the request
+  /// @throws IOException if the caller declines or the source cannot be read
   public FileVersion upload(
       Path source, String target, Map<String, String> given, boolean resumable)
       throws StorageFailure, IOException {
@@ -73,6 +84,9 @@ public record FileService(ChosenCluster cluster) {
   }
 
   /// Fetches a file into a local file or directory. Overwriting needs confirmation.
+  ///
+  /// @throws StorageFailure if the cluster is unreachable or rejects the request
+  /// @throws IOException if the caller declines or the target cannot be written
   public FileVersion download(String name, Path target) throws StorageFailure, IOException {
     cluster.context().requireNoDryRun("a download");
     return withFiles(
@@ -90,6 +104,10 @@ public record FileService(ChosenCluster cluster) {
         });
   }
 
+  /// Writes a file's content to a stream.
+  ///
+  /// @throws StorageFailure if the cluster is unreachable or rejects the request
+  /// @throws IOException if local I/O fails
   public void download(String name, OutputStream out) throws StorageFailure, IOException {
     withFiles(
         "download " + name,
@@ -101,6 +119,9 @@ public record FileService(ChosenCluster cluster) {
   }
 
   /// Moves a file to the trash, or with `now` deletes it permanently.
+  ///
+  /// @throws StorageFailure if the cluster is unreachable or rejects the request
+  /// @throws IOException if the caller declines or the audit log cannot be written
   public Outcome delete(String name, boolean now, boolean recursive)
       throws StorageFailure, IOException {
     return change(
@@ -110,17 +131,26 @@ public record FileService(ChosenCluster cluster) {
   }
 
   /// Restores a file from the trash, or makes an old version the latest.
+  ///
+  /// @throws StorageFailure if the cluster is unreachable or rejects the request
+  /// @throws IOException if the caller declines or the audit log cannot be written
   public Outcome restore(String name, boolean recursive) throws StorageFailure, IOException {
     return change(
         "file.restore", "restore " + name, (changes, bar) -> changes.restore(name, recursive, bar));
   }
 
   /// Deletes an unfinished upload.
+  ///
+  /// @throws StorageFailure if the cluster is unreachable or rejects the request
+  /// @throws IOException if the audit log cannot be written
   public Outcome abort(long id) throws StorageFailure, IOException {
     return change("file.abort", "abort upload " + id, (changes, _) -> changes.abort(id));
   }
 
   /// Verifies every replica or fragment of a file, and repairs damaged ones.
+  ///
+  /// @throws StorageFailure if the cluster is unreachable or rejects the request
+  /// @throws IOException if local I/O fails
   public Verified verify(String name) throws StorageFailure, IOException {
     return withFiles(
         "verify " + name,
@@ -133,12 +163,12 @@ public record FileService(ChosenCluster cluster) {
                   cluster.remedy(
                       RemedyAction.LIST_DIRECTORY,
                       it,
-                      "'%s' checks all disks, or name one of its files: {command}"
+                      "run '%s' to check all disks, or specify one of its files: {command}"
                           .formatted(RemedyAction.SCRUB_CLUSTER.of().command())));
           var file = FileNames.file(files, name);
           try (var bar = cluster.context().progress(Activity.STEPS)) {
             var flaws = files.verify(file, done -> bar.report(name, done, file.sizeBytes()));
-            var mending = files.mend(file, flaws, (done, all) -> bar.report("mending", done, all));
+            var mending = files.mend(file, flaws, (done, all) -> bar.report("repairing", done, all));
             var notMended =
                 mending.failures().entrySet().stream()
                     .map(it -> new NotMended(it.getKey(), it.getValue()))
@@ -151,6 +181,8 @@ public record FileService(ChosenCluster cluster) {
   /// Mounts a directory of the cluster with FUSE, and returns when it is unmounted or stopped.
   ///
   /// @param mounted receives the normalized prefix
+  /// @throws StorageFailure if the cluster is unreachable or rejects the request
+  /// @throws IOException if the mount fails
   public void mount(Path directory, String shown, boolean readOnly, Consumer<String> mounted)
       throws StorageFailure, IOException {
     var prefix = FileNames.asDirectory(shown);
@@ -167,11 +199,18 @@ public record FileService(ChosenCluster cluster) {
         });
   }
 
+  /// Lists the directory rules.
+  ///
+  /// @throws StorageFailure if the cluster is unreachable or rejects the request
+  /// @throws IOException if local I/O fails
   public List<DirectoryRule> rules() throws StorageFailure, IOException {
     return withFiles("list the rules", ClusterFiles::rules);
   }
 
   /// Changes a rule. Shortening a retention time needs confirmation.
+  ///
+  /// @throws StorageFailure if the cluster is unreachable or rejects the request
+  /// @throws IOException if the caller declines or the audit log cannot be written
   public Outcome rule(RuleRequest request) throws StorageFailure, IOException {
     var outcome = change("file.rule", request.what(), (changes, _) -> changes.rule(request));
     if (outcome.result() instanceof DirectoryRule rule && rule.redundancy().coding() != null) {
@@ -184,6 +223,9 @@ public record FileService(ChosenCluster cluster) {
   }
 
   /// Frees the space of deleted files now.
+  ///
+  /// @throws StorageFailure if the cluster is unreachable or rejects the request
+  /// @throws IOException if local I/O fails
   public FileTotals collectGarbage() throws StorageFailure, IOException {
     return withFiles(
         "collect garbage",
@@ -203,7 +245,7 @@ public record FileService(ChosenCluster cluster) {
             cluster.remedy(
                 RemedyAction.MOUNT_DIRECTORY,
                 it,
-                "name one of its files, or copy all from a mount: {command}"));
+                "specify one of its files, or mount it to copy them all: {command}"));
     return FileNames.file(files, name);
   }
 
@@ -211,7 +253,7 @@ public record FileService(ChosenCluster cluster) {
     return cluster.context().requester().stop();
   }
 
-  /// Looks at what a change would lose, and asks.
+  /// Prepares a change and requests confirmation of any data loss.
   private interface Preparation {
     FileChanges.Agreed of(FileChanges changes, Progress progress) throws IOException;
   }

@@ -24,6 +24,10 @@ public record ObjectService(ChosenCluster cluster) {
   /// @param createdAt null for a top-level directory that was not created as a bucket
   public record BucketView(String name, @Nullable Instant createdAt, boolean keepsVersions) {}
 
+  /// Lists the buckets.
+  ///
+  /// @throws StorageFailure if the cluster is unreachable or rejects the request
+  /// @throws IOException if local I/O fails
   public List<BucketView> buckets() throws StorageFailure, IOException {
     return withFiles(files -> {
       var buckets = buckets(files);
@@ -37,6 +41,10 @@ public record ObjectService(ChosenCluster cluster) {
     });
   }
 
+  /// Creates a bucket.
+  ///
+  /// @throws StorageFailure if the cluster is unreachable or rejects the request
+  /// @throws IOException if this is a dry run
   public void createBucket(String name) throws StorageFailure, IOException {
     change(files -> {
       buckets(files).add(name);
@@ -44,7 +52,10 @@ public record ObjectService(ChosenCluster cluster) {
     });
   }
 
-  /// The bucket must be empty.
+  /// Deletes an empty bucket.
+  ///
+  /// @throws StorageFailure if the cluster is unreachable or rejects the request
+  /// @throws IOException if this is a dry run
   public void deleteBucket(String name) throws StorageFailure, IOException {
     change(files -> {
       buckets(files).remove(name);
@@ -52,15 +63,25 @@ public record ObjectService(ChosenCluster cluster) {
     });
   }
 
+  /// Lists one page of files.
+  ///
+  /// @throws StorageFailure if the cluster is unreachable or rejects the request
   public FilePage list(FileQuery query) throws StorageFailure {
     return cluster.administration().listFiles(query, false);
   }
 
   /// The file whose current version has this ID.
+  ///
+  /// @throws StorageFailure if the cluster is unreachable or rejects the request
+  /// @throws IOException if local I/O fails
   public FileVersion file(long id) throws StorageFailure, IOException {
     return withFiles(files -> current(files, id));
   }
 
+  /// Writes a file's content to a stream.
+  ///
+  /// @throws StorageFailure if the cluster is unreachable or rejects the request
+  /// @throws IOException if local I/O fails
   public void download(FileVersion file, OutputStream out) throws StorageFailure, IOException {
     withFiles(files -> {
       try (var content = files.read(file, 0, file.sizeBytes())) {
@@ -69,7 +90,11 @@ public record ObjectService(ChosenCluster cluster) {
     });
   }
 
-  /// An ID names one version, so a caller with an old listing cannot delete a newer file.
+  /// Deletes a file. An ID identifies one version, so a caller with a stale listing cannot delete a
+  /// newer file.
+  ///
+  /// @throws StorageFailure if the cluster is unreachable or rejects the request
+  /// @throws IOException if this is a dry run
   public void delete(long id) throws StorageFailure, IOException {
     change(files -> {
       var file = current(files, id);

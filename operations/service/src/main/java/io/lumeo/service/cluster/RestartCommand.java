@@ -20,15 +20,15 @@ public record RestartCommand(List<String> words, Duration deadline)
   /// For the units of the Debian package.
   public static final String DEFAULT = "ssh {address} sudo systemctl restart lumeofs-{role}";
 
-  /// A node chooses its own address, and ssh hands words to a shell.
+  /// A node chooses its own address, and ssh passes its arguments to a shell.
   private static final Pattern HARMLESS = Pattern.compile("[A-Za-z0-9:][A-Za-z0-9._:-]*");
 
   private static final Pattern VARIABLE = Pattern.compile("[A-Za-z_][A-Za-z0-9_]*");
 
-  /// The words for one node.
+  /// The command line for one node.
   ///
-  /// @throws StorageFailure.Refused if its name or address could be taken for an option or a
-  ///   command
+  /// @throws StorageFailure.Refused if its name or address could be interpreted as an option or a
+  ///     command
   List<String> wordsFor(RollingUpgrade.Step step) throws StorageFailure {
     var node = harmless(step.node());
     var address = harmless(step.address().replaceFirst("^\\[?(.*?)]?:\\d+$", "$1"));
@@ -56,20 +56,20 @@ public record RestartCommand(List<String> words, Duration deadline)
       var result = LocalCommands.direct().run(command);
       if (!result.succeeded()) {
         throw new StorageFailure.CommandFailed(
-            "%s has failed: %s".formatted(asked, result.complaint()));
+            "%s failed: %s".formatted(asked, result.complaint()));
       }
     } catch (CommandFailure e) {
       throw new StorageFailure.CommandFailed(String.valueOf(e.getMessage()), e);
     } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
-      throw new StorageFailure.Cancelled("it was cancelled");
+      throw new StorageFailure.Cancelled("the restart was interrupted");
     }
   }
 
   private static String harmless(String word) throws StorageFailure {
     if (!HARMLESS.matcher(word).matches()) {
       throw new StorageFailure.Refused(
-          "'%s' is not safe in a command; give the node another name or address"
+          "'%s' is not safe to use in a command; change the node's name or address"
               .formatted(Words.printable(word)));
     }
     return word;

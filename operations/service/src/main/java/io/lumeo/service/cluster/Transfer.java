@@ -29,8 +29,8 @@ import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 
-/// Carries one file between this machine and a cluster. Until it is closed, Ctrl-C interrupts the
-/// thread that made it, so that there is time to tidy up.
+/// Transfers one file between this machine and a cluster. Until it is closed, Ctrl-C interrupts the
+/// creating thread so that it can clean up.
 final class Transfer implements AutoCloseable {
   private static final long LEAST_PART_BYTES = 16 << 20;
 
@@ -60,15 +60,15 @@ final class Transfer implements AutoCloseable {
     }
   }
 
-  /// Goes on with the last upload of this path and metadata. A part of it is kept only if its MD5
-  /// is that of the bytes here.
+  /// Resumes the last upload with this path and metadata. An uploaded part is kept only if its MD5
+  /// matches the local data.
   FileVersion uploadInParts(
       Path source, String path, Map<String, String> metadata, Precondition ifSo)
       throws IOException {
     try (var local = new Source(source)) {
       if (!local.before.isRegularFile()) {
         throw new StorageException.InvalidArgument(
-            source + " cannot be read twice; upload it without --resumable");
+            source + " is not a regular file; upload it without --resumable");
       }
       long upload = resume(path, metadata);
       var stored = new HashMap<Integer, Upload.Part>();
@@ -89,8 +89,8 @@ final class Transfer implements AutoCloseable {
     }
   }
 
-  /// A device or pipe is written as it is; a file appears when it is whole and durable, and has no
-  /// permission that the one before it lacked.
+  /// Writes directly to a device or pipe. A file appears only when it is complete and durable, with
+  /// no more permissions than the file that it replaces.
   void download(FileVersion file, Path target) throws IOException {
     if (Files.exists(target) && !Files.isRegularFile(target)) {
       try (var out = Files.newOutputStream(target, StandardOpenOption.WRITE)) {
@@ -144,7 +144,7 @@ final class Transfer implements AutoCloseable {
     }
   }
 
-  /// A file here, which must not change while it is read.
+  /// A local file, which must not change while it is read.
   private final class Source implements Closeable {
     final BasicFileAttributes before;
     private final Path path;
@@ -166,7 +166,7 @@ final class Transfer implements AutoCloseable {
       position = to;
     }
 
-    /// At most so many of the bytes that follow.
+    /// Returns a stream of the next bytes, up to the given limit.
     InputStream next(long mostBytes) {
       long start = position;
       return new InputStream() {
@@ -209,7 +209,7 @@ final class Transfer implements AutoCloseable {
           && (Files.size(path) != before.size()
               || !Files.getLastModifiedTime(path).equals(before.lastModifiedTime()))) {
         throw new StorageException.Busy(
-            path + " has changed while it was read; upload it when nobody writes it");
+            path + " changed during the upload; retry when it is not being written");
       }
     }
   }

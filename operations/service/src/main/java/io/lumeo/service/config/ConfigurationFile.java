@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
 
 /// The main file of a configuration.
 ///
-/// @param isUnwritten whether it is that of a pool which has none yet, and so reads as the one that
-///   `lumeo up` would write
+/// @param isUnwritten whether the file belongs to a pool and does not exist yet; it then reads as
+///     the default that `lumeo up` would write
 public record ConfigurationFile(Path path, boolean isUnwritten) {
   /// This host's LVM as an item of `hosts:`.
   public static final String LOCAL_ENTRY = "{name: here, kind: lvm}";
@@ -31,8 +31,10 @@ public record ConfigurationFile(Path path, boolean isUnwritten) {
     this(path, false);
   }
 
-  /// The file that `--config` and `--dir` choose. Options come before the environment, and in both
-  /// a file comes before a pool's directory.
+  /// Selects the file from `--config` and `--dir`. Options take precedence over the environment,
+  /// and a file over a pool directory.
+  ///
+  /// @throws IOException if the directory has no pool or is untrusted
   public static ConfigurationFile chosen(
       @Nullable Path named, Optional<Path> directory, ProcessEnvironment environment)
       throws IOException {
@@ -44,15 +46,17 @@ public record ConfigurationFile(Path path, boolean isUnwritten) {
     return found.isPresent() ? found.get() : PoolConfiguration.initial(pool.get());
   }
 
-  /// The directory of the pool that these options are about, if they are about one.
+  /// The pool directory that these options select, if any.
   public static Optional<Path> chosenPool(
       @Nullable Path named, Optional<Path> directory, ProcessEnvironment environment) {
     boolean isNamed = named != null || environment.environment().apply("LUMEO_CONFIG").isPresent();
     return directory.isPresent() || isNamed ? directory : environment.poolDirectory();
   }
 
-  /// The named file, else that of `LUMEO_CONFIG`, else the usual one, whether it exists or not.
-  /// That of a pool follows its directory to a new place.
+  /// The given file, otherwise `LUMEO_CONFIG`, otherwise the default; it need not exist. A pool's
+  /// file is updated if its directory has moved.
+  ///
+  /// @throws IOException if that update fails
   public static ConfigurationFile of(@Nullable Path named, ProcessEnvironment environment)
       throws IOException {
     var file =
@@ -76,10 +80,10 @@ public record ConfigurationFile(Path path, boolean isUnwritten) {
         .filter(dir -> path.endsWith(PoolConfiguration.FILE) && PoolDirectories.holdsPool(dir));
   }
 
-  /// The configuration, if there is to be one: it may be named `none`, and the usual one may not be
-  /// there.
+  /// Reads the configuration. Returns empty if it is given as `none` or the default file does not
+  /// exist.
   ///
-  /// @throws StorageException.InvalidArgument if it has mistakes
+  /// @throws StorageException.InvalidArgument if it is invalid
   public static Optional<Configuration> ifThere(
       @Nullable Path named, ProcessEnvironment environment) throws IOException {
     var file = of(named, environment);
@@ -90,9 +94,9 @@ public record ConfigurationFile(Path path, boolean isUnwritten) {
     return Optional.of(file.read());
   }
 
-  /// The directory of a file that has to be there.
+  /// The configuration directory.
   ///
-  /// @throws StorageException.NotFound if it is not
+  /// @throws StorageException.NotFound if the main file does not exist
   public ConfigurationDirectory directory() throws StorageException {
     if (isUnwritten || Files.notExists(path)) {
       throw missing(LOCAL_ENTRY);
@@ -100,22 +104,25 @@ public record ConfigurationFile(Path path, boolean isUnwritten) {
     return new ConfigurationDirectory(path);
   }
 
-  /// The failure that it is not there.
+  /// Creates the exception for a missing file.
   ///
-  /// @param host the item of `hosts:` to begin one with
+  /// @param host the `hosts:` entry to suggest
   public StorageException missing(String host) {
     return new StorageException.NotFound(
-        "there is no configuration %s".formatted(path),
+        "configuration file %s does not exist".formatted(path),
         RemedyAction.IMPORT_CONFIG
             .of()
             .withInstruction(
-                "name the right file with --config (a pool of '%s' has one in its directory, such as lumeo-data/lumeo.yaml), or write one: 'hosts: [%s]' is enough to begin with, lumeo.example.yaml shows the rest, and '{command}' takes over that of lvm-autoscaler"
+                ("specify one with --config ('%s' creates one in the pool directory, such"
+                    + " as lumeo-data/lumeo.yaml), or create one: start with 'hosts: [%s]' and"
+                    + " see lumeo.example.yaml, or import an lvm-autoscaler configuration with"
+                    + " '{command}'")
                     .formatted(RemedyAction.SERVE_POOL.of().command(), host)));
   }
 
-  /// Reads it.
+  /// Reads the configuration.
   ///
-  /// @throws StorageException.InvalidArgument if it has mistakes, with the first of them
+  /// @throws StorageException.InvalidArgument with the first error, if it is invalid
   public Configuration read() throws IOException {
     return switch (new ConfigurationReader().read(sources())) {
       case ReadResult.Valid(var configuration) ->
@@ -125,13 +132,13 @@ public record ConfigurationFile(Path path, boolean isUnwritten) {
               mistakes.getFirst().toString(),
               RemedyAction.CHECK_CONFIG
                   .of(path)
-                  .withInstruction("'{command}' shows all of " + mistakes.size()));
+                  .withInstruction("'{command}' lists all errors (" + mistakes.size() + ")"));
     };
   }
 
-  /// The configuration that these texts would be in its place.
+  /// Parses sources as if they were this configuration's files.
   ///
-  /// @throws StorageException.InvalidArgument if they have mistakes
+  /// @throws StorageException.InvalidArgument if they are invalid
   public Configuration parse(List<SourceText> sources) throws StorageException {
     return switch (new ConfigurationReader().read(sources)) {
       case ReadResult.Valid(var configuration) -> configuration;
@@ -142,19 +149,21 @@ public record ConfigurationFile(Path path, boolean isUnwritten) {
   public StorageException refused(List<Mistake> mistakes) {
     return new StorageException.InvalidArgument(
         mistakes.size() == 1
-            ? "%s is refused: %s".formatted(path, mistakes.getFirst())
-            : "%s is refused for %d mistakes; the first is %s"
+            ? "%s is invalid: %s".formatted(path, mistakes.getFirst())
+            : "%s has %d errors; the first is %s"
                 .formatted(path, mistakes.size(), mistakes.getFirst()));
   }
 
-  /// Its contents; empty if it has mistakes.
+  /// Reads the configuration; empty if it is invalid.
   Optional<Configuration> ifValid() throws IOException {
     return new ConfigurationReader().read(sources()) instanceof ReadResult.Valid(var configuration)
         ? Optional.of(configuration)
         : Optional.empty();
   }
 
-  /// The texts of its files.
+  /// The contents of all its files.
+  ///
+  /// @throws IOException if they cannot be read
   public List<SourceText> sources() throws IOException {
     return isUnwritten
         ? List.of(
@@ -163,7 +172,9 @@ public record ConfigurationFile(Path path, boolean isUnwritten) {
         : directory().read();
   }
 
-  /// The same, written first if need be, so that it can be changed.
+  /// Writes the default file if necessary, so that it can be edited.
+  ///
+  /// @throws IOException if it cannot be written
   public ConfigurationFile written() throws IOException {
     if (isUnwritten) {
       PoolConfiguration.prepare(pool().orElseThrow());

@@ -19,12 +19,16 @@ import org.jspecify.annotations.Nullable;
 /// Finds the configuration that covers a system, and the entry of the system in it.
 public record ConfigurationLocator(ProcessEnvironment environment, SystemSelector selector) {
 
-  /// The configuration that has the SYSTEM of an address.
+  /// The configuration that lists the SYSTEM of an address.
+  ///
+  /// @throws IOException if the configuration is unreadable or invalid
   public ConfigurationFile fileOf(String system) throws IOException {
     return ConfigurationFile.chosen(namedFile(system), directory(system), environment);
   }
 
-  /// Its host there.
+  /// The system's entry in a configuration.
+  ///
+  /// @throws IOException if no single entry matches
   public HostSettings hostOf(String system, Configuration configuration) throws IOException {
     if (isHostName(system)) {
       new ConfiguredHosts(environment)
@@ -33,7 +37,10 @@ public record ConfigurationLocator(ProcessEnvironment environment, SystemSelecto
     return host(system, pool(system), configuration);
   }
 
-  /// What that host holds.
+  /// Reads the system's inventory.
+  ///
+  /// @throws StorageFailure if the system cannot be read or the object does not exist
+  /// @throws IOException if the configuration is unreadable or invalid
   public NameResolver names(String system) throws StorageFailure, IOException {
     var file = fileOf(system);
     if (!file.isUnwritten() && Files.notExists(file.path()) && pool(system).isEmpty()) {
@@ -58,7 +65,7 @@ public record ConfigurationLocator(ProcessEnvironment environment, SystemSelecto
     return !system.isEmpty() && Address.directoryOf(system).isEmpty();
   }
 
-  /// As in `SystemLocator`, a host of the usual configuration comes before one of a pool's.
+  /// As in `SystemLocator`, the default configuration takes precedence over a pool's.
   private @Nullable Path namedFile(String system) throws IOException {
     var named = selector.configuration();
     if (!isHostName(system)) {
@@ -89,7 +96,7 @@ public record ConfigurationLocator(ProcessEnvironment environment, SystemSelecto
     var candidates = ConfiguredHosts.called(name, configuration.hosts());
     if (candidates.size() != 1) {
       throw new StorageException.InvalidArgument(
-          "the configuration has %d hosts; say which is meant, as in HOST:NAME"
+          "the configuration has %d hosts; specify one as HOST:NAME"
               .formatted(candidates.size()));
     }
     return candidates.getFirst();

@@ -25,25 +25,39 @@ public record ConfigurationService(ServiceContext context) {
   /// @param mistakes the errors that keep the files from being activated
   public record ConfigurationView(String text, int version, List<Mistake> mistakes) {}
 
+  /// Returns the current main file.
+  ///
+  /// @throws StorageFailure if the state query fails
+  /// @throws IOException if the configuration or the state database cannot be read
   public ConfigurationView current() throws StorageFailure, IOException {
     return view(store().sources(), versions().stream().findFirst().map(Version::number).orElse(0));
   }
 
+  /// Returns a stored version.
+  ///
+  /// @throws StorageFailure if the state query fails
+  /// @throws IOException if the version does not exist or cannot be read
   public ConfigurationView version(int number) throws StorageFailure, IOException {
     return view(withHistory(history -> sources(history, number)), number);
   }
 
   /// All files as one text, with secrets masked.
+  ///
+  /// @throws IOException if the files cannot be read
   public String show() throws IOException {
     return ConfigurationDiff.show(store().sources());
   }
 
   /// The errors that the configuration would have with this main file.
+  ///
+  /// @throws IOException if the other files cannot be read
   public List<Mistake> check(String text) throws IOException {
     return mistakes(with(text));
   }
 
   /// Replaces the main file and activates the result. A dry run returns version 0.
+  ///
+  /// @throws IOException if the new configuration is invalid or cannot be written or activated
   public ConfigurationView replace(String text, String reason) throws IOException {
     var store = store();
     synchronized (store.monitor()) {
@@ -57,6 +71,9 @@ public record ConfigurationService(ServiceContext context) {
   }
 
   /// The versions that were active, the latest first.
+  ///
+  /// @throws StorageFailure if the state query fails
+  /// @throws IOException if the configuration or the state database cannot be read
   public List<Version> versions() throws StorageFailure, IOException {
     return context.withState(
         context.configuration(),
@@ -72,6 +89,8 @@ public record ConfigurationService(ServiceContext context) {
   ///
   /// @param from null for the latest version
   /// @param to null for the files as they are now
+  /// @throws StorageFailure if the state query fails
+  /// @throws IOException if the configuration or the state database cannot be read
   public String diff(@Nullable Integer from, @Nullable Integer to)
       throws StorageFailure, IOException {
     return withHistory(history -> {
@@ -87,6 +106,9 @@ public record ConfigurationService(ServiceContext context) {
   /// Activates an earlier version, after confirmation.
   ///
   /// @return the active version; empty if a dry run would change it
+  /// @throws StorageFailure if the state query fails
+  /// @throws IOException if the version does not exist or cannot be activated, or the caller
+  ///     declines
   public Optional<Version> rollBack(int number, String reason) throws StorageFailure, IOException {
     var store = store();
     return withHistory(history -> {
@@ -97,7 +119,7 @@ public record ConfigurationService(ServiceContext context) {
             ? Optional.of(history.versions().getFirst())
             : Optional.empty();
       }
-      context.confirm("going back to version %d replaces the files".formatted(number));
+      context.confirm("the configuration files will be replaced by version %d".formatted(number));
       synchronized (store.monitor()) {
         return Optional.of(store.rollBack(number, history, reason));
       }
@@ -149,8 +171,8 @@ public record ConfigurationService(ServiceContext context) {
 
   static StorageException noVersion() {
     return new StorageException.NotFound(
-        "there is no version yet",
-        RemedyAction.APPLY_CONFIG.of().withInstruction("'{command}' makes the first"));
+        "the configuration history is empty",
+        RemedyAction.APPLY_CONFIG.of().withInstruction("create the first version with '{command}'"));
   }
 
   static List<SourceText> sources(ConfigurationHistory history, int number)
@@ -159,7 +181,7 @@ public record ConfigurationService(ServiceContext context) {
         .sources(number)
         .orElseThrow(() ->
             new StorageException.NotFound(
-                "there is no version %d".formatted(number),
+                "version %d does not exist".formatted(number),
                 RemedyAction.SHOW_CONFIG_HISTORY.of().withInstruction("see '{command}'")));
   }
 }

@@ -12,14 +12,19 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 
-/// The files of one configuration, and the way to activate changes to them.
+/// Reads, replaces and activates the files of one configuration.
 public interface ConfigurationStore {
   /// The absolute path of the main file, if it is known.
   Optional<Path> path();
 
+  /// Reads the configuration.
+  ///
+  /// @throws IOException if the configuration is unreadable or invalid
   Configuration read() throws IOException;
 
   /// The files as they are now, the main one first.
+  ///
+  /// @throws IOException if they cannot be read
   List<SourceText> sources() throws IOException;
 
   /// Parses sources as if they were these files.
@@ -27,18 +32,27 @@ public interface ConfigurationStore {
   /// @throws StorageException.InvalidArgument if the sources have errors
   Configuration parse(List<SourceText> sources) throws StorageException;
 
+  /// Returns an editor for the current files.
+  ///
+  /// @throws IOException if the configuration is unreadable or invalid
   PolicyEditor editor() throws IOException;
 
-  /// Throws if [#replace] could not write these files.
+  /// Checks that [#replace] could write these files.
+  ///
+  /// @throws StorageFailure if a file cannot be replaced
+  /// @throws IOException if the files are inaccessible
   void checkWritable(List<SourceText> sources) throws StorageFailure, IOException;
 
   /// Writes and activates other files. Nothing is written if they have errors.
   ///
   /// @param before the files that `sources` were derived from
+  /// @throws IOException if the new configuration is invalid or cannot be written or activated
   Version replace(List<SourceText> before, List<SourceText> sources, String reason)
       throws IOException;
 
   /// Activates an earlier version as a new one.
+  ///
+  /// @throws IOException if the new configuration is invalid or cannot be written or activated
   Version rollBack(int number, ConfigurationHistory history, String reason) throws IOException;
 
   /// The monitor that serializes read-modify-write cycles within this process.

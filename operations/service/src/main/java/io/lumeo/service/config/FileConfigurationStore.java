@@ -69,7 +69,9 @@ public record FileConfigurationStore(ProcessEnvironment environment, Configurati
     return Files.exists(file.path()) ? new ConfigurationFile(file.path()) : file;
   }
 
-  /// The version in force, if it has exactly these texts, which must be valid.
+  /// The active version, if it consists of exactly these sources.
+  ///
+  /// @throws IOException if the sources are invalid or the history cannot be read
   public Optional<Version> latestIfSame(List<SourceText> sources) throws IOException {
     return environment
         .query(file.parse(sources), "configuration", database -> latestIfSame(database, sources))
@@ -83,7 +85,9 @@ public record FileConfigurationStore(ProcessEnvironment environment, Configurati
         .filter(latest -> history.sources(latest.number()).filter(sources::equals).isPresent());
   }
 
-  /// Puts the files in force as they are.
+  /// Activates the current files.
+  ///
+  /// @throws IOException if the new configuration is invalid or cannot be written or activated
   public Version apply(String reason) throws IOException {
     var sources = file.written().directory().read();
     var configuration = file.parse(sources);
@@ -93,10 +97,10 @@ public record FileConfigurationStore(ProcessEnvironment environment, Configurati
         : withoutAgent(configuration, source -> source.reload(environment.author(), reason));
   }
 
-  /// Writes other files, and puts them in force. Nothing is written if they have mistakes.
+  /// Writes and activates new files. Nothing is written if they are invalid.
   ///
-  /// @param before the files that `sources` were made from
-  /// @throws StorageException.Busy if they have changed since: that change would be lost
+  /// @param before the files that `sources` were derived from
+  /// @throws StorageException.Busy if those were modified concurrently
   @Override
   public Version replace(List<SourceText> before, List<SourceText> sources, String reason)
       throws IOException {
@@ -104,7 +108,7 @@ public record FileConfigurationStore(ProcessEnvironment environment, Configurati
     try (var _ = locks.take("configuration", file.path().toString())) {
       if (!file.written().directory().read().equals(before)) {
         throw new StorageException.Busy(
-            "%s or its conf.d has changed meanwhile, so nothing was written; try again"
+            "%s or its conf.d was modified concurrently, so nothing was written; try again"
                 .formatted(file.path()));
       }
       file.written().directory().replace(sources);
@@ -114,7 +118,7 @@ public record FileConfigurationStore(ProcessEnvironment environment, Configurati
     }
   }
 
-  /// Puts a version of the history in force again.
+  /// Reactivates a version from the history.
   @Override
   public Version rollBack(int number, ConfigurationHistory history, String reason)
       throws IOException {
@@ -127,13 +131,13 @@ public record FileConfigurationStore(ProcessEnvironment environment, Configurati
     }
     if (!ConfigurationService.sources(history, ConfigurationService.latest(history)).equals(now)) {
       throw new StorageException.Busy(
-          "the files hold what no version does, and would lose it",
-          RemedyAction.APPLY_CONFIG.of().withInstruction("'{command}' first"));
+          "the configuration files have unapplied changes that would be lost",
+          RemedyAction.APPLY_CONFIG.of().withInstruction("run '{command}' first"));
     }
     var sources = ConfigurationService.sources(history, number);
     file.written().directory().replace(sources);
     return throughAgent(
-        agent.getAsLong(), configuration, sources, "back to %d: %s".formatted(number, reason));
+        agent.getAsLong(), configuration, sources, "roll back to %d: %s".formatted(number, reason));
   }
 
   private Version withoutAgent(
@@ -151,8 +155,8 @@ public record FileConfigurationStore(ProcessEnvironment environment, Configurati
     }
   }
 
-  /// Has the agent reload the files, and waits a minute for its history to have them, with their
-  /// author.
+  /// Signals the agent to reload, and waits up to a minute for the new version to appear in the
+  /// history.
   private Version throughAgent(
       long pid, Configuration configuration, List<SourceText> sources, String reason)
       throws IOException {
@@ -172,7 +176,7 @@ public record FileConfigurationStore(ProcessEnvironment environment, Configurati
       throw new InterruptedIOException("interrupted");
     }
     throw new StorageException.Failed(
-        "the agent, process %d, was told and has not put the files in force; see what it says"
+        "the agent (process %d) did not activate the configuration; check its log"
             .formatted(pid));
   }
 
@@ -183,11 +187,11 @@ public record FileConfigurationStore(ProcessEnvironment environment, Configurati
       var result = environment.connections().local(false).run(kill);
       if (!result.succeeded()) {
         throw new IOException(
-            "the agent, process %d, could not be told: %s".formatted(pid, result.complaint()));
+            "cannot signal the agent (process %d): %s".formatted(pid, result.complaint()));
       }
     } catch (CommandFailure e) {
       throw new IOException(
-          "the agent, process %d, could not be told: %s".formatted(pid, e.getMessage()), e);
+          "cannot signal the agent (process %d): %s".formatted(pid, e.getMessage()), e);
     }
   }
 }

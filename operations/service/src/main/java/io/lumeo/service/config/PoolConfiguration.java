@@ -21,10 +21,10 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// The configuration and the state in a pool's directory, which Lumeo uses without being told to.
+/// The configuration and state in a pool directory, which Lumeo uses automatically.
 ///
-/// A configuration names programs to run and files to write, so only the caller's own or root's is
-/// obeyed.
+/// A configuration specifies programs to run and files to write, so it must belong to the caller or
+/// root.
 public final class PoolConfiguration {
   /// The main file.
   public static final String FILE = "lumeo.yaml";
@@ -32,12 +32,14 @@ public final class PoolConfiguration {
   /// The directory of further files.
   public static final String MORE = "conf.d";
 
-  /// The directory of the state and the audit record.
+  /// The directory of the state database and the audit log.
   public static final String STATE = "state";
 
   private PoolConfiguration() {}
 
   /// The configuration that has a pool among its hosts, as [#find] chooses it.
+  ///
+  /// @throws IOException if the configuration is unreadable or invalid
   public static Optional<Configuration> read(
       Path directory, @Nullable Path named, ProcessEnvironment environment) throws IOException {
     var file = find(directory, named, environment);
@@ -56,30 +58,33 @@ public final class PoolConfiguration {
     var configuration = new ConfigurationFile(file).read();
     if (configuration.hosts().isEmpty()) {
       throw new StorageException.InvalidArgument(
-          "%s names no system; make the cluster the first of its hosts".formatted(file));
+          "%s lists no hosts; add the cluster as the first host".formatted(file));
     }
     return configuration;
   }
 
-  /// The same without the pool's own file, for a directory of another user.
+  /// Like [#read], but ignores the pool's own file. For another user's directory.
+  ///
+  /// @throws IOException if the configuration is unreadable or invalid
   public static Optional<Configuration> readCallers(
       Path directory, @Nullable Path named, ProcessEnvironment environment) throws IOException {
     var file = ConfigurationFile.of(named, environment);
     return covers(file, directory) ? Optional.of(file.read()) : Optional.empty();
   }
 
-  /// The file that has a pool among its hosts: the one that was named, else the pool's own, else
-  /// the usual one. The pool's own is also chosen when it has mistakes, so that they are reported.
+  /// Finds the file that lists a pool: the given file, otherwise the pool's own, otherwise the
+  /// default. The pool's own file is selected even if it is invalid, so that its errors are
+  /// reported.
   ///
-  /// @throws StorageException.Denied if another user could have written the pool's own
-  /// @throws StorageException.InvalidArgument if the pool's own is about another pool
+  /// @throws StorageException.Denied if another user could have written the pool's file
+  /// @throws StorageException.InvalidArgument if that file describes another pool
   static Optional<ConfigurationFile> find(
       Path directory, @Nullable Path named, ProcessEnvironment environment) throws IOException {
     var pool = directory.toAbsolutePath().normalize();
     if (!Files.isDirectory(pool)) {
       throw Files.exists(pool)
           ? new StorageException.InvalidArgument(
-              directory + " is not a directory; name that of a pool")
+              directory + " is not a directory; specify a pool's directory")
           : noPool(directory);
     }
     if (PoolDirectories.holdsCluster(pool)) {
@@ -100,7 +105,7 @@ public final class PoolConfiguration {
     }
     if (others.isPresent() && !pools(others.get()).isEmpty()) {
       throw new StorageException.InvalidArgument(
-          "%s does not name its directory among its hosts, as if it were a copy; write the directory and places of its own there"
+          "%s does not list its own directory as a host and may be a copy; update the paths in it"
               .formatted(pool.resolve(FILE)));
     }
     return Optional.empty();
@@ -139,10 +144,10 @@ public final class PoolConfiguration {
 
   private static StorageException noPool(Path directory) {
     return new StorageException.NotFound(
-        "there is no pool in %s".formatted(directory),
+        "no pool found in %s".formatted(directory),
         RemedyAction.SERVE_POOL
             .of(directory)
-            .withInstruction("make one with '{command}', or name its directory with --dir"));
+            .withInstruction("create one with '{command}', or specify its directory with --dir"));
   }
 
   private static boolean covers(ConfigurationFile file, Path pool) throws IOException {
@@ -162,10 +167,10 @@ public final class PoolConfiguration {
     return Optional.of(new ConfigurationFile(pool.resolve(FILE)));
   }
 
-  /// Makes the configuration of a directory that was moved or copied with its state name the new
-  /// place. Otherwise a command on the copy would read and change the original.
+  /// Updates the paths in the configuration of a directory that was moved or copied with its state.
+  /// Otherwise a command on the copy would act on the original.
   ///
-  /// @param pool absolute, with a configuration
+  /// @param pool an absolute directory that contains a configuration
   static void followIfMoved(Path pool) throws IOException {
     if (isWrittenFor(pool)) {
       return;
@@ -186,8 +191,10 @@ public final class PoolConfiguration {
     return text.contains("\n    directory: %s\n".formatted(quoted(pool)));
   }
 
-  /// Whether the pool's own configuration could have other hosts, told without a YAML parser: each
-  /// host has a `kind`.
+  /// Whether the pool's configuration may list other hosts. Counts `kind` keys to avoid loading the
+  /// YAML parser.
+  ///
+  /// @throws IOException if the file is unreadable or untrusted
   public static boolean mayNameOthers(Path directory) throws IOException {
     var own = ownFile(directory.toAbsolutePath().normalize());
     return own.isPresent()
@@ -197,7 +204,9 @@ public final class PoolConfiguration {
             > 1;
   }
 
-  /// The host of a configuration that is this pool, by whatever path: one may lead through a link.
+  /// Finds the pool's entry in a configuration, following symbolic links.
+  ///
+  /// @throws IOException if a directory is inaccessible
   public static Optional<HostSettings> hostOf(Configuration configuration, Path pool)
       throws IOException {
     if (PoolDirectories.holdsCluster(pool)) {
@@ -219,18 +228,23 @@ public final class PoolConfiguration {
     return one.identity().equals(other.identity());
   }
 
-  /// The same for a host that must be there.
+  /// Like [#hostOf], for a required host.
+  ///
+  /// @throws IOException if the configuration does not list the pool
   public static HostSettings requireHost(Configuration configuration, Path pool)
       throws IOException {
     return hostOf(configuration, pool)
         .orElseThrow(() ->
             new StorageException.NotFound(
-                "the configuration has no host with the directory %s; leave out --config to use the pool's own"
+                ("the configuration has no host with directory %s; omit --config to use the"
+                    + " pool's own configuration")
                     .formatted(pool)));
   }
 
-  /// The state directory of a pool without a configuration, made if need be; empty if the caller
-  /// cannot write the pool's directory, or another user could replace the state.
+  /// The state directory of a pool without a configuration, created if necessary; empty if the pool
+  /// directory is read-only or belongs to another user.
+  ///
+  /// @throws IOException if it is untrusted or cannot be created
   public static Optional<Path> ownState(Path pool) throws IOException {
     try (var directory = TrustedDirectory.open(pool)) {
       if (directory.foreignOwner().isPresent()
@@ -244,9 +258,9 @@ public final class PoolConfiguration {
     }
   }
 
-  /// Returns if what there is of them can be opened by its path.
+  /// Checks that the existing configuration and state files are safe to open by path.
   ///
-  /// @throws StorageException.Denied if one is a link, or another user made it or can replace it
+  /// @throws StorageException.Denied if one is a link, or another user owns it or can replace it
   public static void requireOwn(TrustedDirectory directory) throws IOException {
     directory.requireOwn();
     for (var name : List.of(FILE, MORE, STATE)) {
@@ -256,21 +270,21 @@ public final class PoolConfiguration {
     }
   }
 
-  /// The directories of the pools that a configuration looks after.
+  /// The directories of the pools that a configuration manages.
   public static List<Path> pools(Configuration configuration) {
     return configuration.hosts().stream()
         .flatMap(host -> host.location().selectingDirectory().stream())
         .toList();
   }
 
-  /// Rewrites the paths in the main file if its directory was moved or copied: the state, with the
-  /// accounts and the record, has come along.
+  /// Rewrites the paths in the main file after its directory was moved or copied, together with the
+  /// accounts and the audit log.
   ///
-  /// @param path of `directory`, absolute
-  /// @param configuration as it is read from there
+  /// @param path the absolute path of `directory`
+  /// @param configuration as read from there
   /// @return whether the file was rewritten
-  /// @throws StorageException.InvalidArgument if a copy would share a witness of its record with
-  ///   the original, which would break the record of both
+  /// @throws StorageException.InvalidArgument if a copy would share its state, audit log or anchor
+  ///     with the original, which would break both audit logs
   public static boolean follow(TrustedDirectory directory, Path path, Configuration configuration)
       throws IOException {
     var pools = pools(configuration);
@@ -281,10 +295,11 @@ public final class PoolConfiguration {
     boolean isCopy = Files.exists(before.resolve(FILE)) && !Files.isSameFile(before, path);
     if (isCopy && recordsOutside(before, configuration)) {
       throw new StorageException.InvalidArgument(
-          "%s is a copy of %s and would share its state, record or anchor; write the copy's own directory and places into %s"
+          ("%s is a copy of %s and would share its state, audit log or audit anchor; update"
+              + " the paths in %s")
               .formatted(path, before, path.resolve(FILE)));
     }
-    // What only begins or ends like the old name is something else.
+    // Do not match paths that merely start or end with the old one.
     var text =
         Pattern.compile("(?<=^|[\\s'\"\\[,])" + Pattern.quote(escaped(before)) + "(?=[/'\"\\s]|$)")
             .matcher(Files.readString(path.resolve(FILE)))
@@ -301,23 +316,23 @@ public final class PoolConfiguration {
             .anyMatch(place -> !place.startsWith(directory));
   }
 
-  /// A path as it stands between single quotes in YAML.
+  /// Escapes a path for a single-quoted YAML string.
   private static String escaped(Path path) {
     var quoted = YamlWriter.quoted(path.toString());
     return quoted.substring(1, quoted.length() - 1);
   }
 
-  /// The configuration of a directory until its owner changes it.
+  /// The default configuration of a pool directory.
   ///
   /// @param directory absolute
   static String initialText(Path directory) {
     var file = directory.resolve(FILE).toString();
     return """
-    # What looks after this pool while '%6$s' serves it: it measures, looks ahead, tells what is
-    # wrong, and does what the policies below want. This file was written once and is yours.
+    # Configures monitoring, forecasts, alerts and policies for this pool while '%6$s' serves it.
+    # Lumeo generated this file once; edit it as needed.
     #
-    #   %1$s     says whether it is right
-    #   %5$s     puts it in force
+    #   %1$s     validates it
+    #   %5$s     activates it
     state: %2$s
     audit:
       file: %3$s
@@ -327,7 +342,7 @@ public final class PoolConfiguration {
         kind: pool
         directory: %4$s
 
-    # Snapshots by themselves: take away the # to have one each hour, kept for a day, and one a day for
+    # Automatic snapshots: uncomment to keep hourly snapshots for a day and daily snapshots for
     # a week.
     #policies:
     #  - id: hourly
@@ -335,7 +350,7 @@ public final class PoolConfiguration {
     #    schedule: "@hourly"
     #    retention: {hourly: 24, daily: 7, weekly: 0, monthly: 0}
 
-    # The server has the metrics at /metrics; a port of their own is not needed.
+    # The server exposes metrics at /metrics, so no separate port is needed.
     metrics:
       port: 0
     """
@@ -348,7 +363,7 @@ public final class PoolConfiguration {
             RemedyAction.SERVE_POOL.of().command());
   }
 
-  /// A directory may be called anything.
+  /// A directory name may contain any character.
   private static String quoted(Path path) {
     return "'" + escaped(path) + "'";
   }

@@ -34,22 +34,23 @@ public record StateService(LocalContext context) {
     }
 
     public String sentence() {
-      return "%s is right: %d hosts, %d policies, %d growth rules, %d channels, %d reports"
+      return "%s is valid: %d hosts, %d policies, %d growth rules, %d channels, %d reports"
           .formatted(file, hosts, policies, growthRules, channels, reports);
     }
   }
 
-  /// What was written.
+  /// The result of a state backup.
   public record BackedUp(String archive, int files, long sizeBytes) {}
 
-  /// What was brought back.
+  /// The result of a state restore.
   ///
-  /// @param putAside where the files are now that were in the way
+  /// @param putAside the new paths of the replaced files
   public record Restored(String configuration, int files, List<String> putAside) {}
 
   /// Validates the files.
   ///
   /// @param errors receives all errors before the first is thrown
+  /// @throws IOException if the configuration is unreadable or invalid
   public Checked check(Consumer<List<Mistake>> errors) throws IOException {
     var file = context.file();
     return switch (new ConfigurationReader().read(file.sources())) {
@@ -62,6 +63,8 @@ public record StateService(LocalContext context) {
   }
 
   /// The main file.
+  ///
+  /// @throws IOException if the selected directory has no pool or is untrusted
   public Path path() throws IOException {
     return context.file().path();
   }
@@ -69,6 +72,7 @@ public record StateService(LocalContext context) {
   /// Activates the files as they are.
   ///
   /// @return the active version; empty if a dry run would change it
+  /// @throws IOException if the new configuration is invalid or cannot be written or activated
   public Optional<Version> apply(String reason) throws IOException {
     var store = context.configurationStore("");
     return context.dryRun()
@@ -77,10 +81,12 @@ public record StateService(LocalContext context) {
   }
 
   /// Writes a new archive. The agent may keep running.
+  ///
+  /// @throws IOException if the file exists or cannot be written, or the state cannot be read
   public BackedUp backUp(Path file) throws IOException {
     if (Files.exists(file)) {
       throw new StorageException.AlreadyExists(
-          "there is a %s already; choose another name".formatted(file));
+          "%s already exists; choose another name".formatted(file));
     }
     var source = context.file();
     var made =
@@ -91,10 +97,12 @@ public record StateService(LocalContext context) {
   /// Restores an archive, after confirmation. The agent must be stopped.
   ///
   /// @param keep whether to keep the current configuration
+  /// @throws IOException if the archive is missing or damaged, the state is in use, or the caller
+  ///     declines
   public Restored restore(Path file, boolean keep) throws IOException {
     context.requireNoDryRun("restoring the state");
     if (Files.notExists(file)) {
-      throw new StorageException.NotFound("there is no %s; name an archive".formatted(file));
+      throw new StorageException.NotFound("archive %s does not exist".formatted(file));
     }
     var archived = StateArchive.check(file);
     var checked = keep ? archived.into(context.configuration()) : archived;
@@ -102,10 +110,10 @@ public record StateService(LocalContext context) {
     var writer = Database.writerOf(state);
     if (writer.isPresent()) {
       throw new StorageException.Busy(
-          "%s is in use by process %d; stop that first".formatted(state, writer.getAsLong()));
+          "%s is in use by process %d; stop it first".formatted(state, writer.getAsLong()));
     }
     var main = context.file().path();
-    context.confirm("what Lumeo knows now is replaced by %s".formatted(file));
+    context.confirm("Lumeo's current state will be replaced by %s".formatted(file));
     var now = context.now();
     var done = StateArchive.restore(checked, main, context.environment().secrets(), now);
     var aside = done.putAside().stream().map(Path::toString).toList();

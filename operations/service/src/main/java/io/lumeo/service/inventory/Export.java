@@ -27,7 +27,7 @@ public record Export(String address, boolean readOnly, String qemu, String libvi
   /// console's `driveOf` writes the same `-drive`.
   private static final int RECONNECT_SECONDS = 600;
 
-  /// @param place the directory of its system, else the options that name it, as words for a shell
+  /// @param place the system's directory, or the options that select it, quoted for a shell
   /// @throws StorageFailure.Unreachable if no client can reach the volume now
   static Export of(LocatedSystem target, NameResolver names, Volume volume, String place)
       throws StorageFailure, IOException {
@@ -84,7 +84,7 @@ public record Export(String address, boolean readOnly, String qemu, String libvi
                     .formatted(
                         action.of().command(), action == RemedyAction.SERVE_POOL ? place : name))
             .orElse("");
-    return new StorageFailure.Unreachable("no client can reach %s now%s".formatted(name, remedy));
+    return new StorageFailure.Unreachable("%s is not currently exported%s".formatted(name, remedy));
   }
 
   private static String disk(String address, boolean readOnly, boolean failsOver) {

@@ -34,6 +34,10 @@ public record InventoryService(LocalContext context) {
   public record Host(
       Inventory inventory, Map<String, String> usageLevels, CommandTarget commands) {}
 
+  /// Lists pools.
+  ///
+  /// @throws StorageFailure if the system cannot be read or the object does not exist
+  /// @throws IOException if the configuration is unreadable or invalid
   public Listing<PoolRow> pools(@Nullable Address address) throws StorageFailure, IOException {
     var path = address == null ? "" : address.path();
     return list(
@@ -47,6 +51,9 @@ public record InventoryService(LocalContext context) {
   }
 
   /// The properties of a pool as JSON values, including those that only its driver has.
+  ///
+  /// @throws StorageFailure if the system cannot be read or the object does not exist
+  /// @throws IOException if the configuration is unreadable or invalid
   public Map<String, @Nullable Object> pool(Address address) throws StorageFailure, IOException {
     return read(
         address,
@@ -64,6 +71,10 @@ public record InventoryService(LocalContext context) {
         });
   }
 
+  /// Returns the full inventory of a system.
+  ///
+  /// @throws StorageFailure if the system cannot be read or the object does not exist
+  /// @throws IOException if the configuration is unreadable or invalid
   public Host host(String system) throws StorageFailure, IOException {
     var target = context.locator().locate(system);
     var inventory = target.reader().inventory();
@@ -78,6 +89,9 @@ public record InventoryService(LocalContext context) {
   }
 
   /// The usage on the default system, of one pool or volume or of all.
+  ///
+  /// @throws StorageFailure if the system cannot be read or the object does not exist
+  /// @throws IOException if the configuration is unreadable or invalid
   public List<UsageLine> usage(@Nullable String name) throws StorageFailure, IOException {
     var system = context.locator().locate("").reader();
     var found = system.inventory();
@@ -90,7 +104,7 @@ public record InventoryService(LocalContext context) {
     }
     if (name != null && lines.isEmpty()) {
       throw new StorageFailure.NotFound(
-          "nothing is known of the use of %s on %s"
+          "no usage data for %s on %s"
               .formatted(Words.printable(name), system.name()));
     }
     return lines;
@@ -110,7 +124,7 @@ public record InventoryService(LocalContext context) {
                 place(target, context.selector())));
   }
 
-  /// Where a system is, for a command that may be pasted in another directory.
+  /// The location of a system, for a command that may run in another directory.
   private static String place(LocatedSystem target, SystemSelector options)
       throws StorageFailure, IOException {
     var directory = target.directory();
@@ -134,8 +148,8 @@ public record InventoryService(LocalContext context) {
     return context.read(target, (_, names) -> reading.of(target, names));
   }
 
-  /// The rows of a list: of the system that is named, else of all. Of all, one that cannot be read
-  /// is a warning, unless the others have no row: an empty list must mean that there is nothing.
+  /// Collects rows from the given system, or from all. An unreadable system is only a warning,
+  /// unless the others return no rows: an empty list must mean that nothing exists.
   <T> Listing<T> list(@Nullable Address address, Reading<List<T>> reading)
       throws StorageFailure, IOException {
     if (address != null) {
@@ -159,7 +173,7 @@ public record InventoryService(LocalContext context) {
     }
     var first = rows.isEmpty() ? leftOut.pollFirstEntry() : null;
     leftOut.forEach((name, failure) ->
-        context.warn("%s is left out: %s".formatted(name, failure.getMessage())));
+        context.warn("skipping %s: %s".formatted(name, failure.getMessage())));
     if (first != null) {
       if (first.getValue() instanceof StorageFailure failure) {
         throw failure;

@@ -8,16 +8,16 @@ import io.lumeo.storage.naming.NameResolver;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/// A pool as `list` and `show` print it.
+/// A pool in the output of `list` and `show`.
 ///
-/// @param address by which commands find it
-/// @param kind what its system calls it
-/// @param state its health, as its system reports it
-/// @param status the same, or `warning` or `critical` where its usage is worse than that
-/// @param usableSizeBytes like `usableFreeBytes` in bytes of client data; null unless the other
-///   sizes are raw
-/// @param volumeCount like `snapshotCount` without what is in the trash
-/// @param overProvisioning the sizes of all that it holds, over its own
+/// @param address the address that commands accept
+/// @param kind the system's term for the pool
+/// @param state the health reported by the system
+/// @param status the health, or `warning` or `critical` if usage is worse
+/// @param usableSizeBytes in bytes of client data, like `usableFreeBytes`; null unless the other
+///     sizes are raw
+/// @param volumeCount excludes the trash, like `snapshotCount`
+/// @param overProvisioning the total size of its volumes divided by its own size
 
 public record PoolRow(
     String name,

@@ -6,7 +6,7 @@ import io.lumeo.storage.UsageSample;
 import io.lumeo.storage.health.Health;
 import org.jspecify.annotations.Nullable;
 
-/// How full one thing is, with its name.
+/// The usage of one pool or volume.
 public record UsageLine(
     String name, String uuid, @Nullable Usage data, @Nullable Usage metadata, Health health) {
 

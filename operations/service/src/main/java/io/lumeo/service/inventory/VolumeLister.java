@@ -51,6 +51,8 @@ public final class VolumeLister {
   ///
   /// @param address a system, pool or volume; null for all systems
   /// @param exact whether to count exclusive space now, which can take minutes
+  /// @throws StorageFailure if the system cannot be read or the object does not exist
+  /// @throws IOException if the configuration is unreadable or invalid
   public Result list(@Nullable Address address, boolean exact, Predicate<Volume> filter)
       throws StorageFailure, IOException {
     var volumes = rows(address, exact, filter);
@@ -60,6 +62,8 @@ public final class VolumeLister {
   /// The properties of one volume as JSON values, with its space counted now.
   ///
   /// @param tags selects the tags to include
+  /// @throws StorageFailure if the system cannot be read or the object does not exist
+  /// @throws IOException if the configuration is unreadable or invalid
   public Map<String, @Nullable Object> show(VolumeLookup ref, UnaryOperator<List<String>> tags)
       throws StorageFailure, IOException {
     return new InventoryService(context)
@@ -135,7 +139,7 @@ public final class VolumeLister {
       var problem = whyUnwritable(pool);
       if (problem != null && listed.stream().anyMatch(one -> one.dataPool().equals(pool.uuid()))) {
         context.warn(
-            "pool %s %s; '%s' says what to do"
+            "pool %s %s; run '%s' for advice"
                 .formatted(names.address(pool), problem, RemedyAction.DIAGNOSE.of().command()));
       }
     }
@@ -144,7 +148,7 @@ public final class VolumeLister {
   private static @Nullable String whyUnwritable(Pool pool) {
     var options = pool.options();
     if (options != null && Objects.equals(options.readOnly(), true)) {
-      return null; // its owner has chosen that
+      return null; // read-only by choice
     }
     var full = "is full: writes that need new space wait or fail";
     return switch (pool.health().state()) {
@@ -155,12 +159,12 @@ public final class VolumeLister {
         if (!pool.isThin() || pool.usableSpace().ratio() < 1) {
           yield null;
         }
-        yield pool.usable() == null ? full : "is full: new data cannot get all its replicas";
+        yield pool.usable() == null ? full : "is full: new data cannot be fully replicated";
       }
     };
   }
 
-  /// The whole inventory, if the outline does not say what a wanted thin volume holds.
+  /// Reads the full inventory if the outline lacks the usage of a requested thin volume.
   private static NameResolver measured(
       LocatedSystem target, NameResolver outline, Predicate<Volume> wanted) throws StorageFailure {
     boolean isUnknown =
@@ -180,7 +184,7 @@ public final class VolumeLister {
     try {
       counts.putAll(count(target, names.inventory(), one));
     } catch (StorageFailure failure) {
-      context.warn("what deleting it frees was not counted: " + failure.getMessage());
+      context.warn("cannot compute exclusive space: " + failure.getMessage());
     }
     var row = rows(names, one, counts).getFirst();
     var fields = new LinkedHashMap<String, @Nullable Object>(Records.fields(row));
@@ -243,7 +247,7 @@ public final class VolumeLister {
     return counts;
   }
 
-  /// Whether each volume frees all that it takes, so that nothing has to be counted.
+  /// Whether no volume shares blocks, so that exclusive space needs no scan.
   private static boolean sharesNothing(Pool pool, List<Volume> volumes) {
     if (!pool.isThin()) {
       return true;
@@ -279,7 +283,7 @@ public final class VolumeLister {
     try {
       target.keep(pool.uuid(), counts);
     } catch (IOException failure) {
-      context.warn("the counts are not kept for later lists: " + failure.getMessage());
+      context.warn("cannot cache the exclusive space for later listings: " + failure.getMessage());
     }
   }
 

@@ -4,16 +4,16 @@ import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// A volume or snapshot as `list` and `show` print it.
+/// A volume or snapshot in the output of `list` and `show`.
 ///
 /// @param kind `volume`, `clone` or `snapshot`; for a copy also `incomplete` or `diverged`
-/// @param address by which commands find it
-/// @param mappedBytes what it holds, shared or not; null if the system does not say
-/// @param exclusiveBytes what deleting it would free; null if that was never counted
-/// @param countedAt when that was counted
-/// @param origin the name of what it was made from
-/// @param export where clients reach it now: an NBD URI or a device
-/// @param until when it leaves the trash; null if it is not there
+/// @param address the address that commands accept
+/// @param mappedBytes mapped data, shared or not; null if unknown
+/// @param exclusiveBytes the space that deleting it would free; null if never computed
+/// @param countedAt when the exclusive space was computed
+/// @param origin the name of its origin
+/// @param export its current NBD URI or device
+/// @param until when it expires from the trash; null if it is not trashed
 
 public record VolumeRow(
     String name,

@@ -7,7 +7,7 @@ import io.lumeo.storage.content.InspectionRequest;
 import io.lumeo.storage.content.VolumeInspector;
 import org.jspecify.annotations.Nullable;
 
-/// Looks into volumes on this host, or on the one that a driver names.
+/// Inspects volumes on this host or on a host that a driver specifies.
 record AnyHostInspector(VolumeInspector here, Connections connections) implements VolumeInspector {
   @Override
   public Inspection inspect(

@@ -39,11 +39,11 @@ final class AttachedVolume implements AutoCloseable {
     this.thread = Thread.ofVirtual().name("nbdfuse").unstarted(shown);
   }
 
-  /// Attaches it.
+  /// Attaches a volume.
   ///
-  /// @param directory of its own; made here, and removed by [#close]
-  /// @param address where it is served, as NBD clients write it
-  /// @param sectorBytes the sector size of the device; null for 512
+  /// @param directory a private directory, created here and removed by [#close]
+  /// @param address the NBD URI
+  /// @param sectorBytes the device's sector size; null for 512
   static AttachedVolume attach(
       HostCommands host, Path directory, String address, @Nullable Integer sectorBytes)
       throws StorageFailure {
@@ -59,8 +59,8 @@ final class AttachedVolume implements AutoCloseable {
     }
   }
 
-  /// The file is called as its directory, since a loop device keeps no more of its path than that
-  /// once `nbdfuse` has ended.
+  /// The file is named after its directory, because a loop device reports only the file name once
+  /// `nbdfuse` has exited.
   private static String disk(Path directory) {
     return directory.resolve(directory.getFileName()).toString();
   }
@@ -69,7 +69,7 @@ final class AttachedVolume implements AutoCloseable {
     return device;
   }
 
-  /// There is a device as soon as there is the file.
+  /// Retries `losetup` until the file appears.
   private String awaitDevice(@Nullable Integer sectorBytes) throws StorageFailure {
     var attach = LoopDevices.attach(disk(directory), sectorBytes);
     long end = System.nanoTime() + PATIENCE.toNanos();
@@ -80,7 +80,7 @@ final class AttachedVolume implements AutoCloseable {
       }
       if (isOver(POLL_MILLIS)) {
         throw new CommandFailed(
-            "nbdfuse on %s shows no volume: %s"
+            "nbdfuse failed to attach the volume on %s: %s"
                 .formatted(host.host(), shown.resultNow().complaint()));
       }
       if (System.nanoTime() > end) {
@@ -89,7 +89,7 @@ final class AttachedVolume implements AutoCloseable {
     }
   }
 
-  /// Waits for a while for `nbdfuse` to end.
+  /// Returns whether `nbdfuse` exits within the timeout.
   private boolean isOver(long millis) throws StorageFailure {
     try {
       shown.get(millis, TimeUnit.MILLISECONDS);
@@ -100,15 +100,15 @@ final class AttachedVolume implements AutoCloseable {
       if (e.getCause() instanceof StorageFailure failure) {
         throw failure;
       }
-      throw new IllegalStateException("nbdfuse could not be run", e);
+      throw new IllegalStateException("cannot run nbdfuse", e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new Cancelled("interrupted while a volume was attached or detached");
+      throw new Cancelled("interrupted while attaching or detaching a volume");
     }
   }
 
-  /// Detaches it. `nbdfuse` ends when the kernel has let go of its file; if that takes too long, it
-  /// is ended.
+  /// Detaches the volume. `nbdfuse` exits when the kernel releases its file, and is terminated if
+  /// that takes too long.
   @Override
   public void close() throws StorageFailure {
     boolean interrupted = Thread.interrupted();
@@ -124,7 +124,7 @@ final class AttachedVolume implements AutoCloseable {
     }
   }
 
-  /// Takes down what there is of one, also what a process that was killed has left.
+  /// Removes an attachment, including a partial one left by a killed process.
   static void removeLeftover(HostCommands host, Path directory) throws StorageFailure {
     for (var device : devicesOf(host, directory)) {
       host.run(Command.of("losetup", "--detach", device));
@@ -133,8 +133,8 @@ final class AttachedVolume implements AutoCloseable {
     host.run(Command.of("rmdir", directory.toString()));
   }
 
-  /// By the file's name: `losetup --associated` asks the file, and finds nothing once `nbdfuse` is
-  /// dead.
+  /// Matches by file name: `losetup --associated` accesses the file and finds nothing once
+  /// `nbdfuse` has exited.
   private static List<String> devicesOf(HostCommands host, Path directory) throws StorageFailure {
     var end = "/" + directory.getFileName();
     return host.run(Command.of("losetup", "--noheadings", "--list", "--output", "NAME,BACK-FILE"))

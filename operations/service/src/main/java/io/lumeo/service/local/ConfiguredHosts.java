@@ -35,24 +35,25 @@ import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/// Finds hosts by the configuration, if there is one, and else as `ssh` does.
+/// Resolves host names through the configuration, and otherwise as SSH destinations.
 ///
-/// A host that the configuration knows has the name and the state directory there that it has for
-/// the agent, however it was named here: so both see the same plans and wait for the same locks.
+/// A configured host always gets the name and state directory that the agent uses, so that both
+/// share the same plans and locks.
 public final class ConfiguredHosts {
   private static final String THIS_HOST = "local";
 
   private final ProcessEnvironment environment;
   private final Function<Path, Optional<PoolAccess>> pools;
 
-  /// Hosts as this environment knows them.
+  /// Creates a resolver for an environment.
   public ConfiguredHosts(ProcessEnvironment environment) {
     this(environment, _ -> Optional.empty());
   }
 
-  /// The same in a process that may have a pool open itself.
+  /// Creates a resolver for a process that may have a pool open.
   ///
-  /// @param pools opens the pool of a directory in this process; empty to look for its server first
+  /// @param pools returns in-process access to a directory's pool; empty to look for its server
+  ///     first
   public ConfiguredHosts(
       ProcessEnvironment environment, Function<Path, Optional<PoolAccess>> pools) {
     this.environment = environment;
@@ -76,8 +77,10 @@ public final class ConfiguredHosts {
         environment.time(), environment.random(), ofAgent(), monitoring, environment.secrets());
   }
 
-  /// Makes hosts those of the installation whose agent has run on the state of a configuration, so
-  /// that volumes made by hand name it, like those that policies make.
+  /// Returns a function that binds hosts to the configuration's installation, so that manually
+  /// created volumes are tagged like those of policies.
+  ///
+  /// @throws IOException if the configuration or the state database cannot be read
   public UnaryOperator<HostSetup> installation(Configuration configuration) throws IOException {
     var installation =
         environment
@@ -86,23 +89,23 @@ public final class ConfiguredHosts {
     return installation.isPresent() ? installation.get()::own : UnaryOperator.identity();
   }
 
-  /// The configured hosts that are wanted: one, or all for null.
+  /// Selects the configured host with this name, or all hosts for null.
   ///
-  /// @throws StorageException.NotFound if there is none of that name
+  /// @throws StorageException.NotFound if the host does not exist
   public static List<HostSettings> called(@Nullable String wanted, List<HostSettings> hosts)
       throws StorageException {
     var found =
         hosts.stream().filter(host -> wanted == null || host.name().equals(wanted)).toList();
     if (found.isEmpty() && wanted != null) {
       throw new StorageException.NotFound(
-          "the configuration has no host '%s'; it has %s"
+          "host '%s' is not configured; configured hosts: %s"
               .formatted(
                   wanted, String.join(", ", hosts.stream().map(HostSettings::name).toList())));
     }
     return found;
   }
 
-  /// Where plans and locks are kept.
+  /// The directory for plans and locks.
   public Path state(@Nullable Path named, Optional<Configuration> configuration) {
     if (named != null) {
       return named;
@@ -136,7 +139,7 @@ public final class ConfiguredHosts {
     return new HostSettings(systemName(wanted), new RemoteLvm(wanted, Command.DEFAULT_DEADLINE));
   }
 
-  /// The same, but a system that is found on this host comes before an unknown ssh destination.
+  /// Like [#settings], but prefers a system discovered on this host to an unknown SSH destination.
   public HostSettings meant(String wanted, List<HostSettings> hosts) {
     var settings = settings(wanted, hosts);
     return settings.name().equals(systemName(wanted)) ? found(wanted).orElse(settings) : settings;
@@ -148,7 +151,7 @@ public final class ConfiguredHosts {
         .findFirst();
   }
 
-  /// The system that is meant if none is named, on a host without LVM, a pool or a configuration.
+  /// The default system on a host without LVM, a pool or a configuration.
   public Optional<HostSettings> inPlaceOfLvm() {
     if (environment.connections().hasLocalLvm()) {
       return Optional.empty();
@@ -157,9 +160,9 @@ public final class ConfiguredHosts {
     return found.size() == 1 ? Optional.of(found.getFirst()) : Optional.empty();
   }
 
-  /// The item of `hosts:` by which a first configuration has the system of an address.
+  /// The `hosts:` entry to suggest for a new configuration.
   ///
-  /// @param system a name or an ssh destination; empty for the default system
+  /// @param system a name or an SSH destination; empty for the default system
   public String firstEntry(String system) {
     var found = system.isEmpty() ? inPlaceOfLvm() : found(system);
     if (found.isPresent()) {
@@ -170,9 +173,10 @@ public final class ConfiguredHosts {
         : "{name: there, kind: lvm, ssh: \"%s\"}".formatted(system);
   }
 
-  /// Refuses the name of a system that is found on this host, if `hosts` do not have it.
+  /// Rejects a system that was discovered on this host but is not configured under this name.
   ///
-  /// @param file that has `hosts`
+  /// @param file the configuration file
+  /// @throws StorageException if `hosts` does not list the system
   public void checkNotOnlyFound(String name, List<HostSettings> hosts, Path file)
       throws StorageException {
     var found =
@@ -183,9 +187,10 @@ public final class ConfiguredHosts {
     var same = hosts.stream().filter(host -> host.standsFor(found.get())).findFirst();
     throw new StorageException.NotFound(
         same.isPresent()
-            ? "%s is called '%2$s' in %3$s; write %2$s: in place of %1$s:"
+            ? "%s is named '%2$s' in %3$s; use %2$s: instead of %1$s:"
                 .formatted(name, same.get().name(), file)
-            : "%s is found on this host, but policies act only on configured systems; add '%s' to 'hosts' in %s"
+            : ("%s was detected on this host, but policies apply only to configured"
+                + " systems; add '%s' to 'hosts' in %s")
                 .formatted(name, firstEntry(name), file));
   }
 
@@ -204,7 +209,7 @@ public final class ConfiguredHosts {
     return destination.substring(destination.lastIndexOf('@') + 1);
   }
 
-  /// The configured machine, as the user that is wanted.
+  /// The configured machine with the requested login user.
   private static RemoteLvm as(String wanted, RemoteLvm remote) {
     var user = wanted.substring(0, wanted.lastIndexOf('@') + 1);
     return new RemoteLvm(user + machine(remote.destination()), remote.deadline(), false);
@@ -218,10 +223,12 @@ public final class ConfiguredHosts {
         || (host.location() instanceof RemoteLvm remote && remote.destination().equals(wanted));
   }
 
-  /// A host as its settings say: the one place that chooses a driver. Nothing is asked of it yet.
+  /// Creates the driver for a host, without contacting it. This is the only place that selects a
+  /// driver.
   ///
-  /// @param state where plans and locks are kept
-  /// @param sudo whether root's rights are wanted although the settings do not say so
+  /// @param state the directory for plans and locks
+  /// @param sudo whether to use `sudo` regardless of the settings
+  /// @throws StorageFailure if the SSH destination or the driver options are invalid
   public HostSetup setup(HostSettings settings, Path state, boolean sudo) throws StorageFailure {
     var directory = state.toAbsolutePath();
     return switch (settings.location()) {
@@ -295,8 +302,8 @@ public final class ConfiguredHosts {
     return new HostSetup(settings, system, instrumented, throughHelper, Optional.of(devices));
   }
 
-  /// A name for a destination, made of what a directory's name may have: no two destinations have
-  /// the same, as they would share plans and locks.
+  /// Encodes a destination as a directory name. Distinct destinations get distinct names, so they
+  /// never share plans and locks.
   private static String systemName(String destination) {
     var name = new StringBuilder("ssh-");
     for (var c : destination.getBytes(StandardCharsets.UTF_8)) {

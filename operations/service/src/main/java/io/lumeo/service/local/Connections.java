@@ -12,15 +12,15 @@ import java.util.List;
 
 /// Opens connections to hosts.
 public interface Connections {
-  /// Where the root helper listens by default.
+  /// The default socket of the root helper.
   Path HELPER_SOCKET = Path.of("/run/lumeo-helper/socket");
 
-  /// This host. A process that is not root, and may ask the helper, does.
+  /// Connects to this host. A non-root process uses the root helper if it has access.
   Commands local(boolean sudo);
 
-  /// The host that `ssh` knows by this name.
+  /// Connects to an SSH destination.
   ///
-  /// @throws StorageFailure.NotFound if it is no name of one
+  /// @throws StorageFailure.NotFound if the destination is invalid
   Commands ssh(String destination, boolean sudo) throws StorageFailure;
 
   /// Whether LVM is installed on this host.
@@ -33,9 +33,9 @@ public interface Connections {
     return List.of();
   }
 
-  /// For real.
+  /// The production implementation.
   ///
-  /// @param runtimeDirectory where connections have their sockets
+  /// @param runtimeDirectory the directory for SSH control sockets
   static Connections real(Path runtimeDirectory) {
     return new Connections() {
       @Override

@@ -25,7 +25,7 @@ public record DaemonService(LocalContext context) {
     var other = environment.agentOf(file.read());
     if (other.isPresent()) {
       throw new StorageException.Busy(
-          "an agent looks after this already, process %d; stop that one first"
+          "an agent is already running for this configuration (process %d); stop it first"
               .formatted(other.getAsLong()));
     }
     started.accept(file.path());
@@ -37,6 +37,8 @@ public record DaemonService(LocalContext context) {
   ///
   /// @param users who may connect, besides root
   /// @param started called when the socket listens
+  /// @throws IOException if the socket cannot be opened
+  /// @throws InterruptedException if the thread is interrupted
   public void runHelper(Path socket, List<String> users, Runnable started)
       throws IOException, InterruptedException {
     var allowed = new HashSet<>(users);

@@ -14,9 +14,9 @@ import java.util.concurrent.Executors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// One poll of a host by a command.
+/// The result of polling a host once from a command.
 ///
-/// @param failure why it was missed; null if the host answered
+/// @param failure the error; null if the host responded
 public record HostPoll(PollResult result, @Nullable StorageFailure failure) {
   /// How many hosts are polled in parallel: a poll mostly waits, but each `ssh` is a local process.
   private static final int AT_ONCE = 16;
@@ -45,9 +45,9 @@ public record HostPoll(PollResult result, @Nullable StorageFailure failure) {
     }
   }
 
-  /// The host's answer. Without one, a warning names the host.
+  /// Returns the result, or warns if the poll failed.
   ///
-  /// @throws StorageFailure in place of that warning, if it is the only host
+  /// @throws StorageFailure instead of the warning if this is the only host
   public Optional<PollResult.Seen> seenOrWarn(String name, boolean isOnly, Requester requester)
       throws StorageFailure {
     if (failure == null) {
@@ -56,7 +56,7 @@ public record HostPoll(PollResult result, @Nullable StorageFailure failure) {
     if (isOnly) {
       throw failure;
     }
-    requester.warn("host %s is left out: %s".formatted(name, failure.getMessage()));
+    requester.warn("skipping host %s: %s".formatted(name, failure.getMessage()));
     return Optional.empty();
   }
 

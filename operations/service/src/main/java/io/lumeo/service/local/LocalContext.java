@@ -32,8 +32,8 @@ import java.util.function.BiFunction;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 
-/// The context of a process without an agent of its own, such as a command or a plug-in. It opens
-/// systems, the state database and the audit log when they are needed, also beside a running agent.
+/// The service context of a process without its own agent, such as a command or plug-in. It opens
+/// systems, the state database and the audit log on demand, even while an agent is running.
 public record LocalContext(
     ProcessEnvironment environment, SystemSelector selector, Requester requester)
     implements ServiceContext {
@@ -46,6 +46,8 @@ public record LocalContext(
   }
 
   /// The configuration file of the default system.
+  ///
+  /// @throws IOException if the configuration is unreadable or invalid
   public ConfigurationFile file() throws IOException {
     return configurations().fileOf("");
   }
@@ -78,7 +80,10 @@ public record LocalContext(
     return open(configuration, List.of(host)).getFirst();
   }
 
-  /// Hosts of a configuration as its installation sees them.
+  /// Opens hosts of a configuration, bound to its installation.
+  ///
+  /// @throws StorageFailure if the system is invalid or its driver cannot be opened
+  /// @throws IOException if the configuration is unreadable or invalid
   public List<HostSetup> open(Configuration configuration, List<HostSettings> hosts)
       throws StorageFailure, IOException {
     var systems = new ConfiguredHosts(environment);
@@ -111,6 +116,9 @@ public record LocalContext(
   }
 
   /// Runs a query while the system is kept open.
+  ///
+  /// @throws StorageFailure if the system cannot be read or the object does not exist
+  /// @throws IOException if the configuration is unreadable or invalid
   public <T> T read(LocatedSystem system, SystemQuery<T> query) throws StorageFailure, IOException {
     try (var _ = system.reader().keepOpen()) {
       var names = system.names(system.reader().outline());
@@ -194,7 +202,9 @@ public record LocalContext(
     return selector.words();
   }
 
-  /// Whether an agent keeps the state up to date, which the caller has just read.
+  /// Whether an agent is updating the state that the caller has just read.
+  ///
+  /// @throws IOException if the state's lock cannot be checked
   public boolean isAgentRunning(Configuration configuration) throws IOException {
     try {
       return hasAgent(configuration);
@@ -203,7 +213,7 @@ public record LocalContext(
     }
   }
 
-  /// A system as a host of the configuration whose state and record tell of it.
+  /// A host name and the configuration whose state and audit log cover it.
   public record Covered(Configuration configuration, String host) {}
 
   /// Finds the configuration that lists a system.
@@ -220,7 +230,7 @@ public record LocalContext(
     var found = locator().locate(system).configured();
     if (!found.isListed()) {
       throw new StorageException.NotFound(
-          "no configuration has the system %s; name the one that has it with --config"
+          "system %s is not in any known configuration; specify its configuration with --config"
               .formatted(Words.printable(system)));
     }
     return new Covered(found.configuration().orElseThrow(), found.setup().name());

@@ -35,10 +35,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 
-/// Runs the agent's operations by hand, with the agent's code and audit record. Beside a running
-/// agent it adds to that agent's state.
+/// The state database and audit log, opened to run the agent's operations manually. If an agent is
+/// running, the session appends to its state.
 public final class LocalOperations implements ChangeService.OpenRecorder, Workspace {
-  /// What is to be closed, the latest first.
+  /// The resources to close, newest first.
   private final Deque<Closeable> resources = new ArrayDeque<>();
 
   private final ProcessEnvironment environment;
@@ -86,15 +86,17 @@ public final class LocalOperations implements ChangeService.OpenRecorder, Worksp
             .dryRun(dryRun);
   }
 
-  /// Opens the state. Without a configuration nothing is recorded, as for any other change: a
-  /// record in a guessed place would not match the one that an agent keeps later.
+  /// Opens the state. Without a configuration nothing is audited: a log in a guessed location would
+  /// not match the one that an agent keeps later.
+  ///
+  /// @throws IOException if the state database or the audit log cannot be opened
   public static LocalOperations open(
       ProcessEnvironment environment, Optional<Configuration> configuration, boolean dryRun)
       throws IOException {
     return new LocalOperations(environment, configuration, dryRun);
   }
 
-  /// The audit record of a configuration, opened only when there is a line to write.
+  /// The audit log of a configuration, opened lazily on the first write.
   public static ChangeService.RecorderSource recorder(
       ProcessEnvironment environment, Configuration configuration) {
     return new ChangeService.RecorderSource() {
@@ -120,7 +122,9 @@ public final class LocalOperations implements ChangeService.OpenRecorder, Worksp
     return recorder;
   }
 
-  /// Gives the state an installation's id, unless it has one.
+  /// Assigns an installation ID unless the state has one.
+  ///
+  /// @throws IOException if the state cannot be written
   public void identify() throws IOException {
     if (!isBesideAgent) {
       var _ = Installation.open(database, environment.random());
@@ -164,11 +168,17 @@ public final class LocalOperations implements ChangeService.OpenRecorder, Worksp
         () -> configuration);
   }
 
+  /// Records the intent of a change.
+  ///
+  /// @throws IOException if the audit log cannot be written
   public PendingChange begin(AuditEntry change) throws IOException {
     return PendingChange.begin(audit, change);
   }
 
-  /// ProblemStore are the agent's to record, as it also caches them; beside it they are discarded.
+  /// Opens the problem store. A running agent caches problems and must be their only writer, so
+  /// they then go to a temporary store.
+  ///
+  /// @throws IOException if the store cannot be opened
   public ProblemStore openProblems() throws IOException {
     if (!isBesideAgent) {
       return ProblemStore.open(database);

@@ -28,16 +28,16 @@ import java.util.Optional;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// A storage system that a caller names. Where a configuration covers it, changes made by hand obey
-/// its limits and go into its audit record.
+/// A storage system resolved from an address. If a configuration covers it, manual changes obey
+/// that configuration's limits and go into its audit log.
 ///
 /// @param prefix the SYSTEM of its addresses; empty for the default system
-/// @param name what messages call it: its SYSTEM, else its directory, else its configured name
-/// @param reader only for inventories: for a pool's directory no configuration was read to make it
+/// @param name its name in messages: its SYSTEM, directory or configured name
+/// @param reader for inventories only; for a pool directory it is created without the configuration
 /// @param state the state directory of `reader`, which may be another user's
 /// @param known the configuration, if it was read to find the system
-/// @param loader reads the configuration, which takes a YAML parser and a directory that is trusted
-/// @param others the prefixes to suggest for a name that it does not have
+/// @param loader reads the configuration, which requires the YAML parser and a trusted directory
+/// @param others the prefixes to suggest for an unknown name
 public record LocatedSystem(
     ProcessEnvironment environment,
     String prefix,
@@ -50,6 +50,10 @@ public record LocatedSystem(
   /// Makes the system ready for changes.
   @FunctionalInterface
   public interface Loader {
+    /// Loads the configuration.
+    ///
+    /// @throws StorageFailure if the system is invalid or its driver cannot be opened
+    /// @throws IOException if the configuration is unreadable or invalid
     Configured load() throws StorageFailure, IOException;
   }
 
@@ -65,14 +69,18 @@ public record LocatedSystem(
   }
 
   /// Reads its configuration, but opens no state database.
+  ///
+  /// @throws StorageFailure if the system is invalid or its driver cannot be opened
+  /// @throws IOException if the configuration is unreadable or invalid
   public Configured configured() throws StorageFailure, IOException {
     return loader.load();
   }
 
-  /// The options by which another command finds it, also outside the directory whose configuration
-  /// names it.
+  /// The options that select this system from any working directory.
   ///
-  /// @param given those that it was located with
+  /// @param given the options that it was located with
+  /// @throws StorageFailure if the system is invalid or its driver cannot be opened
+  /// @throws IOException if the configuration is unreadable or invalid
   public List<String> commandOptions(SystemSelector given) throws StorageFailure, IOException {
     var named = ConfigurationFile.of(given.configuration(), environment).path();
     var other =
@@ -85,6 +93,9 @@ public record LocatedSystem(
   }
 
   /// The configured system as [its installation][ConfiguredHosts#installation] sees it.
+  ///
+  /// @throws StorageFailure if the system is invalid or its driver cannot be opened
+  /// @throws IOException if the configuration is unreadable or invalid
   public Configured open() throws StorageFailure, IOException {
     var system = configured();
     if (system.configuration().isEmpty()) {
@@ -94,8 +105,11 @@ public record LocatedSystem(
     return new Configured(own.apply(system.setup()), system.configuration());
   }
 
-  /// A pool that was named by its directory is not asked for its configuration, which may be
-  /// another user's.
+  /// The system's directory. For a pool specified by directory, the configuration is not read,
+  /// since it may be another user's.
+  ///
+  /// @throws StorageFailure if the system is invalid or its driver cannot be opened
+  /// @throws IOException if the configuration is unreadable or invalid
   public Optional<Path> directory() throws StorageFailure, IOException {
     return known.isPresent()
         ? configured().setup().settings().location().mountDirectory()
@@ -103,6 +117,9 @@ public record LocatedSystem(
   }
 
   /// How the commands of remedies reach it from any directory.
+  ///
+  /// @throws StorageFailure if the system is invalid or its driver cannot be opened
+  /// @throws IOException if the configuration is unreadable or invalid
   public CommandTarget commandTarget(SystemSelector given) throws StorageFailure, IOException {
     var directory = known.isEmpty() ? Address.directoryOf(name) : Optional.<Path>empty();
     if (directory.isPresent()) {
@@ -114,7 +131,10 @@ public record LocatedSystem(
         : configured().setup().settings().commandTarget(commandOptions(given));
   }
 
-  /// Why its server gives a volume no address; empty if no server runs for it.
+  /// The reason why the server reports no address for a volume; empty if no server is running.
+  ///
+  /// @throws StorageFailure if the system is invalid or its driver cannot be opened
+  /// @throws IOException if the configuration is unreadable or invalid
   public Optional<String> whyServerGivesNoAddress() throws StorageFailure, IOException {
     var pool = directory().filter(PoolDirectories::holdsPool);
     if (pool.isEmpty()) {
@@ -123,8 +143,9 @@ public record LocatedSystem(
     return RunningServer.find(pool.get())
         .map(server ->
             server.nbdSocket() == null && server.nbdPort() == null
-                ? "its server was started with --nbd none; stop it, and start it with --nbd unix"
-                : "its server tells no address while the pool has only snapshots; clone one, or make a volume");
+                ? "its server was started with --nbd none; restart it with --nbd unix"
+                : "its server reports no address while the pool has only snapshots;"
+                    + " clone one or create a volume");
   }
 
   public NameResolver names(Inventory inventory) {
@@ -147,12 +168,15 @@ public record LocatedSystem(
     return SpaceCounts.read(state, pool);
   }
 
+  /// Caches a pool's exclusive space for later listings.
+  ///
+  /// @throws IOException if the state directory is not writable
   public void keep(String pool, SpaceCounts counts) throws IOException {
     var directory = state.toAbsolutePath().getParent();
     if (directory != null
         && PoolDirectories.holdsPool(directory)
         && PoolConfiguration.ownState(directory).isEmpty()) {
-      throw new StorageException.Denied("%s is another user's or read-only".formatted(directory));
+      throw new StorageException.Denied("%s is read-only or belongs to another user".formatted(directory));
     }
     counts.write(state.toAbsolutePath(), pool);
   }

@@ -10,13 +10,13 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.function.Consumer;
 
-/// Names the owner of another user's pool before an inspection mounts a volume of it. Nobody is
-/// asked: the configuration names the pool, and inspections run unattended.
+/// An inspector decorator that warns before it mounts a volume of another user's pool. It does not
+/// prompt: the configuration lists the pool, and inspections run unattended.
 ///
-/// @param pool its directory
+/// @param pool the pool directory
 record OwnerWarning(Path pool, VolumeInspector inspector, Consumer<String> warn)
     implements VolumeInspector {
-  /// One that warns in the log, which is loaded only then.
+  /// Creates an inspector that warns in the log. Logging is initialized lazily.
   OwnerWarning(Path pool, VolumeInspector inspector) {
     this(
         pool,
@@ -38,7 +38,7 @@ record OwnerWarning(Path pool, VolumeInspector inspector, Consumer<String> warn)
           .ifPresent(warn);
     } catch (IOException e) {
       throw new StorageFailure.Unsupported(
-          "nothing of %s is mounted, since its owner is not known: %s"
+          "refusing to mount from %s because its owner is unknown: %s"
               .formatted(pool, e.getMessage()));
     }
     return inspector.inspect(inspection, address, request, progress);

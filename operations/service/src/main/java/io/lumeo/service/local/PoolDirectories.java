@@ -16,10 +16,10 @@ public final class PoolDirectories {
 
   private PoolDirectories() {}
 
-  /// The directory of a command that names none, whether it holds a pool or not.
+  /// The default pool directory, which need not contain a pool.
   ///
-  /// @throws StorageException.Denied if the working directory has a [stranger's][#whyUntrusted]
-  ///   pool
+  /// @throws StorageException.Denied if the working directory has an [untrusted][#whyUntrusted]
+  ///     pool
   public static Path defaultDirectory(Variables variables) throws IOException {
     var named = variables.get("LUMEO_DIR");
     if (named.isPresent()) {
@@ -35,10 +35,11 @@ public final class PoolDirectories {
     return found.filter(Path.of(".")::equals).orElse(Path.of(DEFAULT_DIRECTORY));
   }
 
-  /// Why a pool that was found in the working directory is not used unless it is named; empty if it
-  /// may be. Anybody can leave a pool in `/tmp`, and would get what was meant for this host. As
-  /// with git's `safe.directory`, the directory must be the caller's, root's, or that of who ran
-  /// `sudo`.
+  /// The reason why a pool in the working directory must be specified explicitly; empty if it is
+  /// trusted. Any user can plant a pool in `/tmp` and receive commands meant for this host. As with
+  /// git's `safe.directory`, the owner must be the caller, root, or the user who ran `sudo`.
+  ///
+  /// @throws IOException if the owner cannot be read
   public static Optional<String> whyUntrusted(Path dir, Optional<String> sudoUid)
       throws IOException {
     var owner = Files.getAttribute(dir, "unix:uid").toString();
@@ -47,11 +48,12 @@ public final class PoolDirectories {
             || sudoUid.filter(owner::equals).isPresent()
         ? Optional.empty()
         : Optional.of(
-            "the pool in %s belongs to user %s and is used only if it is named; add --dir with that directory, or --host local for this host"
+            ("the pool in %s belongs to user %s and must be selected explicitly; use --dir"
+                + " for that pool, or --host local for this host")
                 .formatted(dir, Files.getOwner(dir).getName()));
   }
 
-  /// The pool of someone who stands in `directory`: that directory, or its `lumeo-data`.
+  /// The pool for a working directory: the directory itself, or its `lumeo-data`.
   public static Optional<Path> poolIn(Path dir) {
     return holdsPool(dir)
         ? Optional.of(dir)
@@ -69,19 +71,21 @@ public final class PoolDirectories {
     return Files.exists(dir.resolve("admin/masters")) && !holdsPool(dir);
   }
 
-  /// Refuses [a cluster's directory][#holdsCluster], also as the working directory that lacks the
-  /// default directory. A pool made there would hide the cluster.
+  /// Rejects [a cluster directory][#holdsCluster], including a working directory without the
+  /// default pool directory. A pool created there would hide the cluster.
+  ///
+  /// @throws StorageException if the directory belongs to a cluster
   public static void refuseCluster(Path directory) throws StorageException {
     boolean isLacking = directory.equals(Path.of(DEFAULT_DIRECTORY)) && Files.notExists(directory);
     var dir = isLacking ? Path.of(".") : directory;
     if (holdsCluster(dir)) {
       var absolute = dir.toAbsolutePath().normalize().toString();
       throw new StorageException.InvalidArgument(
-          "%s is the directory of a cluster, and this command is for a pool in a directory of its own"
+          "%s is a cluster directory, but this command requires a pool directory"
               .formatted(absolute),
           RemedyAction.SHOW_CLUSTER
               .of()
-              .withInstruction("name such a directory, or see '{command}'")
+              .withInstruction("specify a pool directory, or see '{command}'")
               .withOptions(List.of("--dir", absolute)));
     }
   }

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 public record PoolPaths(@Nullable Path metadata, @Nullable Path data, @Nullable Path catalog) {
   public static final PoolPaths NONE = new PoolPaths(null, null, null);
 
-  /// Whether they name a pool at all.
+  /// Whether any path is set.
   public boolean areGiven() {
     return metadata != null || data != null || catalog != null;
   }
@@ -20,7 +20,7 @@ public record PoolPaths(@Nullable Path metadata, @Nullable Path data, @Nullable 
   public PoolFiles files() throws StorageException {
     if (metadata == null || data == null) {
       throw new StorageException.InvalidArgument(
-          "a pool outside a directory is two files; give both --meta and --data");
+          "--meta and --data must be specified together");
     }
     var files = PoolFiles.of(metadata, data);
     if (catalog != null) {
@@ -28,13 +28,14 @@ public record PoolPaths(@Nullable Path metadata, @Nullable Path data, @Nullable 
     }
     if (files.isCatalogVolatile()) {
       throw new StorageException.InvalidArgument(
-          "names cannot be kept beside %s, which is gone after a restart; say where with --catalog FILE"
+          ("cannot store the catalog next to %s because it would be lost on reboot; specify"
+              + " --catalog FILE")
               .formatted(metadata));
     }
     return files;
   }
 
-  /// As the user would write it to name the same pool again.
+  /// Formats the paths for messages.
   @Override
   public String toString() {
     return metadata + " and " + data;

@@ -21,14 +21,18 @@ public record PoolRef(Path directory, PoolPaths paths) {
     return !paths.areGiven();
   }
 
-  /// Throws if the directory is a cluster's.
+  /// Rejects a cluster directory.
+  ///
+  /// @throws IOException if the directory belongs to a cluster
   public void refuseCluster() throws IOException {
     if (isDirectory()) {
       PoolDirectories.refuseCluster(directory());
     }
   }
 
-  /// The directory whose record is told of changes: also when its metadata is named as a file.
+  /// The directory whose audit log records changes, even if the pool was specified by its files.
+  ///
+  /// @throws IOException if local I/O fails
   public Optional<Path> home() throws IOException {
     var metadata = paths.metadata();
     if (metadata == null) {
@@ -39,11 +43,16 @@ public record PoolRef(Path directory, PoolPaths paths) {
         .filter(dir -> Files.isDirectory(dir) && PoolFiles.in(dir).metadata().equals(file));
   }
 
+  /// The pool's files.
+  ///
+  /// @throws IOException if the paths are incomplete
   public PoolFiles files() throws IOException {
     return isDirectory() ? PoolFiles.in(directory()) : paths.files();
   }
 
-  /// For what needs only the metadata, which may then be named alone.
+  /// The pool's files, for operations that need only the metadata path.
+  ///
+  /// @throws IOException if the paths are incomplete
   public PoolFiles filesOrMetadata() throws IOException {
     return paths.metadata() == null ? files() : PoolFiles.ofMetadata(paths.metadata());
   }
@@ -51,6 +60,9 @@ public record PoolRef(Path directory, PoolPaths paths) {
   /// Work on the files of a pool.
   @FunctionalInterface
   public interface Work<T> {
+    /// Runs the operation.
+    ///
+    /// @throws IOException if it fails
     T run() throws IOException;
   }
 
@@ -66,7 +78,7 @@ public record PoolRef(Path directory, PoolPaths paths) {
       throw served.isEmpty()
           ? busy
           : new StorageException.Busy(
-              "the pool in %s is served from %s; name it with --dir %s in place of its files"
+              "the pool in %s is served from %s; use --dir %s instead of its files"
                   .formatted(this, served.get(), served.get()));
     }
   }
@@ -76,14 +88,14 @@ public record PoolRef(Path directory, PoolPaths paths) {
     try {
       return ServedFrom.find(files());
     } catch (StorageException.Busy better) {
-      throw better; // a server has it that cannot be reached
+      throw better; // an unreachable server holds the pool
     } catch (IOException e) {
       original.addSuppressed(e);
       return Optional.empty();
     }
   }
 
-  /// As the user would write it to name the same pool again.
+  /// Formats the location for messages.
   @Override
   public String toString() {
     return isDirectory() ? String.valueOf(directory) : paths.toString();

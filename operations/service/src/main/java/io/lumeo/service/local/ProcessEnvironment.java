@@ -17,11 +17,11 @@ import java.util.OptionalLong;
 import java.util.function.Function;
 import java.util.random.RandomGenerator;
 
-/// The process's environment variables, clock, randomness and connections.
+/// The process's environment variables, clock, random generator and host connections.
 ///
-/// @param environment the value of a variable, if it is set
-/// @param usualConfiguration where the configuration is when nobody says
-/// @param usualState where the state is when nobody says
+/// @param environment looks up a variable
+/// @param usualConfiguration the default configuration file
+/// @param usualState the default state directory
 public record ProcessEnvironment(
     Function<String, Optional<String>> environment,
     Path usualConfiguration,
@@ -32,11 +32,11 @@ public record ProcessEnvironment(
 
   private static final String WORKING_DIRECTORY = "PWD";
 
-  /// Those of this process, on a host that keeps to the filesystem hierarchy standard.
+  /// The environment of this process, with Filesystem Hierarchy Standard paths.
   public static ProcessEnvironment real() {
     Function<String, Optional<String>> environment =
         name ->
-            name.equals(WORKING_DIRECTORY) // only shells keep that variable true
+            name.equals(WORKING_DIRECTORY) // only shells keep that variable up to date
                 ? Optional.of(Path.of("").toAbsolutePath().toString())
                 : Variables.real().get(name);
     return new ProcessEnvironment(
@@ -48,7 +48,7 @@ public record ProcessEnvironment(
         RandomGenerator.getDefault());
   }
 
-  /// For the parts that know no more of the environment than that.
+  /// The environment variables alone.
   public Variables variables() {
     return environment::apply;
   }
@@ -62,7 +62,9 @@ public record ProcessEnvironment(
             environment.apply(WORKING_DIRECTORY).map(Path::of).flatMap(PoolDirectories::poolIn));
   }
 
-  /// Why [#poolDirectory] is [not used][PoolDirectories#whyUntrusted]; empty if it may be.
+  /// The reason why [#poolDirectory] is [untrusted][PoolDirectories#whyUntrusted], if it is.
+  ///
+  /// @throws IOException if its owner cannot be read
   public Optional<String> whyPoolDirectoryIsUntrusted() throws IOException {
     var directory = poolDirectory();
     if (directory.isEmpty() || environment.apply("LUMEO_DIR").isPresent()) {
@@ -76,12 +78,14 @@ public record ProcessEnvironment(
     return new Secrets(environment);
   }
 
-  /// Where the state database of a configuration is.
+  /// The location of a configuration's state database.
   public StateLocation statePlace(Configuration configuration) {
     return configuration.statePlace(secrets());
   }
 
   /// The pid of the agent that owns the state of a configuration, if one runs.
+  ///
+  /// @throws IOException if the state database is inaccessible
   public OptionalLong agentOf(Configuration configuration) throws IOException {
     return Database.writerOf(statePlace(configuration));
   }
@@ -89,10 +93,15 @@ public record ProcessEnvironment(
   /// A query of the state database.
   @FunctionalInterface
   public interface Query<T> {
+    /// Runs the query.
+    ///
+    /// @throws IOException if it fails
     T in(Database database) throws IOException;
   }
 
   /// The result of a query; empty if [the component has no state][#stateOf].
+  ///
+  /// @throws IOException if the state database cannot be read
   public <T> Optional<T> query(Configuration configuration, String component, Query<T> query)
       throws IOException {
     try (var database = stateOf(configuration, component).orElse(null)) {
@@ -100,16 +109,17 @@ public record ProcessEnvironment(
     }
   }
 
-  /// The state beside the agent, if the component's part of it exists.
+  /// Opens the state database, concurrently with any agent, if it has the component's tables.
   ///
-  /// @param component as the state calls it: `runs`
+  /// @param component such as `runs`
+  /// @throws StateException if the database cannot be opened
   public Optional<Database> stateOf(Configuration configuration, String component)
       throws StateException {
     try {
-      Agent.reserveOf(configuration).release(); // SQLite needs room even to read
+      Agent.reserveOf(configuration).release(); // SQLite needs free space even to read
     } catch (IOException e) {
       throw new StateException(
-          "the disk is full and its reserve cannot be used: " + e.getMessage(), e);
+          "the disk is full and the reserved space cannot be released: " + e.getMessage(), e);
     }
     var database = Database.openIfThere(statePlace(configuration));
     if (database.isEmpty() || database.get().knows(component)) {
@@ -119,12 +129,14 @@ public record ProcessEnvironment(
     return Optional.empty();
   }
 
-  /// The caller, as the audit record names it: `uid:0`.
+  /// The caller's name in the audit log, such as `uid:0`.
+  ///
+  /// @throws IOException if the user ID cannot be read
   public String actor() throws IOException {
     return "uid:" + Files.getAttribute(Path.of("/proc/self"), "unix:uid");
   }
 
-  /// Who gives the command, by name.
+  /// The name of the user who runs the command.
   public String author() {
     return environment
         .apply("SUDO_USER")
@@ -133,6 +145,8 @@ public record ProcessEnvironment(
   }
 
   /// The caller as the author of a change.
+  ///
+  /// @throws IOException if the user ID cannot be read
   public Author byHand() throws IOException {
     return Author.byHand(actor(), author(), "local");
   }

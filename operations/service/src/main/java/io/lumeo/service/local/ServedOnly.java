@@ -9,8 +9,8 @@ import io.lumeo.storage.plan.Plan;
 import io.lumeo.storage.plan.UnfinishedPlan;
 import java.nio.file.Path;
 
-/// A decorator for another user's pool that refuses changes once its server has stopped. The caller
-/// must not write the owner's audit record, so nobody would record them.
+/// A decorator for another user's pool that rejects changes once its server has stopped. The caller
+/// must not write the owner's audit log, so the changes would go unaudited.
 public final class ServedOnly extends ForwardingSystem {
   private final Path directory;
 
@@ -37,7 +37,8 @@ public final class ServedOnly extends ForwardingSystem {
   private StorageSystem served() throws StorageFailure {
     if (!system.recordsChanges()) {
       throw new StorageFailure.Denied(
-          "%s belongs to another user and its server has stopped, so nothing would record the change; run this as that user"
+          ("cannot audit the change: %s belongs to another user and its server has stopped;"
+              + " run the command as that user")
               .formatted(directory));
     }
     return system;

@@ -17,9 +17,9 @@ import java.nio.file.Path;
 ///   device
 public record ServedVolumes(HostCommands host, Path directory) implements VolumeInspector {
 
-  /// Volumes as the commands of this host reach them.
+  /// Creates an inspector that runs these commands.
   ///
-  /// @param throughHelper whether the helper runs them, which mounts in a directory of its own
+  /// @param throughHelper whether the root helper runs them; it mounts in its own directory
   public static ServedVolumes seenBy(Commands commands, boolean throughHelper) {
     var rules = throughHelper ? DriverRules.throughHelper() : DriverRules.defaults();
     return new ServedVolumes(new HostCommands(commands), rules.runtimeDirectory());

@@ -24,41 +24,44 @@ import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
-/// Finds the storage system that the SYSTEM of an address, the options and the environment name. It
-/// opens no state database and asks no system anything.
+/// Finds the storage system selected by the SYSTEM of an address, the options and the environment.
+/// It opens no state database and contacts no system.
 ///
-/// A SYSTEM with a slash is the directory of a pool or a cluster. Any other is looked up in the
-/// configuration of `--config`, `LUMEO_CONFIG` or `/etc`; then `local` is this host's LVM; then
-/// come the other hosts in the configuration of the default directory; then those that are found on
-/// this host; what is left is an ssh destination.
+/// A SYSTEM with a slash is a pool or cluster directory. Any other is resolved in this order: the
+/// configuration of `--config`, `LUMEO_CONFIG` or `/etc`; `local` for this host's LVM; the
+/// configuration in the default directory; systems discovered on this host; an SSH destination.
 public record SystemLocator(ProcessEnvironment environment, SystemSelector options) {
   private static final String LOCAL = "local";
 
   /// The system of an address.
   ///
   /// @param system [Address#system]; empty for the default system
+  /// @throws StorageFailure if the system is invalid or its driver cannot be opened
+  /// @throws IOException if the configuration is unreadable or invalid
   public LocatedSystem locate(String system) throws StorageFailure, IOException {
     if (system.isEmpty()) {
       return defaultSystem();
     }
     if (BucketUrl.isMeant(system)) {
       throw new StorageFailure.Unsupported(
-          "a bucket only keeps copies",
+          "a bucket contains only backups",
           RemedyAction.LIST_BACKUPS
               .of(BucketUrl.parse(system))
               .withInstruction(
-                  "'{command}' shows them, and '%s' brings one into a pool"
+                  "list them with '{command}', or restore one to a pool with '%s'"
                       .formatted(RemedyAction.COPY_SNAPSHOT.of().command())));
     }
     var directory = Address.directoryOf(system);
     return directory.isPresent() ? inDirectory(system, directory.get()) : host(system, system);
   }
 
-  /// Everything the user has, each once, the default system first: the pool of this directory, the
-  /// configured systems, this host's LVM, and the systems found on this host that are not
-  /// configured. If an option chooses a system, only that one.
+  /// All distinct systems, the default first: this directory's pool, the configured systems, this
+  /// host's LVM, and unconfigured systems discovered on this host. If an option selects a system,
+  /// returns only that one.
   ///
-  /// @param warnings is told, in one line each, of a configuration or system that is left out
+  /// @param warnings receives one line per skipped configuration or system
+  /// @throws StorageFailure if the system is invalid or its driver cannot be opened
+  /// @throws IOException if the configuration is unreadable or invalid
   public List<LocatedSystem> all(Consumer<String> warnings) throws StorageFailure, IOException {
     if (options.choosesSystem()) {
       return List.of(defaultSystem());
@@ -92,7 +95,7 @@ public record SystemLocator(ProcessEnvironment environment, SystemSelector optio
     for (var host : hosts) {
       var name = host.settings().name();
       var identity = identity(host.settings());
-      // A name that is taken would lead to the other system when it is pasted.
+      // A duplicate name would resolve to the other system.
       if (!found.containsKey(identity) && !names.contains(name)) {
         names.add(name);
         try {
@@ -100,15 +103,18 @@ public record SystemLocator(ProcessEnvironment environment, SystemSelector optio
               directory.isEmpty() && untrusted.isEmpty() && host.equals(local(usual));
           found.put(identity, located(isDefault ? "" : name, host));
         } catch (StorageFailure failure) {
-          warnings.accept("%s is left out: %s".formatted(name, failure.getMessage()));
+          warnings.accept("skipping %s: %s".formatted(name, failure.getMessage()));
         }
       }
     }
     return List.copyOf(found.values());
   }
 
-  /// Those of [#all] that "here" means: the pool of this directory; else this host's LVM, the
-  /// systems of the kinds that it is set up for, and the only one of a configuration.
+  /// The local subset of [#all]: this directory's pool; otherwise this host's LVM, systems of the
+  /// kinds discovered here, and the only system of a configuration.
+  ///
+  /// @throws StorageFailure if the system is invalid or its driver cannot be opened
+  /// @throws IOException if the configuration is unreadable or invalid
   public List<LocatedSystem> here(List<LocatedSystem> all) throws StorageFailure, IOException {
     var usual = defaultSystem();
     if (options.choosesSystem() || defaultDirectory().isPresent()) {
@@ -131,7 +137,7 @@ public record SystemLocator(ProcessEnvironment environment, SystemSelector optio
     return one.location().kind().equals(other.location().kind());
   }
 
-  /// The prefixes that a name without one may have lacked.
+  /// The prefixes to suggest for an unqualified name.
   private List<String> othersThan(String prefix) {
     if (!prefix.isEmpty()) {
       return List.of();
@@ -139,7 +145,7 @@ public record SystemLocator(ProcessEnvironment environment, SystemSelector optio
     try {
       return all(_ -> {}).stream().map(LocatedSystem::prefix).filter(it -> !it.isEmpty()).toList();
     } catch (StorageFailure | IOException _) {
-      return List.of(); // only a hint is lost, and the failure that it was for is told
+      return List.of(); // only a hint is lost; the original error is still reported
     }
   }
 
@@ -148,7 +154,7 @@ public record SystemLocator(ProcessEnvironment environment, SystemSelector optio
     if (Stream.of(options.directory(), options.host(), catalog).filter(Optional::isPresent).count()
         > 1) {
       throw new StorageException.InvalidArgument(
-          "--dir, --host and --meta each name a system; give only one of them");
+          "--dir, --host and --meta are mutually exclusive");
     }
     if (options.host().isPresent()) {
       return host("", options.host().get());
@@ -160,7 +166,7 @@ public record SystemLocator(ProcessEnvironment environment, SystemSelector optio
     if (directory.isPresent()) {
       return inDirectory("", directory.get());
     }
-    // Going on to this host would delete its volume where the pool's was meant.
+    // Falling back to this host could delete its volume instead of the pool's.
     var untrusted = environment.whyPoolDirectoryIsUntrusted();
     if (untrusted.isPresent()) {
       throw new StorageException.Denied(untrusted.get());
@@ -171,10 +177,10 @@ public record SystemLocator(ProcessEnvironment environment, SystemSelector optio
         return host("", provided.get().name());
       }
       throw new StorageException.NotFound(
-          "there is no pool in this directory, and this host has no LVM",
+          "no pool found in this directory, and LVM is not installed",
           RemedyAction.SERVE_POOL
               .of()
-              .withInstruction("make a pool with '{command}', or name its directory with --dir"));
+              .withInstruction("create a pool with '{command}', or specify its directory with --dir"));
     }
     return host("", LOCAL);
   }
@@ -307,7 +313,8 @@ public record SystemLocator(ProcessEnvironment environment, SystemSelector optio
         isForeign ? setup.with(new ServedOnly(setup.system(), directory)) : setup, configuration);
   }
 
-  /// Such a pool is changed without its owner's configuration, since its server keeps the record.
+  /// Such a pool is changed without its owner's configuration, since its server writes the audit
+  /// log.
   private static boolean isServedByAnotherUser(Path directory) throws IOException {
     if (!Files.isDirectory(directory)) {
       return false;
@@ -322,7 +329,7 @@ public record SystemLocator(ProcessEnvironment environment, SystemSelector optio
         + UUID.nameUUIDFromBytes(realPath(place).toString().getBytes(StandardCharsets.UTF_8));
   }
 
-  /// Plans and locks are kept beside the catalog, unless the files are those of a pool's directory.
+  /// Plans and locks are stored next to the catalog, unless the files belong to a pool directory.
   private LocatedSystem inFiles(Path catalog) throws StorageFailure, IOException {
     var access = options.filesAccess();
     var systems = new ConfiguredHosts(environment, _ -> Optional.of(access));
@@ -360,7 +367,7 @@ public record SystemLocator(ProcessEnvironment environment, SystemSelector optio
     try {
       return reading.read();
     } catch (IOException e) {
-      warnings.accept("the systems of a configuration are left out: " + e.getMessage());
+      warnings.accept("skipping an unreadable configuration: " + e.getMessage());
       return Optional.empty();
     }
   }

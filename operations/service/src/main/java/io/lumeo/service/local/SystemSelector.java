@@ -47,16 +47,22 @@ public record SystemSelector(
   }
 
   /// The catalog of the pool that `--meta` and `--data` name.
+  ///
+  /// @throws StorageException if the paths are incomplete
   public Optional<Path> catalog() throws StorageException {
     return paths.areGiven() ? Optional.of(paths.files().catalog()) : Optional.empty();
   }
 
   /// The directory of that pool, if its files are those of a pool's directory.
+  ///
+  /// @throws IOException if local I/O fails
   public Optional<Path> directoryOfFiles() throws IOException {
     return new PoolRef(paths).home();
   }
 
   /// Opens that pool.
+  ///
+  /// @throws StorageException if the paths are incomplete
   public PoolAccess filesAccess() throws StorageException {
     var where = new PoolRef(paths);
     var files = paths.files();
@@ -84,7 +90,9 @@ public record SystemSelector(
     return directory.isPresent() || host.isPresent() || paths.areGiven();
   }
 
-  /// The options as they were given: by them another command finds the same system.
+  /// The options that make another command select the same system.
+  ///
+  /// @throws StorageException if the pool paths are incomplete
   public List<String> words() throws StorageException {
     var words = new ArrayList<>(hostWords(""));
     if (directory.isPresent()) {
@@ -103,7 +111,7 @@ public record SystemSelector(
     return hostWords(system, configuration);
   }
 
-  /// The same with another configuration, or with none.
+  /// The host options with a different configuration file, or none.
   public List<String> hostWords(String system, @Nullable Path file) {
     var words = new ArrayList<String>();
     var name = system.isEmpty() ? host.orElse(null) : system;

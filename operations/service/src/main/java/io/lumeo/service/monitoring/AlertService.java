@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 /// channels. No agent needs to run.
 public record AlertService(LocalContext context) {
 
-  /// An alert that fires.
+  /// A firing alert.
   public record Line(
       String alert,
       String severity,
@@ -46,7 +46,7 @@ public record AlertService(LocalContext context) {
     }
   }
 
-  /// How a test message went.
+  /// The result of sending a test message.
   public record Tested(String channel, String result, String reason) {
     static Tested of(Delivery delivery) {
       return new Tested(delivery.channel(), Records.word(delivery.result()), delivery.reason());
@@ -60,7 +60,7 @@ public record AlertService(LocalContext context) {
   /// The alerts that a silence covers. Each field is a glob, or null for any.
   public record Scope(@Nullable String host, @Nullable String object, @Nullable String rule) {
 
-    /// Whether they name anything.
+    /// Whether no field is set.
     boolean isEmpty() {
       return host == null && object == null && rule == null;
     }
@@ -92,14 +92,17 @@ public record AlertService(LocalContext context) {
   public record Ended(int count, @Nullable Version version) {}
 
   /// The alerts of one system, or of all, that fire and are not silenced.
+  ///
+  /// @throws StorageFailure if the system is invalid
+  /// @throws IOException if no agent has run or the state cannot be read
   public List<Line> firing(@Nullable String system) throws StorageFailure, IOException {
     var only = system == null ? null : context.covered(system);
     var configuration = only == null ? context.configuration() : only.configuration();
     var state = context.environment().stateOf(configuration, "alerts");
     if (state.isEmpty()) {
       throw new StorageException.NotFound(
-          "no agent has ever looked, so nothing is known to fire",
-          RemedyAction.DIAGNOSE.of().withInstruction("'{command}' looks now"));
+          "no alert data exists because no agent has run yet",
+          RemedyAction.DIAGNOSE.of().withInstruction("run '{command}' to check now"));
     }
     try (var database = state.get()) {
       var firing =
@@ -110,7 +113,8 @@ public record AlertService(LocalContext context) {
       var changed = firing.stream().map(one -> one.alert().changedAt()).max(Instant::compareTo);
       if (changed.isPresent() && !context.isAgentRunning(configuration)) {
         context.warn(
-            "no agent runs, so these alerts are from its last run and last changed at %s; '%s' looks now"
+            ("no agent is running, so these alerts may be stale (last change: %s); run '%s'"
+                + " to check now")
                 .formatted(
                     changed.get().truncatedTo(ChronoUnit.SECONDS),
                     RemedyAction.DIAGNOSE.of().command()));
@@ -119,13 +123,16 @@ public record AlertService(LocalContext context) {
     }
   }
 
+  /// Adds a silence to the configuration.
+  ///
+  /// @throws IOException if the scope or reason is empty, or the configuration cannot be updated
   public Silenced silence(Scope which, Duration length, String reason) throws IOException {
     if (which.isEmpty()) {
       throw new StorageException.InvalidArgument(
-          "a silence over everything hides everything; say --on, --object or --rule");
+          "a silence requires at least one of --on, --object and --rule");
     }
     if (reason.isBlank()) {
-      throw new StorageException.InvalidArgument("say why, for whoever wonders: --reason TEXT");
+      throw new StorageException.InvalidArgument("a silence requires --reason TEXT");
     }
     var store = context.configurationStore("");
     var from = context.now().truncatedTo(ChronoUnit.SECONDS);
@@ -143,6 +150,8 @@ public record AlertService(LocalContext context) {
   }
 
   /// Ends the silences of exactly this scope.
+  ///
+  /// @throws IOException if no silence matches or the configuration cannot be updated
   public Ended unsilence(Scope which, String reason) throws IOException {
     var store = context.configurationStore("");
     var now = store.sources();
@@ -152,9 +161,9 @@ public record AlertService(LocalContext context) {
     if (ended == 0) {
       throw new StorageException.NotFound(
           silences.silences().isEmpty()
-              ? "'%s' has silenced nothing; others stand in the configuration"
+              ? "no silences were added with '%s'; edit the configuration to remove any others"
                   .formatted(RemedyAction.SILENCE_ALERTS.of().command())
-              : "there is no silence for just that; those there are: " + silences.selections());
+              : "no silence has exactly this scope; existing silences: " + silences.selections());
     }
     var why = reason.isBlank() ? "silence ended" : "silence ended: " + reason;
     return new Ended(
@@ -162,6 +171,8 @@ public record AlertService(LocalContext context) {
   }
 
   /// Sends a test message to one channel, or to all.
+  ///
+  /// @throws IOException if no channel matches or the configuration cannot be read
   public List<Tested> test(@Nullable String channel) throws IOException {
     var configuration = context.configuration();
     var chosen =

@@ -40,6 +40,9 @@ public record DoctorService(LocalContext context) {
   }
 
   /// Examines the system that is named, else those of this directory or host.
+  ///
+  /// @throws StorageFailure if the system cannot be read or the object does not exist
+  /// @throws IOException if the configuration is unreadable or invalid
   public Report examine(String name) throws StorageFailure, IOException {
 
     if (!name.isEmpty() || context.selector().choosesSystem()) {
@@ -59,7 +62,7 @@ public record DoctorService(LocalContext context) {
         if (first == null) {
           first = failure;
         } else {
-          warnings.add("%s is left out: %s".formatted(located.name(), failure.getMessage()));
+          warnings.add("skipping %s: %s".formatted(located.name(), failure.getMessage()));
         }
       }
     }
@@ -94,7 +97,7 @@ public record DoctorService(LocalContext context) {
         configuration, inventory, Doctor.examine(diagnosis, host.advisor(inventory, words), rules));
   }
 
-  /// What a configuration lets grow, if there is one.
+  /// Accounts for the pools that the configuration's growth rules extend.
   private Examination knowing(
       Optional<Configuration> configuration, Inventory inventory, Examination examination) {
     var extended =

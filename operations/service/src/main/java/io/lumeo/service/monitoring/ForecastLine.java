@@ -12,16 +12,16 @@ import io.lumeo.problem.Remedy;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// One row of `lumeo forecast`: the forecast as REST has it, how it was made, and what to do.
-/// Method and spans are null where there are too few measurements.
+/// One row of `lumeo forecast`: the forecast, its method and remedies. The method and durations are
+/// null if there are too few samples.
 ///
-/// @param windowSeconds how much history it rests on
-/// @param errorAfterSeconds how far ahead the method had to foresee for its `backTestError`
-/// @param help what would move the date, if anything is known that would
-/// @param promised how much more a pool's data have promised than they have; null of all else
-/// @param levels what it passes on the way
-/// @param first whether its host runs out of it first
-/// @param remedies commands to paste, or sentences; empty where there is no need yet
+/// @param windowSeconds the length of the history used
+/// @param errorAfterSeconds the horizon at which `backTestError` was measured
+/// @param help an action that would delay the date, if one is known
+/// @param promised the over-provisioning of a pool's data; otherwise null
+/// @param levels the thresholds crossed on the way
+/// @param first whether this resource runs out first on its host
+/// @param remedies commands or instructions; empty if no action is needed yet
 public record ForecastLine(
     ForecastView forecast,
     @Nullable Method method,
@@ -33,12 +33,12 @@ public record ForecastLine(
     boolean first,
     List<String> remedies) {
 
-  /// The sizes of a pool's volumes, as multiples of what it has.
+  /// The total size of a pool's volumes relative to its capacity.
   ///
-  /// @param ratio without snapshots
-  /// @param ratioWithSnapshots with them
-  /// @param ratioOfReachable without them, of what the pool can be extended to
-  /// @param meaning all of it in a sentence
+  /// @param ratio excluding snapshots
+  /// @param ratioWithSnapshots including snapshots
+  /// @param ratioOfReachable excluding snapshots, relative to the pool's maximum size
+  /// @param meaning a one-sentence summary
   public record Promised(
       double ratio, double ratioWithSnapshots, double ratioOfReachable, String meaning) {
     static Promised of(OverProvisioning promises) {

@@ -39,13 +39,14 @@ public final class ForecastService implements AutoCloseable {
 
   private static final Duration MONTH = Duration.ofHours(365 * 24 / 12);
 
-  /// Nothing is dated beyond two years.
+  /// The forecast horizon is two years.
   private static final int MOST_MONTHS = 24;
 
-  /// From this share on, remedies are given even without a date.
+  /// The usage ratio from which remedies are shown even without a date.
   private static final double NEARLY_FULL = 0.8;
 
-  /// The same for the first line. Below it, the advice would be to grow what is nearly empty.
+  /// The corresponding ratio for the first row. A lower one would suggest extending nearly empty
+  /// pools.
   private static final double HALF_FULL = 0.5;
 
   private final LocalContext context;
@@ -55,7 +56,7 @@ public final class ForecastService implements AutoCloseable {
   /// The state databases that are open, by their directories.
   private final Map<Path, Optional<Database>> samples = new HashMap<>();
 
-  /// The uuid of what the address names; null for everything.
+  /// The UUID of the addressed object; null for all.
   private @Nullable String object;
 
   /// @param address a system, pool or volume; null for all systems
@@ -65,6 +66,9 @@ public final class ForecastService implements AutoCloseable {
   }
 
   /// Polls the systems, and returns their inventories. Call it once, before the other methods.
+  ///
+  /// @throws StorageFailure if the system cannot be read or the object does not exist
+  /// @throws IOException if the configuration is unreadable or invalid
   public HostResults<Inventory> poll() throws StorageFailure, IOException {
     var locator = context.locator();
     var systems =
@@ -91,7 +95,9 @@ public final class ForecastService implements AutoCloseable {
     return warnings;
   }
 
-  /// Everything that fills, the soonest first.
+  /// The usage forecasts, the soonest to fill first.
+  ///
+  /// @throws StorageException if the addressed object has none
   public List<ForecastLine> fillings() throws StorageException {
     var fillings =
         polled.stream()
@@ -108,12 +114,15 @@ public final class ForecastService implements AutoCloseable {
         .toList();
   }
 
-  /// How large each group must be in `ahead` months.
+  /// The capacity that each volume group will need after the given number of months.
+  ///
+  /// @throws StorageException if there are no samples, the address matches nothing, or the months
+  ///     are not in 1 to 24
   public List<PurchaseLine> purchases(int ahead) throws StorageException {
     var hosts = measured(polled);
     if (ahead < 1 || ahead > MOST_MONTHS) {
       throw new StorageException.InvalidArgument(
-          "%d months are not foreseen; write 1 to %d".formatted(ahead, MOST_MONTHS));
+          "invalid number of months %d: expected 1 to %d".formatted(ahead, MOST_MONTHS));
     }
     var day = context.now().plus(MONTH.multipliedBy(ahead));
     var lines = new ArrayList<PurchaseLine>();
@@ -137,7 +146,9 @@ public final class ForecastService implements AutoCloseable {
     return lines;
   }
 
-  /// The load of volumes relative to what tuning has measured.
+  /// The load of volumes relative to their benchmark results.
+  ///
+  /// @throws StorageException if load samples or benchmark results are missing
   public List<LoadLine> loads() throws StorageException {
     var hosts = measured(polled);
     var lines = new ArrayList<LoadLine>();
@@ -151,15 +162,17 @@ public final class ForecastService implements AutoCloseable {
     }
     if (lines.isEmpty()) {
       throw new StorageException.NotFound(
-          "there is no load to compare with what was measured",
+          "a load forecast requires benchmark results and load samples",
           RemedyAction.MEASURE_LAYOUTS
               .of()
-              .withInstruction("that takes '{command}' once on the host, and a day of the agent"));
+              .withInstruction("run '{command}' once on the host, and let the agent run for a day"));
     }
     return lines;
   }
 
   /// The effect of each scenario on the date when a pool is full.
+  ///
+  /// @throws StorageException if there are no samples or the address is not a pool
   public List<WhatIfLine> whatIf(List<Scenario> suppositions) throws StorageException {
     var hosts = measured(polled);
     var lines = new ArrayList<WhatIfLine>();
@@ -182,7 +195,7 @@ public final class ForecastService implements AutoCloseable {
     if (object != null && !isKnown) {
       throw new StorageException.NotFound(
           "%s is not a pool".formatted(address),
-          RemedyAction.LIST_POOLS.of().withInstruction("'{command}' lists them"));
+          RemedyAction.LIST_POOLS.of().withInstruction("list the pools with '{command}'"));
     }
     return lines;
   }
@@ -259,7 +272,7 @@ public final class ForecastService implements AutoCloseable {
     var measured = hosts.stream().filter(host -> host.history().isPresent()).toList();
     if (measured.isEmpty()) {
       throw new StorageException.NotFound(
-          "nothing was measured yet, so nothing can be foreseen",
+          "cannot forecast: no usage samples exist yet",
           RemedyAction.SERVE_POOL
               .of()
               .withInstruction(
@@ -268,7 +281,7 @@ public final class ForecastService implements AutoCloseable {
     return measured;
   }
 
-  /// One thing that fills, on its system.
+  /// The forecast of one resource, with its system.
   private record Filling(SystemForecast host, UsageForecast usage) {
     static final Comparator<Filling> SOONEST_FIRST =
         Comparator.comparing((Filling filling) -> orNever(filling.when().likely()))
@@ -288,7 +301,7 @@ public final class ForecastService implements AutoCloseable {
     }
   }
 
-  /// Remedies are planned only for what needs them: a host can have hundreds of file systems.
+  /// Remedies are planned only where needed: a host can have hundreds of file systems.
   private ForecastLine line(Filling filling, boolean isFirst) {
     double enough = isFirst ? HALF_FULL : NEARLY_FULL;
     boolean isPressing =
@@ -302,8 +315,8 @@ public final class ForecastService implements AutoCloseable {
 
   private static StorageException.NotFound unknown(@Nullable Address address) {
     return new StorageException.NotFound(
-        "nothing that fills is called %s".formatted(Words.printable(String.valueOf(address))),
-        RemedyAction.FORECAST.of().withInstruction("'{command}' lists what does"));
+        "no forecast exists for %s".formatted(Words.printable(String.valueOf(address))),
+        RemedyAction.FORECAST.of().withInstruction("list all forecasts with '{command}'"));
   }
 
   private List<Demand> demands(SystemForecast host) {

@@ -4,14 +4,13 @@ import io.lumeo.agent.watch.Demand;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
-/// One volume's load, as `lumeo forecast --load` prints it.
+/// One row of `lumeo forecast --load`.
 ///
-/// @param layout the kind of volume that was measured
-/// @param percent of what such a volume could do, kept up through the busiest quarter of an hour of
-///   the last day
-/// @param early by when it is asked for all of that in one of ten cases
-/// @param likely in half of them
-/// @param late in nine of ten
+/// @param layout the benchmarked volume layout
+/// @param percent the load in the last day's busiest 15 minutes, relative to the benchmark
+/// @param early the date by which the load reaches the limit with 10% probability
+/// @param likely with 50% probability
+/// @param late with 90% probability
 public record LoadLine(
     String host,
     String object,

@@ -2,11 +2,11 @@ package io.lumeo.service.monitoring;
 
 import io.lumeo.forecasts.Purchase;
 
-/// How large a group must become, as `lumeo forecast --months` prints it. The last of several lines
-/// is for all of them: host and group are empty there.
+/// One row of `lumeo forecast --months`: the capacity that a volume group will need. The last of
+/// several rows is the total and has an empty host and group.
 ///
-/// @param missingBytes what has to be bought; free space of one group helps no other
-/// @param unknown how much in it has too little history, and counts as full as it is now
+/// @param missingBytes the capacity to add; free space in one group does not offset another
+/// @param unknown the number of objects with too little history, which count at their current usage
 public record PurchaseLine(
     String host, String group, long haveBytes, long neededBytes, long missingBytes, int unknown) {
 

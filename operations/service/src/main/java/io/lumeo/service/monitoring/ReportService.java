@@ -28,6 +28,8 @@ public record ReportService(LocalContext context) {
   ///
   /// @param name a configured report, `SYSTEM:` for one system, or null for everything
   /// @param html whether to use HTML whatever the configuration says
+  /// @throws StorageFailure if a system cannot be opened
+  /// @throws IOException if the report is not configured or no samples exist
   public String create(@Nullable String name, Duration period, boolean html)
       throws StorageFailure, IOException {
     if (name != null && (name.endsWith(":") || name.contains("/"))) {
@@ -44,7 +46,7 @@ public record ReportService(LocalContext context) {
     var state = environment.stateOf(read, "samples");
     if (state.isEmpty()) {
       throw new StorageException.NotFound(
-          "nothing was measured yet, so there is nothing to report",
+          "cannot create a report: no usage samples exist yet",
           RemedyAction.SHOW_HOST.of().withInstruction("see '{command}'"));
     }
     try (var database = state.get()) {
@@ -54,7 +56,8 @@ public record ReportService(LocalContext context) {
           new OnDemandMonitoring(read, database, polls).report(settings, period, context.now());
       if (!context.isAgentRunning(read)) {
         context.warn(
-            "no agent runs, so the alerts in this report are from its last run; '%s' looks now"
+            ("no agent is running, so the alerts in this report may be stale; run '%s' to"
+                + " check now")
                 .formatted(RemedyAction.DIAGNOSE.of().command()));
       }
       boolean asHtml = html || settings.format() == Format.HTML;

@@ -20,10 +20,10 @@ record SilenceFile(List<List<String>> silences) {
   private static final String ENTRY = "    - ";
   private static final String NEXT_LINE = "\n      ";
 
-  /// What a silence is for, and not how long or why.
+  /// Matches the lines that define a silence's scope.
   private static final Pattern SELECTS = Pattern.compile("(host|object|rule): .*");
 
-  /// That of a configuration, which has none at first.
+  /// Parses the file from a configuration's sources; empty if it does not exist.
   static SilenceFile in(List<SourceText> sources) {
     return new SilenceFile(
         sources.stream()
@@ -42,7 +42,7 @@ record SilenceFile(List<List<String>> silences) {
     return new SilenceFile(Stream.concat(silences.stream(), Stream.of(silence)).toList());
   }
 
-  /// Without those that are for just what these lines say.
+  /// Returns a copy without the silences that have exactly this scope.
   SilenceFile without(List<String> selection) {
     return new SilenceFile(
         silences.stream().filter(silence -> !selects(silence).equals(selection)).toList());
@@ -52,7 +52,7 @@ record SilenceFile(List<List<String>> silences) {
     return silence.stream().filter(line -> SELECTS.matcher(line).matches()).toList();
   }
 
-  /// What the silences are for, for people.
+  /// Formats the scopes of all silences.
   String selections() {
     return silences.stream()
         .map(silence -> String.join(", ", selects(silence)))

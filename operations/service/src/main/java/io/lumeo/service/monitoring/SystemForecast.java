@@ -23,10 +23,10 @@ record SystemForecast(
     Advisor advisor,
     Optional<OnDemandMonitoring> history) {
 
-  /// Forecasts from one look.
+  /// Creates a forecast from one poll.
   ///
-  /// @param samples the state database of the configuration, if it has samples
-  /// @param options by which a pasted command finds the system
+  /// @param samples the state database, if it has samples
+  /// @param options the options that select the system in suggested commands
   static SystemForecast of(
       NameResolver names,
       PollResult.Seen look,

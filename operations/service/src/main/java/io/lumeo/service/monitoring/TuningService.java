@@ -24,14 +24,25 @@ import java.util.Optional;
 /// Benchmarks configuration choices on scratch volumes, after confirmation, and stores the results.
 public record TuningService(LocalContext context, Place place, Effort effort) {
   /// Compares thin pools with these chunk sizes in bytes.
+  ///
+  /// @throws StorageFailure if the benchmark fails
+  /// @throws IOException if an agent is running or the results cannot be stored
   public Study chunkSize(List<Long> candidates) throws StorageFailure, IOException {
     return study(tuner -> tuner.chunkSize(place, candidates, effort));
   }
 
+  /// Measures the overhead of snapshots.
+  ///
+  /// @throws StorageFailure if the benchmark fails
+  /// @throws IOException if an agent is running or the results cannot be stored
   public Study snapshotCost() throws StorageFailure, IOException {
     return study(tuner -> tuner.snapshotCost(place, effort));
   }
 
+  /// Compares volume layouts.
+  ///
+  /// @throws StorageFailure if the benchmark fails
+  /// @throws IOException if an agent is running or the results cannot be stored
   public Study layout() throws StorageFailure, IOException {
     return study(tuner -> tuner.layout(place, effort));
   }
@@ -70,7 +81,7 @@ public record TuningService(LocalContext context, Place place, Effort effort) {
     }
   }
 
-  /// The state, of which no agent may be in charge: it would be measured too.
+  /// Locates the state database. No agent may be running, since it would distort the results.
   private StateLocation baseline(Path directory, Optional<Configuration> configuration)
       throws IOException {
     var place =
@@ -81,7 +92,7 @@ public record TuningService(LocalContext context, Place place, Effort effort) {
     var agent = Database.writerOf(place);
     if (agent.isPresent()) {
       throw new StorageException.Busy(
-          "the agent, process %d, has the state and would be measured too; stop it first"
+          "the agent (process %d) is running and would distort the results; stop it first"
               .formatted(agent.getAsLong()));
     }
     Files.createDirectories(directory);

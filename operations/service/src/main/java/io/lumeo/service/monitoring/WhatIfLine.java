@@ -4,12 +4,13 @@ import io.lumeo.forecasts.WhatIf;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
-/// The effect of a scenario on the day a pool is full.
+/// The effect of a scenario on the date when a pool is full.
 ///
-/// @param freedBytes negative for what is taken
-/// @param before when it is likely to be full as things are
-/// @param after when it would be
-/// @param gainedSeconds negative when it comes sooner; null when one of the two is not in sight
+/// @param freedBytes negative if space is consumed
+/// @param before the likely date without the scenario
+/// @param after the likely date with it
+/// @param gainedSeconds negative if the pool fills sooner; null if either date is beyond the
+///     horizon
 public record WhatIfLine(
     String host,
     String object,

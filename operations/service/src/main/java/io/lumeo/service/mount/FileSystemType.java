@@ -3,7 +3,7 @@ package io.lumeo.service.mount;
 import java.util.List;
 import java.util.Locale;
 
-/// A file system that can be made on a new volume.
+/// A file system that can be created on a new volume.
 public enum FileSystemType {
   EXT4("e2fsprogs"),
   XFS("xfsprogs");
@@ -14,7 +14,7 @@ public enum FileSystemType {
     this.debianPackage = debianPackage;
   }
 
-  /// What `blkid` and `mount` call it.
+  /// The name that `blkid` and `mount` use.
   String word() {
     return name().toLowerCase(Locale.ROOT);
   }
@@ -28,7 +28,7 @@ public enum FileSystemType {
     return debianPackage;
   }
 
-  /// Makes it on `device`.
+  /// The command that creates the file system on `device`.
   List<String> make(String device) {
     return List.of("mkfs." + word(), "-q", device);
   }

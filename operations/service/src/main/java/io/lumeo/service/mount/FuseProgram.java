@@ -13,16 +13,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
-/// An NBD client that shows a volume as a file, started in a session of its own, so that it
-/// outlives the command that started it and its terminal.
+/// An NBD client that exposes a volume as a file. It runs in its own session, so it outlives the
+/// command and its terminal.
 ///
-/// It writes its startup messages and its readiness to files in a new private directory, deleted
-/// once it has started. The pool's directory may be another user's, where a name could lead to any
-/// file.
+/// Its startup log and PID file go to a private temporary directory, because a path in another
+/// user's pool directory could link to any file.
 enum FuseProgram {
   NBDFUSE("nbdfuse", "libnbd-bin"),
 
-  /// When its connection breaks, it connects again and resends what was not answered.
+  /// Reconnects after a connection failure and resends unacknowledged requests.
   QEMU("qemu-storage-daemon", "qemu-system-common");
 
   /// How long requests wait for a gateway before they fail.
@@ -39,16 +38,16 @@ enum FuseProgram {
     this.debianPackage = debianPackage;
   }
 
-  /// What to show, and as which file.
+  /// A volume and the file that exposes it.
   record Export(String socket, String volume, Path file, boolean readOnly) {}
 
-  /// Told of the process as soon as there is one.
+  /// Receives the PID as soon as the process starts.
   @FunctionalInterface
   interface Started {
     void as(long pid) throws IOException;
   }
 
-  /// Starts it and waits until what it shows can be used. Returns its process number.
+  /// Starts the client, waits until the file is usable, and returns the PID.
   long start(Tools tools, Export export, Started started) throws IOException {
     // `setsid` would only say that it could not run it.
     tools.run(debianPackage, List.of(program, "--version"));
@@ -77,7 +76,7 @@ enum FuseProgram {
     }
   }
 
-  /// Whether a process runs this program: process numbers are used again.
+  /// Whether a process runs this program; PIDs are reused.
   boolean is(ProcessHandle process) {
     return process.info().command().orElse("").endsWith(program);
   }
@@ -140,7 +139,7 @@ enum FuseProgram {
       while (!Files.exists(pidFile)) {
         if (process.waitFor(POLL_MILLIS, TimeUnit.MILLISECONDS)) {
           throw new IOException(
-              program + " ended: " + Files.readString(log).lines().findFirst().orElse("no reason"));
+              program + " exited: " + Files.readString(log).lines().findFirst().orElse("no output"));
         }
         if (System.nanoTime() > deadline) {
           throw new IOException(program + " is not ready after " + WAIT_SECONDS + " seconds");

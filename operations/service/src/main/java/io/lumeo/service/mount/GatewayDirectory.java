@@ -13,12 +13,12 @@ import java.nio.file.Path;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/// A directory in which a cluster's gateway has its socket: the gateway's own, or the cluster's.
-/// What mounting must know of a volume is asked over NBD, so it takes no credentials.
+/// A gateway or cluster directory that contains a gateway's socket. Volume properties are queried
+/// over NBD, so mounting needs no credentials.
 record GatewayDirectory(Path directory) {
-  /// What a volume is like.
+  /// The state of an exported volume.
   ///
-  /// @param written whether it holds anything
+  /// @param written whether it contains any data
   record Export(boolean readOnly, boolean written) {}
 
   /// Empty for the directory of a pool.
@@ -31,7 +31,8 @@ record GatewayDirectory(Path directory) {
         : Optional.empty();
   }
 
-  /// Whether the caller can ask the masters from here. Another user's credentials are not used.
+  /// Whether the directory has the caller's credentials for the masters. Another user's are not
+  /// used.
   boolean hasCredentials() throws IOException {
     try (var trusted = TrustedDirectory.open(directory)) {
       return PoolDirectories.holdsCluster(directory) && trusted.foreignOwner().isEmpty();
@@ -42,23 +43,23 @@ record GatewayDirectory(Path directory) {
     var socket = directory.resolve(RunningServer.SOCKET).toAbsolutePath().normalize();
     if (!Files.exists(socket)) {
       throw new StorageException.Failed(
-          "no gateway listens on %s; start one, and name its 'data_dir' as the SYSTEM of the address, or with --dir"
+          ("no gateway is listening on %s; start one and specify its 'data_dir' with --dir"
+              + " or as the SYSTEM of the address")
               .formatted(socket));
     }
     return socket;
   }
 
-  /// Asks the gateway.
+  /// Queries the gateway.
   ///
-  /// @throws StorageException.Denied if the socket leads to another user's server than the
-  ///   directory's
+  /// @throws StorageException.Denied if the socket is not served by the directory's owner
   Export inspect(String volume) throws IOException {
     try (var client = NbdClient.connect(UnixDomainSocketAddress.of(socket()), volume);
         var trusted = TrustedDirectory.open(directory)) {
       if (trusted.foreignOwner().isPresent()
           && !client.serverUser().equals(Optional.of(trusted.owner()))) {
         throw new StorageException.Denied(
-            "%s leads to the volumes of another user than the owner of its directory"
+            "%s is served by a user other than the owner of its directory"
                 .formatted(socket()));
       }
       var written = new AtomicBoolean();

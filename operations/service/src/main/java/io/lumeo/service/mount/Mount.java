@@ -2,16 +2,15 @@ package io.lumeo.service.mount;
 
 import org.jspecify.annotations.Nullable;
 
-/// The steps taken to mount a volume, so that it can be undone from any of them. Each is written to
-/// [MountRecords] before the next begins.
+/// The completed steps of mounting a volume, so that a partial mount can be undone. Each step is
+/// saved to [MountRecords] before the next begins.
 ///
-/// @param bootId the kernel's name for the time between two starts of the machine: what was set up
-///   in another is gone
-/// @param fuseDirectory where nbdfuse shows the volume as the file `disk`, or null
-/// @param fusePid the nbdfuse process, or null
-/// @param device the loop or nbd device, or null
-/// @param nbdPid the process that connected the nbd device, or null
-/// @param nbdStartTicks when that process began, or null when it has ended with its work
+/// @param bootId the kernel's boot ID; processes and devices of another boot are gone
+/// @param fuseDirectory the directory in which the volume appears as the file `disk`, or null
+/// @param fusePid the FUSE client's PID, or null
+/// @param device the loop or NBD device, or null
+/// @param nbdPid the process that connected the NBD device, or null
+/// @param nbdStartTicks its start time, or null if it has exited
 public record Mount(
     String volume,
     String mountPoint,
@@ -64,7 +63,7 @@ public record Mount(
     return new Mount(volume, mountPoint, readOnly, bootId, fuseDirectory, null, null, null, null);
   }
 
-  /// Who connected the nbd device, or null when it has none or it was never known.
+  /// The NBD device's connection, or null if there is none or it is unknown.
   NbdDevices.@Nullable Connection connection() {
     return nbdPid == null ? null : new NbdDevices.Connection(nbdPid, nbdStartTicks);
   }

@@ -10,19 +10,19 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 
-/// Refuses to delete, shrink, roll back or rename what `volume mount` has mounted. The pool knows
-/// only its clients, and after the death of its server not even those; and a mount is found again
-/// by the volume's name.
+/// An admission check that rejects deleting, shrinking, rolling back or renaming a volume mounted
+/// with `volume mount`. The pool knows only its clients, and not even those after a server crash;
+/// mount records are keyed by volume name.
 ///
-/// @param directory of the pool
-/// @param next judges what this lets through
+/// @param directory the pool directory
+/// @param next the check to run afterward
 public record MountGuard(Path directory, AdmissionCheck next) implements AdmissionCheck {
   /// This guard alone.
   public MountGuard(Path directory) {
     this(directory, (_, _) -> new Open());
   }
 
-  /// The rules `next`, behind this guard if the system has a `directory`.
+  /// Puts this guard in front of `next` if the system has a `directory`.
   public static AdmissionCheck of(Optional<Path> directory, AdmissionCheck next) {
     return directory.<AdmissionCheck>map(pool -> new MountGuard(pool, next)).orElse(next);
   }
@@ -79,7 +79,7 @@ public record MountGuard(Path directory, AdmissionCheck next) implements Admissi
       return new Mounts(directory, new Tools()).mountPoint(name);
     } catch (IOException e) {
       throw new StorageFailure.Denied(
-          "it is not known whether '%s' is mounted: %s".formatted(name, e.getMessage()));
+          "cannot determine whether '%s' is mounted: %s".formatted(name, e.getMessage()));
     }
   }
 }

@@ -13,11 +13,11 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Optional;
 
-/// Stores the active mounts: one `<volume>.json` each, in the directory `mounts` of the pool's
-/// directory.
+/// Stores each active mount as `mounts/<volume>.json` in the pool directory.
 ///
-/// Unmounting acts on these files, often as root in another user's directory. So directory and file
-/// must belong to the caller or root, be no links, and be writable by nobody else.
+/// Unmounting acts on these files, often as root in another user's directory. The directory and
+/// files must therefore belong to the caller or root, not be links, and not be writable by other
+/// users.
 final class MountRecords {
   private static final String DIRECTORY = "mounts";
   private static final int MAX_BYTES = 1 << 16;
@@ -32,7 +32,7 @@ final class MountRecords {
     this.bootId = bootId;
   }
 
-  /// The records of what is mounted from the pool in `directory`.
+  /// Opens the store of the pool in `directory`.
   static MountRecords of(Path directory) throws IOException {
     var bootId = Files.readString(BOOT_ID).strip();
     return new MountRecords(directory.toAbsolutePath().resolve(DIRECTORY), bootId);
@@ -47,7 +47,7 @@ final class MountRecords {
     return bootId;
   }
 
-  /// What was set up for the volume, if anything was.
+  /// Reads a volume's mount record, if it has one.
   ///
   /// @throws StorageException.Denied if another user could have written it
   Optional<Mount> read(String volume) throws IOException {
@@ -73,7 +73,7 @@ final class MountRecords {
     return mount;
   }
 
-  /// Forgets the volume; with the last one the directory is removed.
+  /// Deletes a volume's record, and the directory if it is then empty.
   void remove(String volume) throws IOException {
     try (var records = open()) {
       records.delete(volume + RECORD);

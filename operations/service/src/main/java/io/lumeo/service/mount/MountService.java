@@ -36,6 +36,9 @@ public record MountService(LocalContext context) {
       String name, Path directory, Optional<String> foreignOwner, @Nullable Mount mount) {}
 
   /// Mounts a volume. One of another user's pool needs confirmation.
+  ///
+  /// @throws StorageFailure if the volume does not exist
+  /// @throws IOException if the caller is not root or declines, or a mount step fails
   public Mounted mount(Address address, Options options) throws StorageFailure, IOException {
     var directory = directory(address);
     var request = request(directory, address, options);
@@ -52,6 +55,9 @@ public record MountService(LocalContext context) {
   }
 
   /// Unmounts a volume and detaches its device, also if its server has died.
+  ///
+  /// @throws StorageFailure if the address cannot be resolved
+  /// @throws IOException if the caller is not root, or the volume is busy or not mounted
   public Mount unmount(Address address) throws StorageFailure, IOException {
     var directory = directory(address);
     var name = ownName(directory, address);
@@ -110,21 +116,22 @@ public record MountService(LocalContext context) {
         Address.systemOf(directory), (_, names) -> names.volumeOrSnapshot(address.path()));
   }
 
-  /// The name that it is recorded under. A plain name is not looked up: a gateway's directory has
-  /// no credentials, and what is mounted must come off when its server has died, too.
+  /// The key of the mount record. A plain name is not resolved: a gateway directory has no
+  /// credentials, and unmounting must work after the server has died.
   private String ownName(Path dir, Address address) throws StorageFailure, IOException {
     return lookUp(dir, address).map(Volume::storedName).orElse(address.path());
   }
 
   private static StorageException noDirectory() {
     return new StorageException.Unsupported(
-        "only a directory can be mounted from; name that of a pool, a cluster or a gateway as the SYSTEM of the address, or with --dir");
+        "mounting requires a pool, cluster or gateway directory; specify it with --dir or"
+            + " as the SYSTEM of the address");
   }
 
-  /// The kernel trusts what a file system says, and the owner of a pool can make it say anything.
+  /// The kernel trusts file system metadata, which the pool's owner controls.
   private void confirmForeign(Path directory, String name, String owner) throws IOException {
     var warning =
-        "the pool in %s belongs to user %s, who controls what the kernel reads from '%s'"
+        "the pool in %s belongs to user %s, who will control what the kernel reads from '%s'"
             .formatted(directory, owner, name);
     if (!context.requester().prompts()) {
       context.warn(warning);
@@ -132,7 +139,7 @@ public record MountService(LocalContext context) {
     context.confirm(warning);
     var server = ServerClient.find(directory);
     if (server.isPresent() && GatewayDirectory.at(directory).isEmpty()) {
-      server.get().open(name).close(); // refused if its socket leads to somebody else's volumes
+      server.get().open(name).close(); // fails if another user serves the socket
     }
   }
 
@@ -149,7 +156,8 @@ public record MountService(LocalContext context) {
         return Optional.empty();
       }
       throw new StorageException.InvalidArgument(
-          "'%s' cannot be looked up, as %s has no administrator's credentials of yours; use VOLUME or VOLUME@SNAPSHOT, without a pool"
+          ("cannot resolve '%s' because you have no administrator credentials in %s; use"
+              + " VOLUME or VOLUME@SNAPSHOT without a pool")
               .formatted(path, dir));
     }
     return Optional.of(find(dir, address));

@@ -35,7 +35,7 @@ record MountTable(List<Entry> entries) {
     return new MountTable(entries);
   }
 
-  /// What covers the directory: of several mounts the last.
+  /// The topmost mount at a directory.
   Optional<Entry> at(String directory) {
     return entries.reversed().stream()
         .filter(entry -> entry.directory().equals(directory))

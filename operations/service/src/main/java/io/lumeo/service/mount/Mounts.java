@@ -25,10 +25,9 @@ import org.jspecify.annotations.Nullable;
 
 /// Mounts and unmounts the file systems of served volumes.
 ///
-/// The way from a volume to a directory: where the kernel has nbd devices, `nbd-client` connects
-/// one to the server's socket; elsewhere `nbdfuse` shows the volume as a file, and `losetup` makes
-/// a block device of it. A cluster's volume is shown by `qemu-storage-daemon`, the one client that
-/// connects again and resends when a gateway dies. Then `mount`.
+/// If the kernel has NBD devices, `nbd-client` connects one to the server's socket. Otherwise
+/// `nbdfuse` exposes the volume as a file, and `losetup` attaches it. Cluster volumes use
+/// `qemu-storage-daemon`, the only client that reconnects and resends requests when a gateway dies.
 final class Mounts {
   private static final int WAIT_SECONDS = 60;
   private static final Duration POLL = Duration.ofMillis(20);
@@ -42,7 +41,7 @@ final class Mounts {
   private final NbdDevices nbdDevices = new NbdDevices(Path.of("/"));
   private final Tools tools;
 
-  /// The mounts of what the server of `directory` serves.
+  /// Creates a mounter for the volumes served from `directory`.
   Mounts(Path directory, Tools tools) throws IOException {
     this.directory = directory;
     this.gateway = GatewayDirectory.at(directory);
@@ -50,12 +49,12 @@ final class Mounts {
     this.tools = tools;
   }
 
-  /// What to mount, where, and what to make when it is new.
+  /// A request to mount a volume.
   ///
   /// @param name the key of the mount record: the stored name, or `VOLUME@SNAPSHOT` if there are no
-  ///   credentials to look that up
-  /// @param export its NBD export name
-  /// @param written whether the volume holds anything, recognized or not, or shows what a file does
+  ///     credentials to resolve it
+  /// @param export the NBD export name
+  /// @param written whether the volume contains any data or has an external origin
   /// @param suid whether set-user-ID bits and file capabilities take effect
   /// @param dev whether device files can be opened
   record Request(
@@ -91,7 +90,7 @@ final class Mounts {
     }
   }
 
-  /// Sees whether there is a server and a place to mount at, and what is there already.
+  /// Checks that a server is running, the mount point is valid, and the volume is not mounted.
   ///
   /// @return the NBD socket
   String check(Request request) throws IOException {
@@ -99,7 +98,7 @@ final class Mounts {
     if (Files.exists(request.mountPoint(), LinkOption.NOFOLLOW_LINKS)
         && !Files.isDirectory(request.mountPoint())) {
       throw new StorageException.InvalidArgument(
-          "%s is not a directory; name another mount point".formatted(request.mountPoint()));
+          "%s is not a directory; choose another mount point".formatted(request.mountPoint()));
     }
     var mountedAt = mountPoint(request.name());
     if (mountedAt.isPresent()) {
@@ -123,7 +122,7 @@ final class Mounts {
         RunningServer.find(directory)
             .orElseThrow(() ->
                 new StorageException.Failed(
-                    "no server runs for %s".formatted(directory),
+                    "no server is running for %s".formatted(directory),
                     RemedyAction.SERVE_POOL
                         .of(directory)
                         .withInstruction("start one with '{command}'")));
@@ -141,7 +140,7 @@ final class Mounts {
     }
   }
 
-  /// Where the volume is mounted by us now.
+  /// The volume's mount point, if Lumeo has mounted it.
   Optional<String> mountPoint(String name) throws IOException {
     var found = records.read(name);
     return found.isPresent() && isMounted(found.get())
@@ -165,7 +164,7 @@ final class Mounts {
     }
   }
 
-  /// Makes a block device of the volume.
+  /// Attaches the volume as a block device.
   private Mount attach(String socket, String export, Mount mount) throws IOException {
     return nbdDevices.exist() && gateway.isEmpty()
         ? attachNbd(socket, export, mount)
@@ -240,7 +239,7 @@ final class Mounts {
     return Path.of(requireNonNull(mount.fuseDirectory()), "disk");
   }
 
-  /// What is on the device; makes what was asked for when there is nothing.
+  /// Returns the device's file system type, and formats a blank device if requested.
   private String fileSystem(Request request, String device) throws IOException {
     var probe =
         tools.run(
@@ -261,23 +260,24 @@ final class Mounts {
       }
       if (wanted != null && !found.equals(wanted.word())) {
         throw new StorageException.AlreadyExists(
-            "'%s' holds %s and is not formatted again; leave out --fs to mount it"
+            "'%s' already contains %s and will not be reformatted; omit --fs to mount it"
                 .formatted(request.name(), found));
       }
       return found;
     }
     if (request.readOnly()) {
       throw new StorageException.ReadOnly(
-          "'%s' has no file system and takes no writes; make one on a volume"
+          "'%s' has no file system and is read-only; create one on a writable volume"
               .formatted(request.name()));
     }
     if (wanted == null) {
       throw new StorageException.InvalidArgument(
-          "'%s' has no file system; make one with --fs ext4 or --fs xfs".formatted(request.name()));
+          "'%s' has no file system; create one with --fs ext4 or --fs xfs".formatted(request.name()));
     }
     if (request.written()) {
       throw new StorageException.AlreadyExists(
-          "'%s' holds data that is no file system known here, and is not formatted; make a new volume, or trim this one when its data is not needed"
+          ("'%s' contains unrecognized data and will not be formatted; create a new volume,"
+              + " or trim this one if the data is not needed")
               .formatted(request.name()));
     }
     tools.require(wanted.debianPackage(), wanted.make(device));
@@ -285,7 +285,7 @@ final class Mounts {
   }
 
   private static List<String> mountCommand(Request request, Mount mount, String type) {
-    // Whoever can write the volume chooses the owner and mode of every file in it.
+    // Any client that can write the volume controls the owner and mode of its files.
     var options =
         new ArrayList<>(
             List.of(request.suid() ? "suid" : "nosuid", request.dev() ? "dev" : "nodev"));
@@ -306,7 +306,7 @@ final class Mounts {
         "mount", "-t", type, "-o", String.join(",", options), device(mount), mount.mountPoint());
   }
 
-  /// Unmounts the volume and takes everything down that was set up for it.
+  /// Unmounts the volume and detaches its devices.
   Mount umount(String name) throws IOException {
     var mount = find(name);
     requireRoot();
@@ -314,7 +314,7 @@ final class Mounts {
     return mount;
   }
 
-  /// What was set up for the volume.
+  /// Returns the volume's mount record.
   Mount find(String name) throws IOException {
     return records
         .read(name)
@@ -324,8 +324,7 @@ final class Mounts {
                     .formatted(name, RemedyAction.MOUNT_VOLUME.of().command())));
   }
 
-  /// Undoes the steps from the last to the first. A step that was never made, or is undone already,
-  /// is passed over.
+  /// Undoes the steps in reverse order, skipping those that are not in effect.
   private void undo(Mount mount) throws IOException {
     if (isMounted(mount)) {
       unmount(mount.mountPoint());
@@ -344,7 +343,7 @@ final class Mounts {
     if (outcome.exitCode() != 0) {
       var reason = outcome.output().lines().findFirst().orElse("").replaceFirst("\\.$", "");
       throw new StorageException.Busy(
-          "%s cannot be unmounted: %s; close what is open there".formatted(mountPoint, reason));
+          "cannot unmount %s: %s; close any open files on it".formatted(mountPoint, reason));
     }
   }
 
@@ -358,13 +357,13 @@ final class Mounts {
     }
   }
 
-  /// An nbd device whose server went away may have been connected by somebody else since.
+  /// Another process may have reconnected an NBD device whose server went away.
   private static boolean isOurs(Mount mount, Optional<NbdDevices.Connection> now) {
     var ours = mount.connection();
     return ours != null && now.filter(ours::isStill).isPresent();
   }
 
-  /// A loop device that was freed may belong to somebody else by now.
+  /// Another process may have reused a freed loop device.
   private static boolean isOurLoop(Mount mount, String device) {
     var backing =
         Path.of("/sys/block", Path.of(device).getFileName().toString(), "loop/backing_file");
@@ -397,13 +396,12 @@ final class Mounts {
       if (!retries.goesOn()) {
         throw new StorageException.Busy(
             "'%s' is unmounted, but another process still has its device open".formatted(volume),
-            unmountRemedy(volume, directory).withInstruction("say '{command}' again in a moment"));
+            unmountRemedy(volume, directory).withInstruction("retry '{command}' in a moment"));
       }
     }
   }
 
-  /// nbdfuse ends when its directory is unmounted, qemu when it is told to; until then they may
-  /// still be sending.
+  /// nbdfuse exits on unmount and qemu on a signal; until then they may still be sending.
   private static void awaitEnd(long pid) throws IOException {
     var process =
         ProcessHandle.of(pid).filter(it -> FuseProgram.NBDFUSE.is(it) || FuseProgram.QEMU.is(it));
@@ -415,9 +413,9 @@ final class Mounts {
       process.get().onExit().get(WAIT_SECONDS, TimeUnit.SECONDS);
     } catch (TimeoutException e) {
       throw new StorageException.Busy(
-          "the NBD client (process " + pid + ") does not end; end it by hand");
+          "the NBD client (process " + pid + ") did not exit; stop it manually");
     } catch (ExecutionException e) {
-      throw new IOException("the NBD client (process " + pid + ") cannot be watched", e);
+      throw new IOException("the NBD client (process " + pid + ") cannot be monitored", e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new InterruptedIOException("interrupted");
@@ -435,7 +433,7 @@ final class Mounts {
         && !belongsToOthers(mount, device);
   }
 
-  /// A disconnected device has no owner: what is still mounted on it is ours.
+  /// A disconnected device has no owner, so a remaining mount on it is Lumeo's.
   private boolean belongsToOthers(Mount mount, String device) throws IOException {
     if (mount.fuseDirectory() != null) {
       return !isOurLoop(mount, device);

@@ -13,12 +13,12 @@ import org.jspecify.annotations.Nullable;
 final class NbdDevices {
   private static final int MOST = 1024;
 
-  /// In `/proc/PID/stat`, of the fields after the name in parentheses: when the process began.
+  /// The index of the start time among the fields of `/proc/PID/stat` after the name.
   private static final int START_FIELD = 19;
 
   private final Path root;
 
-  /// @param root `/`, or what a test puts in its place
+  /// @param root `/`, or a test directory
   NbdDevices(Path root) {
     this.root = root;
   }
@@ -38,7 +38,7 @@ final class NbdDevices {
     }
   }
 
-  /// Whether this kernel has any.
+  /// Whether the kernel has NBD devices.
   boolean exist() {
     return Files.exists(root.resolve("dev/nbd0"));
   }
@@ -55,7 +55,7 @@ final class NbdDevices {
                 "every /dev/nbd device is in use; disconnect one with 'nbd-client -d'"));
   }
 
-  /// Who has the device connected now, if anybody has.
+  /// The device's current connection, if any.
   Optional<Connection> connection(String device) throws IOException {
     try {
       var pid = Long.parseLong(Files.readString(pidFile(device)).strip());

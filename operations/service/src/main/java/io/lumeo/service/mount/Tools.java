@@ -16,12 +16,12 @@ class Tools {
   /// The exit codes of a program that SIGINT or SIGTERM has ended.
   private static final Set<Integer> INTERRUPTED = Set.of(130, 143);
 
-  /// How a program ended.
+  /// A program's exit code and output.
   record Outcome(int exitCode, String output) {}
 
-  /// Runs a program to its end; what it says, to either stream, is the output.
+  /// Runs a program to completion and captures stdout and stderr together.
   ///
-  /// @param debianPackage what to install when it is missing
+  /// @param debianPackage the package to suggest if it is missing
   Outcome run(String debianPackage, List<String> command) throws IOException {
     var process = start(debianPackage, new ProcessBuilder(command).redirectErrorStream(true));
     process.getOutputStream().close();
@@ -43,7 +43,7 @@ class Tools {
     return outcome.output();
   }
 
-  /// Starts a program that goes on by itself.
+  /// Starts a program without waiting for it.
   Process start(String debianPackage, ProcessBuilder builder) throws IOException {
     builder.command(withSystemPath(builder.command()));
     try {
@@ -58,7 +58,7 @@ class Tools {
             e);
       }
       throw new StorageException.Unsupported(
-          "%s cannot be run; install the package %s".formatted(program, debianPackage));
+          "cannot run %s; install the package %s".formatted(program, debianPackage));
     }
   }
 

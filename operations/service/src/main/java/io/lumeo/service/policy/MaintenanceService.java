@@ -29,7 +29,10 @@ import org.jspecify.annotations.Nullable;
 
 /// Runs the agent's periodic work on demand: growth, trims and retention.
 public record MaintenanceService(LocalContext context) {
-  /// Extends everything that a growth rule says should grow.
+  /// Applies the growth rules.
+  ///
+  /// @throws IOException if the configuration or the state database cannot be read
+  /// @throws InterruptedException if the thread is interrupted
   public List<OperationResult> grow() throws IOException, InterruptedException {
     var configuration = context.configuration();
     try (var place = context.workspace(Optional.of(configuration))) {
@@ -48,6 +51,9 @@ public record MaintenanceService(LocalContext context) {
   }
 
   /// Runs one configured trim, or all.
+  ///
+  /// @throws IOException if no trim matches or the state is inaccessible
+  /// @throws InterruptedException if the thread is interrupted
   public List<OperationResult> trim(@Nullable String name)
       throws IOException, InterruptedException {
     var configuration = context.configuration();
@@ -61,6 +67,10 @@ public record MaintenanceService(LocalContext context) {
   /// Moves the snapshots that policies no longer keep to the trash, after confirmation.
   ///
   /// @param address its path is one policy, which may have been removed, or empty for all
+  /// @throws StorageFailure if the selected system fails
+  /// @throws IOException if the policy does not exist, the caller declines, or the state is
+  ///     inaccessible
+  /// @throws InterruptedException if the thread is interrupted
   public List<OperationResult> prune(Address address)
       throws StorageFailure, IOException, InterruptedException {
     var policy = address.path().isEmpty() ? null : address.path();
@@ -72,13 +82,13 @@ public record MaintenanceService(LocalContext context) {
     var known = configuration.policyIds();
     if (policy == null && known.isEmpty()) {
       throw new StorageException.NotFound(
-          "there are no policies",
-          RemedyAction.ADD_POLICY.of().withInstruction("make one with '{command}'"));
+          "no policies are configured",
+          RemedyAction.ADD_POLICY.of().withInstruction("create one with '{command}'"));
     }
     context.confirm(
         policy == null
-            ? "what policies no longer keep goes to the trash"
-            : "what policy %s no longer keeps goes to the trash".formatted(policy));
+            ? "expired snapshots of all policies will be moved to the trash"
+            : "expired snapshots of policy %s will be moved to the trash".formatted(policy));
     try (var place = context.workspace(covering)) {
       var found = new AtomicBoolean();
       PolicyRunService.PerHost work = host -> prune(place, host, configuration, policy, found);
@@ -88,7 +98,7 @@ public record MaintenanceService(LocalContext context) {
               : new PolicyRunService(context).forEach(configuration, work);
       if (policy != null && !known.contains(policy) && !found.get()) {
         throw new StorageException.NotFound(
-            "the configuration has no policy '%s', and nothing was left by one".formatted(policy));
+            "policy '%s' does not exist and has no leftover snapshots".formatted(policy));
       }
       return results;
     }
@@ -103,9 +113,9 @@ public record MaintenanceService(LocalContext context) {
     if (trims.isEmpty()) {
       throw name == null
           ? new StorageException.NotFound(
-              "the configuration has no trims",
+              "no trim schedules are configured",
               RemedyAction.TRIM_VOLUME.of().withInstruction("'{command}' trims one volume"))
-          : new StorageException.NotFound("the configuration has no trim '%s'".formatted(name));
+          : new StorageException.NotFound("trim schedule '%s' does not exist".formatted(name));
     }
     return trims;
   }
@@ -125,14 +135,14 @@ public record MaintenanceService(LocalContext context) {
               OperationResult.done(
                   host.name(),
                   settings.name(),
-                  Words.flooredBytes(gain.reclaimedBytes().getAsLong()) + " given back"));
+                  Words.flooredBytes(gain.reclaimedBytes().getAsLong()) + " reclaimed"));
         }
       }
     }
     return lines;
   }
 
-  /// The one system that is meant; empty for all hosts of the configuration.
+  /// The selected system; empty for all configured hosts.
   private Optional<Configured> located(Address address) throws StorageFailure, IOException {
     if (address.system().isEmpty()
         && context.selector().host().isEmpty()

@@ -35,6 +35,10 @@ public record PolicyRunService(ServiceContext context) {
   public record Growth(GrowthItem item, GrowthExplanation explanation) {}
 
   /// Runs the hooks and snapshots of a policy, and then its retention.
+  ///
+  /// @throws StorageFailure if the policy does not exist
+  /// @throws IOException if the configuration or the state database cannot be read
+  /// @throws InterruptedException if the thread is interrupted
   public Run run(String id) throws StorageFailure, IOException, InterruptedException {
     var configuration = context.configuration();
     var policy = ResolvedPolicy.of(configuration.policy(id));
@@ -57,6 +61,9 @@ public record PolicyRunService(ServiceContext context) {
   }
 
   /// Whether each snapshot is kept and why, by one policy or by all.
+  ///
+  /// @throws StorageFailure if the only host is unreachable
+  /// @throws IOException if the policy does not exist or the configuration cannot be read
   public HostResults<RetentionExplanation.Line> retention(@Nullable String id)
       throws StorageFailure, IOException {
     var configuration = context.configuration();
@@ -67,11 +74,12 @@ public record PolicyRunService(ServiceContext context) {
             .toList();
     if (id != null && policies.isEmpty()) {
       throw new StorageException.NotFound(
-          "there is no policy '%s'".formatted(id),
+          "policy '%s' does not exist".formatted(id),
           RemedyAction.PREVIEW_PRUNE
               .of(id)
               .withInstruction(
-                  "see '%s', or what one of that name has left: '{command}'"
+                  ("list the policies with '%s', or the snapshots of a removed policy with"
+                      + " '{command}'")
                       .formatted(RemedyAction.LIST_POLICIES.of().command())));
     }
     return context.survey(
@@ -83,6 +91,10 @@ public record PolicyRunService(ServiceContext context) {
         });
   }
 
+  /// Explains the current decision of each growth rule.
+  ///
+  /// @throws StorageFailure if the system cannot be read or the object does not exist
+  /// @throws IOException if the configuration is unreadable or invalid
   public HostResults<Growth> growth() throws StorageFailure, IOException {
     var configuration = context.configuration();
     return context.survey(

@@ -33,17 +33,17 @@ import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/// Describes and edits snapshot policies. An edit is activated at once; its `reason` goes into the
-/// configuration's history, and may be empty.
+/// Describes and edits snapshot policies. An edit is activated immediately; its `reason` goes into
+/// the configuration history and may be empty.
 public record PolicyService(ServiceContext context) {
 
-  /// A policy at a glance.
+  /// A summary of a policy.
   ///
-  /// @param volumes how many it selects, on all hosts together, when they were last looked at for
-  ///   it; null when none was
-  /// @param next when its next run is due
-  /// @param last when its last run began, on any host; null when none has
-  /// @param copied up to when all that other hosts are to have too is there; null when nothing is
+  /// @param volumes the number of selected volumes on all hosts at the last evaluation; null if
+  ///     there was none
+  /// @param next when the next run is due
+  /// @param last when the last run started on any host; null if it never ran
+  /// @param copied the time up to which all snapshots are replicated; null if none is
   public record Summary(
       String id,
       String title,
@@ -56,7 +56,7 @@ public record PolicyService(ServiceContext context) {
       @Nullable String lastResult,
       @Nullable Instant copied) {}
 
-  /// All of a policy.
+  /// All settings of a policy.
   public record Details(
       String id,
       String title,
@@ -91,9 +91,17 @@ public record PolicyService(ServiceContext context) {
   /// An edit of the current files.
   @FunctionalInterface
   public interface Edit {
+    /// Applies the edit.
+    ///
+    /// @throws StorageFailure if the policy cannot be edited
+    /// @throws IOException if the caller declines or lacks permission
     Draft of(PolicyEditor editor) throws StorageFailure, IOException;
   }
 
+  /// Lists the policies.
+  ///
+  /// @throws StorageFailure if the state query fails
+  /// @throws IOException if the configuration or the state database cannot be read
   public List<Summary> list() throws StorageFailure, IOException {
     var configuration = context.configuration();
     return context.withState(
@@ -105,11 +113,18 @@ public record PolicyService(ServiceContext context) {
                 .toList());
   }
 
+  /// Describes a policy.
+  ///
+  /// @throws StorageFailure if it does not exist
+  /// @throws IOException if the configuration or the state database cannot be read
   public Details details(String id) throws StorageFailure, IOException {
     return details(find(context.configuration(), id), status(id));
   }
 
   /// The last run and the state of the copies.
+  ///
+  /// @throws StorageFailure if the policy does not exist
+  /// @throws IOException if the configuration or the state database cannot be read
   public PolicyStatus status(String id) throws StorageFailure, IOException {
     var configuration = context.configuration();
     var policy = configuration.policy(id);
@@ -117,6 +132,9 @@ public record PolicyService(ServiceContext context) {
   }
 
   /// The next `count` runs of one policy, or of each enabled one, the soonest first.
+  ///
+  /// @throws StorageFailure if the policy does not exist
+  /// @throws IOException if the configuration is unreadable or invalid
   public List<NextRun> nextRuns(@Nullable String id, int count) throws StorageFailure, IOException {
     var configuration = context.configuration();
     var all =
@@ -137,6 +155,8 @@ public record PolicyService(ServiceContext context) {
   ///
   /// @param id null to derive it from the first volume
   /// @param volumes addresses or patterns, all in one configuration
+  /// @throws StorageFailure if a volume does not exist or the ID is in use
+  /// @throws IOException if the new configuration is invalid or cannot be written or activated
   public Edited add(
       @Nullable String id, List<Address> volumes, PolicyChange settings, String reason)
       throws StorageFailure, IOException {
@@ -156,6 +176,8 @@ public record PolicyService(ServiceContext context) {
   ///
   /// @param volumes empty to keep its volumes
   /// @param isAdministrator whether the caller may change the volumes of one with hooks or copies
+  /// @throws StorageFailure if the policy or a volume does not exist
+  /// @throws IOException if the new configuration is invalid or cannot be written or activated
   public Edited change(
       String id,
       List<Address> volumes,
@@ -176,6 +198,9 @@ public record PolicyService(ServiceContext context) {
   }
 
   /// Pauses or resumes a policy. Idempotent.
+  ///
+  /// @throws StorageFailure if the policy does not exist
+  /// @throws IOException if the new configuration is invalid or cannot be written or activated
   public Edited pause(String id, boolean paused, String reason) throws StorageFailure, IOException {
     return edit(
         context.configurationStore(""),
@@ -188,6 +213,9 @@ public record PolicyService(ServiceContext context) {
   }
 
   /// Removes a policy, after confirmation. Its snapshots stay.
+  ///
+  /// @throws StorageFailure if the policy does not exist
+  /// @throws IOException if the caller declines or the configuration cannot be updated
   public Edited remove(String id, String reason) throws StorageFailure, IOException {
     return edit(
         context.configurationStore(""),
@@ -203,10 +231,13 @@ public record PolicyService(ServiceContext context) {
   public static Remedy leftBehind(String id) {
     return RemedyAction.PRUNE_SNAPSHOTS
         .of(id)
-        .withInstruction("the snapshots it has taken stay until '{command}' deletes them");
+        .withInstruction("its snapshots will remain until you delete them with '{command}'");
   }
 
   /// Validates an edit and, unless this is a dry run, activates it.
+  ///
+  /// @throws StorageFailure if the edit is rejected
+  /// @throws IOException if the new configuration is invalid or cannot be written or activated
   public Edited edit(ConfigurationStore store, String reason, Edit edit)
       throws StorageFailure, IOException {
     synchronized (store.monitor()) {
@@ -239,7 +270,7 @@ public record PolicyService(ServiceContext context) {
       if (names == null) {
         if (!context.configurationStore(address.system()).path().equals(store.path())) {
           throw new StorageException.InvalidArgument(
-              "%s belongs to another configuration than %s; give it a policy of its own"
+              "%s and %s belong to different configurations; create a separate policy for each"
                   .formatted(address.quoted(), volumes.getFirst().quoted()));
         }
         names = context.readConfigured(address.system());
@@ -264,7 +295,7 @@ public record PolicyService(ServiceContext context) {
         store, change, systems.values().stream().map(NameResolver::inventory).toList());
   }
 
-  /// With other volumes, a policy's hooks would run on other hosts and its copies carry other data.
+  /// With other volumes, a policy would run its hooks on other hosts and replicate other data.
   private static void requireMayRetarget(PolicySettings policy) throws StorageException {
     boolean isPlain =
         policy.before().isEmpty() && policy.after().isEmpty() && policy.copies().isEmpty();
@@ -315,7 +346,7 @@ public record PolicyService(ServiceContext context) {
         status.volumes(),
         nextRun(ResolvedPolicy.of(policy)).truncatedTo(ChronoUnit.SECONDS),
         last == null ? null : last.at().truncatedTo(ChronoUnit.SECONDS),
-        last == null ? null : last.result() == null ? "under way" : Records.word(last.result()),
+        last == null ? null : last.result() == null ? "running" : Records.word(last.result()),
         status.copiedUpTo().map(upTo -> upTo.truncatedTo(ChronoUnit.SECONDS)).orElse(null));
   }
 

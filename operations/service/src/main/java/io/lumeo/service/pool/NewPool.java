@@ -25,15 +25,16 @@ public final class NewPool {
     this.format = format;
   }
 
-  /// Makes a pool with the defaults of `lumeo pool create`: sparse, and about as large as the free
-  /// space. Unlike that command it adopts no file that is there.
+  /// Creates a sparse pool about as large as the free space, with the defaults of `lumeo pool
+  /// create`. Unlike that command, it never reuses an existing file.
   ///
-  /// @return its size in bytes
+  /// @return the size in bytes
+  /// @throws IOException if a pool file exists or cannot be created
   public static long makeIn(Path directory) throws IOException {
     var files = PoolFiles.in(directory);
     if (Files.exists(files.data())) {
       throw new StorageException.AlreadyExists(
-          "%s belongs to no pool and is not overwritten; name another directory"
+          "%s already exists and does not belong to a pool; choose another directory"
               .formatted(files.data()));
     }
     var format = PoolSpec.DEFAULT.format(files);
@@ -43,8 +44,7 @@ public final class NewPool {
     return format.dataBytes();
   }
 
-  /// Refuses what would fail or harm: a pool that is there, files that are in use, places that
-  /// cannot be written or are too small.
+  /// Rejects an existing pool, files in use, and locations that are read-only or too small.
   void check() throws IOException {
     files.requireNoCatalog();
     requirePlace(files.catalog());
@@ -63,7 +63,7 @@ public final class NewPool {
       metadata.read(0, MemorySegment.ofArray(start));
       if (!Arrays.equals(start, new byte[start.length])) {
         throw new StorageException.AlreadyExists(
-            "%s has something in it already; open it as a pool, or zero its first 4 KiB to make a"
+            "%s is not empty; open it as a pool, or zero its first 4 KiB to create a"
                     .formatted(files.metadata())
                 + " new one");
       }
@@ -78,7 +78,8 @@ public final class NewPool {
     }
     if (dataBytes() < format.dataBlockBytes()) {
       throw new StorageException.InvalidArgument(
-          "data of %s holds no data block of %s; make it larger or the blocks smaller"
+          ("the data size %s is smaller than one block of %s; increase the size or reduce"
+              + " the block size")
               .formatted(
                   Words.flooredBytes(dataBytes()), Words.flooredBytes(format.dataBlockBytes())));
     }
@@ -95,24 +96,25 @@ public final class NewPool {
     }
   }
 
-  /// A new file needs a directory that can be written, or can be made.
+  /// A new file needs a directory that is writable or can be created.
   private static void requirePlace(Path path) throws IOException {
     var directory = existingDirectory(path);
     if (!Files.isDirectory(directory)) {
       throw new StorageException.InvalidArgument(
-          "%s cannot be made: %s is not a directory".formatted(path, directory));
+          "cannot create %s: %s is not a directory".formatted(path, directory));
     }
     if (Files.notExists(path) && !Files.isWritable(directory)) {
       throw new AccessDeniedException(directory.toString());
     }
   }
 
-  /// The metadata is written whole, the data is sparse.
+  /// The metadata file is fully allocated; the data file is sparse.
   private static void requireSpace(Path path, long sizeBytes) throws IOException {
     var free = existingDirectory(path).toFile().getUsableSpace();
     if (free < sizeBytes) {
       throw new StorageException.OutOfSpace(
-          "%s of metadata does not fit beside %s: %s are free there; choose another place or a smaller --meta-size"
+          ("not enough space for %s of metadata at %s: %s free; choose another location or"
+              + " a smaller --meta-size")
               .formatted(Words.flooredBytes(sizeBytes), path, Words.flooredBytes(free)));
     }
   }
@@ -129,9 +131,9 @@ public final class NewPool {
     throw new IOException("no directory above " + path + " exists");
   }
 
-  /// As an order: "create a pool of … in …".
+  /// Describes the creation in the imperative.
   ///
-  /// @param where as the user wrote it
+  /// @param where the location as the user typed it
   String describe(String where) throws IOException {
     return "create a pool of %s in blocks of %s in %s: %s of metadata in %s, data in %s"
         .formatted(
@@ -144,7 +146,7 @@ public final class NewPool {
   }
 
   private static String file(Path path) {
-    return path + (Files.exists(path) ? " (there already)" : " (new)");
+    return path + (Files.exists(path) ? " (existing)" : " (new)");
   }
 
   private long metadataBytes() throws IOException {

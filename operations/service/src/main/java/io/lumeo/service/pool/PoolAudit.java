@@ -20,23 +20,23 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// Audits commands on an unserved pool. The record is that of the configuration in the pool's
-/// directory, which `lumeo up` writes, or else of the default one.
+/// Audits commands on a pool that is not being served. Uses the audit log of the configuration in
+/// the pool directory, otherwise that of the default configuration.
 ///
-/// @param warnings is told what could not be written
+/// @param warnings receives write failures
 public record PoolAudit(ProcessEnvironment environment, Consumer<String> warnings) {
   private static final List<String> TARGETS = List.of("pools/pool");
 
-  /// Takes the outcome of one change, exactly once.
+  /// Records the outcome of one change, exactly once.
   @FunctionalInterface
   public interface Pending {
-    /// Returns whether it could be recorded or not: what was done is done.
+    /// Records the outcome. Never throws, since the change has already happened.
     ///
-    /// @param failure why it was not done, or not all of it; null when it was
+    /// @param failure the error message; null on success
     void end(@Nullable Record report, @Nullable String failure);
   }
 
-  /// Does `work`, whose report goes into the record of the pool, if that has one.
+  /// Runs `work` and writes its report to the pool's audit log, if there is one.
   <T extends Record> T run(PoolRef location, String verb, PoolRef.Work<T> work) throws IOException {
     var home = location.home();
     if (home.isEmpty()) {
@@ -67,9 +67,9 @@ public record PoolAudit(ProcessEnvironment environment, Consumer<String> warning
     try {
       return begin(
           LocalOperations.open(environment, configuration, false), intent.about(TARGETS, ""));
-    } catch (IOException | RuntimeException e) { // the database has those of its own
+    } catch (IOException | RuntimeException e) { // the database throws unchecked exceptions
       var shortage = Agent.reserveOf(configuration.get()).shortage();
-      var refusal = "nothing was done, as it could not be recorded: ";
+      var refusal = "the change was rejected because it cannot be audited: ";
       throw shortage.isPresent()
           ? new StorageException.OutOfSpace(refusal + shortage.get() + "; free some space there")
           : new IOException(refusal + e.getMessage(), e);
@@ -96,7 +96,7 @@ public record PoolAudit(ProcessEnvironment environment, Consumer<String> warning
       try (operations) {
         pending.end(List.of(outcome));
       } catch (IOException | RuntimeException e) {
-        warnings.accept("the outcome is not in the record: " + e.getMessage());
+        warnings.accept("cannot write the outcome to the audit log: " + e.getMessage());
       }
     };
   }

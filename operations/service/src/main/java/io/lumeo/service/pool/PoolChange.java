@@ -6,12 +6,12 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// What to change of a pool or volume group: one size, its devices, or any of its
-/// [settings][Change.SetPoolOptions]. Each of these is a plan of its own.
+/// A request to change a pool or volume group: one size, its devices, or any of its
+/// [settings][Change.SetPoolOptions]. Each of these is a separate plan.
 ///
-/// @param dataSizeBytes the new size of a pool's data; it only grows
-/// @param metadataSizeBytes the new size of its metadata; it only grows
-/// @param devices blank block devices for a volume group
+/// @param dataSizeBytes the new data size; it can only grow
+/// @param metadataSizeBytes the new metadata size; it can only grow
+/// @param devices blank block devices to add to a volume group
 public record PoolChange(
     @Nullable Long dataSizeBytes,
     @Nullable Long metadataSizeBytes,
@@ -42,7 +42,7 @@ public record PoolChange(
     changes.addAll(simplest.size() > 1 ? List.of(options) : simplest); // a request is one plan
     if (changes.size() != 1) {
       throw new StorageFailure.InvalidArgument(
-          "one thing is changed at a time: dataSizeBytes, metadataSizeBytes, devices or settings");
+          "specify exactly one of dataSizeBytes, metadataSizeBytes, devices or settings");
     }
     return changes.getFirst();
   }

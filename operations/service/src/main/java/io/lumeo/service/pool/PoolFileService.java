@@ -38,7 +38,7 @@ public record PoolFileService(LocalContext context, PoolRef pool) {
   /// @param pool null in a dry run
   public record Created(String plan, long maxMetadataBytes, @Nullable PoolView pool) {}
 
-  /// Where rebuilt metadata goes.
+  /// The destination of rebuilt metadata.
   ///
   /// @param into a new file or blank device; null to replace the pool's metadata
   /// @param metadataBytes 0 for the size of the device or of the old metadata
@@ -74,6 +74,9 @@ public record PoolFileService(LocalContext context, PoolRef pool) {
   }
 
   /// The dm-thin status line, from the pool's server if one runs.
+  ///
+  /// @throws StorageFailure if the server is unreachable or returns an error
+  /// @throws IOException if the pool cannot be opened
   public StatusView status() throws StorageFailure, IOException {
     pool.refuseCluster();
     var server =
@@ -89,6 +92,9 @@ public record PoolFileService(LocalContext context, PoolRef pool) {
     }
   }
 
+  /// Checks the metadata, and optionally clears the needs-check flag.
+  ///
+  /// @throws IOException if the pool is in use or unreadable
   public CheckReport check(boolean clearNeedsCheck) throws IOException {
     refuseServed("check");
     var files = pool.filesOrMetadata();
@@ -103,6 +109,8 @@ public record PoolFileService(LocalContext context, PoolRef pool) {
   }
 
   /// Writes the metadata in the XML format of `thin_dump`.
+  ///
+  /// @throws IOException if the pool is in use or unreadable, or the output fails
   public void dump(OutputStream out, Progress progress) throws IOException {
     refuseServed("dump");
     pool.exclusively(() -> {
@@ -115,13 +123,16 @@ public record PoolFileService(LocalContext context, PoolRef pool) {
   ///
   /// @param root the block of the root to use; 0 for the best candidate
   /// @param dataBlockBytes 0 unless neither the superblock nor the catalog has it
+  /// @throws IOException if the pool is in use, the rebuild fails, or the caller declines
   public Repaired repair(long root, long dataBlockBytes, Rebuild target) throws IOException {
     refuseServed("repair");
     var check = watched("checking", progress -> Volumes.check(pool.files(), progress));
     if (check.isSound() && target.into() == null) {
       if (root != 0 || target.metadataBytes() != 0) {
         throw new StorageException.InvalidArgument(
-            "the metadata is sound, so --root and --meta-size need --into; to redo a repair, if nothing was written since, first move %1$s.damaged to %1$s and %1$s.damaged.catalog to %2$s"
+            ("the metadata is consistent, so --root and --meta-size require --into; to redo"
+                + " a repair when nothing was written since, first move %1$s.damaged to %1$s and"
+                + " %1$s.damaged.catalog to %2$s")
                 .formatted(pool.files().metadata(), pool.files().catalog()));
       }
       return new Repaired(check, null);
@@ -131,17 +142,20 @@ public record PoolFileService(LocalContext context, PoolRef pool) {
         rebuild(
             target,
             "repair",
-            "this replaces the metadata with what could be read of it",
+            "the metadata will be replaced by its recoverable parts",
             (recovery, progress) -> recovery.repair(root, dataBlockBytes, progress)));
   }
 
   /// Rebuilds the metadata from a dump, after confirmation.
+  ///
+  /// @throws IOException if the pool is in use, the dump is invalid, or the caller declines
   public RecoveryReport restore(Path dump, Rebuild target) throws IOException {
     refuseServed("restore");
     return rebuild(
         target,
         "restore",
-        "this replaces the metadata with the dump: what was mapped since is lost, and blocks that were freed since may hold another volume's data",
+        "the metadata will be replaced by the dump: newer mappings will be lost, and"
+            + " blocks freed since then may contain another volume's data",
         (recovery, progress) -> recovery.restore(dump, progress));
   }
 
@@ -155,8 +169,8 @@ public record PoolFileService(LocalContext context, PoolRef pool) {
     return volumes == 0 ? "no known loss" : known;
   }
 
-  /// Only the superblock or the closing note shows that a root is the last, even if no other was
-  /// found.
+  /// Only the superblock or the shutdown record shows that a root is the latest, even if no other
+  /// was found.
   public static boolean isRootUncertain(RecoveryReport report) {
     return report.candidates().stream()
         .limit(1)
@@ -191,7 +205,7 @@ public record PoolFileService(LocalContext context, PoolRef pool) {
       if (Files.exists(into)) {
         // Btrfs, RAID members and damaged metadata also begin with zeroes.
         context.confirm(
-            "this overwrites %s, of which only the first 4 KiB are known to be blank"
+            "%s will be overwritten, and only its first 4 KiB are known to be blank"
                 .formatted(into));
       }
       return install.run();
@@ -219,8 +233,8 @@ public record PoolFileService(LocalContext context, PoolRef pool) {
     return new PoolAudit(context.environment(), context::warn);
   }
 
-  /// Names the pool's server; the lock's error would only say that there is one. A cluster's
-  /// directory is refused too.
+  /// Identifies the pool's server, which the lock error would not. Also rejects a cluster
+  /// directory.
   private void refuseServed(String verb) throws IOException {
     pool.refuseCluster();
     if (!pool.isDirectory()) {

@@ -22,12 +22,18 @@ import org.jspecify.annotations.Nullable;
 /// Changes pools of any system. The path of an address may be empty if there is only one thin pool.
 public record PoolService(ServiceContext context) {
   /// Changes one property of a pool or volume group, in a single plan.
+  ///
+  /// @throws StorageFailure if the object does not exist, or the change is rejected or fails
+  /// @throws IOException if the configuration or the audit log is inaccessible
   public ChangeReport update(Address pool, PoolChange wanted) throws StorageFailure, IOException {
     return ChangeRunner.one(
         context, pool.system(), names -> wanted.of(find(names, pool.path(), Pool::isThin).uuid()));
   }
 
   /// Extends the data, the metadata, or both. At least one must be given.
+  ///
+  /// @throws StorageFailure if the object does not exist, or the change is rejected or fails
+  /// @throws IOException if the configuration or the audit log is inaccessible
   public ChangeReport extend(Address pool, @Nullable SizeChange data, @Nullable SizeChange metadata)
       throws StorageFailure, IOException {
     return ChangeRunner.run(
@@ -37,6 +43,8 @@ public record PoolService(ServiceContext context) {
   /// Changes the settings of a thin pool, in as many plans as its driver needs.
   ///
   /// @param summary for the report
+  /// @throws StorageFailure if the object does not exist, or the change is rejected or fails
+  /// @throws IOException if the configuration or the audit log is inaccessible
   public ChangeReport configure(Address pool, PoolChange settings, String summary)
       throws StorageFailure, IOException {
     return ChangeRunner.run(
@@ -47,10 +55,12 @@ public record PoolService(ServiceContext context) {
                 .saying(summary));
   }
 
-  /// Sets when and by how much a thin pool extends itself.
+  /// Configures auto-extend for a thin pool.
   ///
-  /// @param settings may only have the maximum size
-  /// @param thresholdPercent 0 for never
+  /// @param settings may contain only the maximum size
+  /// @param thresholdPercent 0 to disable
+  /// @throws StorageFailure if the object does not exist, or the change is rejected or fails
+  /// @throws IOException if the configuration or the audit log is inaccessible
   public ChangeReport autoExtend(
       Address pool, PoolChange settings, int thresholdPercent, int stepPercent)
       throws StorageFailure, IOException {
@@ -63,6 +73,9 @@ public record PoolService(ServiceContext context) {
   }
 
   /// Sends a dm-thin message, such as `create_thin 0`.
+  ///
+  /// @throws StorageFailure if the object does not exist, or the change is rejected or fails
+  /// @throws IOException if the configuration or the audit log is inaccessible
   public ChangeReport sendMessage(Address pool, String message) throws StorageFailure, IOException {
     return ChangeRunner.run(
         context,
@@ -89,13 +102,13 @@ public record PoolService(ServiceContext context) {
     var system = names.systemName();
     if (pools.isEmpty()) {
       throw new StorageFailure.NotFound(
-          "there is no such pool on %s".formatted(system),
+          "no matching pool found on %s".formatted(system),
           RemedyAction.SERVE_POOL
               .of()
-              .withInstruction("make one with '{command}', or name its directory with --dir"));
+              .withInstruction("create one with '{command}', or specify its directory with --dir"));
     }
     throw new StorageFailure.Refused(
-        "%s has several pools; name one of: %s"
+        "%s has several pools; specify one of: %s"
             .formatted(
                 system,
                 pools.stream()
@@ -122,14 +135,15 @@ public record PoolService(ServiceContext context) {
             : " and %s of metadata".formatted(Words.flooredBytes(metadataBytes));
     return ChangeSet.of(changes)
         .saying(
-            "the pool has %s of data%s now".formatted(Words.flooredBytes(dataBytes), andMetadata));
+            "pool extended to %s of data%s".formatted(Words.flooredBytes(dataBytes), andMetadata));
   }
 
   private static Change selfExtension(Change.SetPoolOptions wanted, int threshold, int step)
       throws StorageException {
     if (wanted.hasRareOptions() || wanted.discards() != null || wanted.errorIfNoSpace() != null) {
       throw new StorageException.InvalidArgument(
-          "--auto-extend-at goes only with --auto-extend-by and --auto-extend-max; set the rest with another command");
+          "--auto-extend-at can be combined only with --auto-extend-by and"
+              + " --auto-extend-max; set other options separately");
     }
     return new Change.SetSelfExtension(
         wanted.pool(),

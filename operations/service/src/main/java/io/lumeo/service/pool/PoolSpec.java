@@ -39,14 +39,16 @@ public record PoolSpec(
           new PoolChange(
               null, null, List.of(), null, null, null, null, null, null, null, null, null));
 
-  /// What to make in `files`.
+  /// Computes the format of a new pool in `files`.
+  ///
+  /// @throws IOException if a size or setting is invalid, or the data file cannot be read
   public Volumes.Format format(PoolFiles files) throws IOException {
 
     if (blockBytes < LEAST_BLOCK_BYTES
         || blockBytes > MOST_BLOCK_BYTES
         || blockBytes % LEAST_BLOCK_BYTES != 0) {
       throw new StorageException.InvalidArgument(
-          "a data block of %s is not possible; choose 64 KiB to 1 GiB in steps of 64 KiB"
+          "invalid data block size %s: expected 64 KiB to 1 GiB in steps of 64 KiB"
               .formatted(Words.flooredBytes(blockBytes)));
     }
     var dataBytes = dataBytes(files);

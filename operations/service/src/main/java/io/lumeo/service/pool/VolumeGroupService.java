@@ -16,23 +16,35 @@ import java.util.function.Function;
 /// Maintains volume groups and their thin pools.
 public record VolumeGroupService(ServiceContext context) {
   /// Adds blank block devices.
+  ///
+  /// @throws StorageFailure if the object does not exist, or the change is rejected or fails
+  /// @throws IOException if the configuration or the audit log is inaccessible
   public ChangeReport addDevices(Address group, List<String> devices)
       throws StorageFailure, IOException {
     return onGroup(group, uuid -> new Change.AddDevices(uuid, List.copyOf(devices)));
   }
 
   /// Restores the metadata from the backup with this file name, after confirmation.
+  ///
+  /// @throws StorageFailure if the object does not exist, or the change is rejected or fails
+  /// @throws IOException if the caller declines or the audit log cannot be written
   public ChangeReport restoreMetadata(Address group, String backup)
       throws StorageFailure, IOException {
     return onGroup(group, uuid -> new Change.RestoreGroupMetadata(uuid, backup));
   }
 
   /// Runs a maintenance task that applies to a whole group.
+  ///
+  /// @throws StorageFailure if the object does not exist, or the change is rejected or fails
+  /// @throws IOException if the configuration or the audit log is inaccessible
   public ChangeReport maintain(Address group, Maintenance task) throws StorageFailure, IOException {
     return onGroup(group, uuid -> new Change.Maintain(uuid, task));
   }
 
   /// Has dmeventd monitor a thin pool or a classic snapshot.
+  ///
+  /// @throws StorageFailure if the object does not exist, or the change is rejected or fails
+  /// @throws IOException if the configuration or the audit log is inaccessible
   public ChangeReport monitor(Address address) throws StorageFailure, IOException {
     var path = address.path();
     return ChangeRunner.one(
@@ -44,6 +56,10 @@ public record VolumeGroupService(ServiceContext context) {
                 Maintenance.MONITOR));
   }
 
+  /// Creates a thin pool.
+  ///
+  /// @throws StorageFailure if the object does not exist, or the change is rejected or fails
+  /// @throws IOException if the configuration or the audit log is inaccessible
   public ChangeReport createThinPool(Address group, NewThinPool pool)
       throws StorageFailure, IOException {
     return onGroup(
@@ -62,6 +78,9 @@ public record VolumeGroupService(ServiceContext context) {
   }
 
   /// Rebuilds the metadata of an inactive thin pool, after confirmation.
+  ///
+  /// @throws StorageFailure if the object does not exist, or the change is rejected or fails
+  /// @throws IOException if the caller declines or the audit log cannot be written
   public ChangeReport repairThinPool(Address pool) throws StorageFailure, IOException {
     return ChangeRunner.one(
         context,

@@ -60,8 +60,8 @@ record AgentConfigurationStore(ManagedSystems managed, String actor) implements 
       var sources = managed.files().read();
       if (!active.flatMap(history::sources).equals(Optional.of(sources))) {
         throw new StorageException.Busy(
-            "the configuration's files have changes that are not in force",
-            RemedyAction.APPLY_CONFIG.of().withInstruction("'{command}' first"));
+            "the configuration files have unapplied changes",
+            RemedyAction.APPLY_CONFIG.of().withInstruction("run '{command}' first"));
       }
       return new PolicyEditor(sources, managed.configuration());
     }
@@ -100,8 +100,8 @@ record AgentConfigurationStore(ManagedSystems managed, String actor) implements 
   private static StorageException refused(List<Mistake> mistakes) {
     return new StorageException.InvalidArgument(
         mistakes.size() == 1
-            ? "the configuration is refused: %s".formatted(mistakes.getFirst())
-            : "the configuration is refused for %d mistakes; the first is %s"
+            ? "invalid configuration: %s".formatted(mistakes.getFirst())
+            : "the configuration has %d errors; the first is %s"
                 .formatted(mistakes.size(), mistakes.getFirst()));
   }
 
@@ -113,10 +113,11 @@ record AgentConfigurationStore(ManagedSystems managed, String actor) implements 
       throw new InterruptedIOException("the server is stopping");
     } catch (ExecutionException e) {
       throw new StorageException.Failed(
-          "the files are written and not in force: " + e.getMessage());
+          "the configuration was written but not activated: " + e.getMessage());
     } catch (TimeoutException _) {
       throw new StorageException.Failed(
-          "the files are written and will be in force when what is under way has ended; see the versions");
+          "the configuration was written and will be activated when running operations"
+              + " finish; check the version history");
     }
   }
 }

@@ -26,7 +26,7 @@ public record ManagedSystems(EmbeddedAgent agent, Watch watch, ConfigurationDire
     return state().configuration().get();
   }
 
-  /// As finely as moments are kept.
+  /// The current time, truncated to the stored precision of milliseconds.
   public Instant now() {
     return state().time().instant().truncatedTo(ChronoUnit.MILLIS);
   }
@@ -47,13 +47,16 @@ public record ManagedSystems(EmbeddedAgent agent, Watch watch, ConfigurationDire
         .toList();
   }
 
-  /// One of them, or all.
+  /// The system with this name, or all systems.
   ///
-  /// @throws StorageException.NotFound if there is none of that name
+  /// @throws StorageException.NotFound if it does not exist
   public List<Member> members(Optional<String> name) throws StorageException {
     return name.isEmpty() ? members() : List.of(member(name.get()));
   }
 
+  /// The system with this name.
+  ///
+  /// @throws StorageException if it does not exist
   public Member member(String name) throws StorageException {
     return Member.named(name, members());
   }
@@ -63,7 +66,9 @@ public record ManagedSystems(EmbeddedAgent agent, Watch watch, ConfigurationDire
     return members().stream().flatMap(member -> member.inventory().stream()).toList();
   }
 
-  /// The same, or that of one system.
+  /// The inventory of one system, or of all.
+  ///
+  /// @throws StorageException if the system does not exist
   public List<Inventory> inventories(Optional<String> system) throws StorageException {
     return system.isEmpty() ? inventories() : member(system.get()).inventory().stream().toList();
   }

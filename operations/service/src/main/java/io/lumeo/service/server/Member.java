@@ -14,13 +14,13 @@ import java.util.Optional;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
-/// One system of a server.
+/// A storage system registered with a server.
 ///
-/// @param look its latest poll, if there was one
-/// @param opening gives its driver, and asks the system nothing
-/// @param isPolled whether an agent looks after it
-/// @param requestPoll asks that agent for an early poll, without waiting
-/// @param commandOptions by which a command finds the configuration that names it
+/// @param look the latest poll, if any
+/// @param opening supplies the driver without contacting the system
+/// @param isPolled whether an agent manages the system
+/// @param requestPoll requests an early poll, without waiting
+/// @param commandOptions the options that make a command find its configuration
 public record Member(
     HostSettings settings,
     Optional<PollResult> look,
@@ -36,7 +36,7 @@ public record Member(
         .findFirst()
         .orElseThrow(() ->
             new StorageException.NotFound(
-                "there is no system '%s'; the configuration has %s"
+                "system '%s' does not exist; configured systems: %s"
                     .formatted(
                         name,
                         members.stream().map(Member::name).collect(Collectors.joining(", ")))));
@@ -46,14 +46,14 @@ public record Member(
     return settings.name();
   }
 
-  /// How the commands that are shown to people reach it.
+  /// The target for suggested commands.
   public CommandTarget commandTarget() {
     return settings.namedTarget(commandOptions);
   }
 
-  /// Its driver.
+  /// The system's driver.
   ///
-  /// @throws StorageException.Failed before the first poll, unless it needs none to be shown
+  /// @throws StorageException.Failed before the first poll, unless its inventory is cheap to read
   HostSetup setup() throws StorageException {
     return ready().orElseThrow(this::notPolled);
   }
@@ -63,8 +63,8 @@ public record Member(
         .or(() -> Optional.of(opening.get()).filter(host -> host.system().isInventoryCheap()));
   }
 
-  /// Its last known inventory. A system that is cheap to ask is read now; others are not, so that
-  /// viewers do not load them.
+  /// The latest inventory. Cheap inventories are read now; others come from the last poll, so that
+  /// viewers cause no load.
   public Optional<Inventory> inventory() {
     var cheap = ready().map(HostSetup::system).filter(StorageSystem::isInventoryCheap);
     if (cheap.isEmpty()) {
@@ -88,7 +88,9 @@ public record Member(
     return inventory.pools().stream().map(pool -> pool.health().state()).toList();
   }
 
-  /// The same for a caller that cannot do without.
+  /// The latest inventory, which must exist.
+  ///
+  /// @throws StorageException if the system has not been polled yet
   public Inventory seen() throws StorageException {
     return inventory().orElseThrow(this::notPolled);
   }
@@ -103,6 +105,6 @@ public record Member(
 
   private StorageException notPolled() {
     return new StorageException.Failed(
-        "%s was not looked at yet; try again in a moment".formatted(name()));
+        "%s has not been polled yet; try again in a moment".formatted(name()));
   }
 }

@@ -45,18 +45,17 @@ public record MonitoringService(ManagedSystems managed) {
 
   private static final int POINTS_AHEAD = 24;
 
-  /// What was measured of one thing.
+  /// A time series of one measure.
   ///
-  /// @param points seconds since 1970, and the value then
-  /// @param forecast seconds since 1970; what it is below in one of ten cases, in half, in nine of
-  ///   ten
+  /// @param points pairs of epoch seconds and value
+  /// @param forecast tuples of epoch seconds and the 10th, 50th and 90th percentiles
   public record Series(
       String measure, String unit, List<List<Double>> points, List<List<Double>> forecast) {}
 
-  /// A silence: of one alert, or of all that match.
+  /// A request to silence one alert, or all that match.
   ///
-  /// @param alert the id of one
-  /// @param comment why, for whoever wonders
+  /// @param alert an alert ID
+  /// @param comment the reason
   public record SilenceRequest(
       @Nullable String alert, List<String> matchers, Instant until, String comment) {}
 
@@ -75,12 +74,15 @@ public record MonitoringService(ManagedSystems managed) {
     return managed.watch().commandOptions();
   }
 
+  /// Returns an alert.
+  ///
+  /// @throws StorageException if it does not exist
   public Alert alert(String id) throws StorageException {
     return managed.watch().alerts().stream()
         .map(KnownAlert::alert)
         .filter(any -> any.fingerprint().equals(id))
         .findFirst()
-        .orElseThrow(() -> new StorageException.NotFound("there is no alert '%s'".formatted(id)));
+        .orElseThrow(() -> new StorageException.NotFound("alert '%s' does not exist".formatted(id)));
   }
 
   /// Applies a remedy of an alert.
@@ -94,7 +96,7 @@ public record MonitoringService(ManagedSystems managed) {
             .findFirst()
             .orElseThrow(() ->
                 new StorageException.Busy(
-                    "alert '%s' no longer has the remedy '%s'; look at the alert again"
+                    "alert '%s' no longer offers remedy '%s'; reload the alert"
                         .formatted(alert.fingerprint(), id)));
     var change = remedy.change();
     if (change == null) {
@@ -109,7 +111,7 @@ public record MonitoringService(ManagedSystems managed) {
       return new Remedied(report, List.of());
     } catch (StorageFailure.InvalidArgument stale) {
       // The caller gave no value, so the pool has changed since the server chose one.
-      throw new StorageFailure.Moved(stale.getMessage() + "; look at the alert again");
+      throw new StorageFailure.Moved(stale.getMessage() + "; reload the alert");
     }
   }
 
@@ -118,15 +120,17 @@ public record MonitoringService(ManagedSystems managed) {
   }
 
   /// Adds a silence to the agent's state.
+  ///
+  /// @throws IOException if the request is invalid or cannot be stored
   public Silence silence(SilenceRequest wanted, String author) throws IOException {
 
     var now = managed.now();
     if (!wanted.until().isAfter(now)) {
       throw new StorageException.InvalidArgument(
-          "%s is over; say until when nothing is to be announced".formatted(wanted.until()));
+          "invalid 'until' %s: expected a time in the future".formatted(wanted.until()));
     }
     if (wanted.comment().isBlank()) {
-      throw new StorageException.InvalidArgument("say why, for whoever wonders: 'comment'");
+      throw new StorageException.InvalidArgument("a silence requires a 'comment'");
     }
     var silence =
         new Silence(
@@ -140,13 +144,16 @@ public record MonitoringService(ManagedSystems managed) {
     return silence;
   }
 
+  /// Ends a silence.
+  ///
+  /// @throws IOException if it does not exist or is defined in the configuration
   public void endSilence(String id) throws IOException {
 
     if (!managed.watch().endSilence(id)) {
       throw new StorageException.NotFound(
           id.startsWith("configuration-")
-              ? "silence '%s' stands in the configuration; take it out there".formatted(id)
-              : "there is no silence '%s'".formatted(id));
+              ? "silence '%s' is defined in the configuration; remove it there".formatted(id)
+              : "silence '%s' does not exist".formatted(id));
     }
   }
 
@@ -164,6 +171,8 @@ public record MonitoringService(ManagedSystems managed) {
   }
 
   /// At most `points` samples of a pool or volume, and its forecast for half that period.
+  ///
+  /// @throws IOException if the samples cannot be read
   public Series series(
       String system, String uuid, Measure measure, Instant from, Instant to, int points)
       throws IOException {
@@ -179,10 +188,16 @@ public record MonitoringService(ManagedSystems managed) {
         ahead(key, now.plus(Duration.between(from, to).dividedBy(2))));
   }
 
+  /// Searches the audit log.
+  ///
+  /// @throws IOException if it cannot be read
   public List<AuditRecord> searchAudit(AuditQuery query) throws IOException {
     return managed.state().audit().search(query);
   }
 
+  /// Verifies the audit log's hash chain.
+  ///
+  /// @throws IOException if the log cannot be read
   public Verification verifyAudit() throws IOException {
     return managed.state().audit().verify();
   }
@@ -195,6 +210,7 @@ public record MonitoringService(ManagedSystems managed) {
   /// Creates and stores a report.
   ///
   /// @param name of a configured report; empty for everything
+  /// @throws IOException if the report cannot be written
   public MadeReport createReport(Optional<String> name, Duration period) throws IOException {
     return managed.watch().makeReport(name, period, managed.now());
   }
@@ -202,7 +218,7 @@ public record MonitoringService(ManagedSystems managed) {
   private List<LabelMatcher> matchers(SilenceRequest wanted) throws StorageException {
     if ((wanted.alert() == null) == wanted.matchers().isEmpty()) {
       throw new StorageException.InvalidArgument(
-          "say what is not to be announced: the id of an 'alert', or 'matchers' such as host=\"db1\"");
+          "specify either an 'alert' ID or 'matchers' such as host=\"db1\"");
     }
     if (wanted.alert() != null) {
       return matchers(wanted.alert());
@@ -210,7 +226,7 @@ public record MonitoringService(ManagedSystems managed) {
     if (wanted.matchers().size() > MOST_MATCHERS
         || wanted.matchers().stream().anyMatch(text -> text.length() > LONGEST_MATCHER)) {
       throw new StorageException.InvalidArgument(
-          "a silence has at most %d matchers of %d characters each; make several silences"
+          "a silence can have at most %d matchers of %d characters each; create several silences"
               .formatted(MOST_MATCHERS, LONGEST_MATCHER));
     }
     var matchers = new ArrayList<LabelMatcher>();
@@ -235,6 +251,8 @@ public record MonitoringService(ManagedSystems managed) {
   }
 
   /// The UUID of a pool or volume.
+  ///
+  /// @throws StorageException if the system or object does not exist
   public String uuidOf(String system, String object) throws StorageException {
     var inventory = managed.member(system).seen();
     for (var pool : inventory.pools()) {
@@ -250,10 +268,10 @@ public record MonitoringService(ManagedSystems managed) {
       }
     }
     throw new StorageException.NotFound(
-        "%s has nothing that is called '%s'".formatted(inventory.system(), object));
+        "%s has no pool or volume named '%s'".formatted(inventory.system(), object));
   }
 
-  /// So many points at most, each the last of those it stands for.
+  /// Reduces the history to at most `count` points, keeping the last sample of each interval.
   private static List<List<Double>> thinned(List<Bucket> history, int count) {
     var step = Math.max(1, Math.ceilDiv(history.size(), count));
     var points = new ArrayList<List<Double>>();

@@ -24,7 +24,7 @@ import java.util.Optional;
 /// applies only plans that it has made itself. Thread-safe.
 public final class RemoteDriverService {
 
-  /// A plan older than this many must be made again.
+  /// Older plans are evicted and must be recreated.
   private static final int MOST_KEPT = 512;
 
   private final ServedSystems systems;
@@ -36,19 +36,34 @@ public final class RemoteDriverService {
     this.systems = systems;
   }
 
+  /// The driver-specific properties of a pool or volume.
+  ///
+  /// @throws StorageFailure if it cannot be read
+  /// @throws IOException if the system is not the served pool
   public Details details(String name, String uuid) throws StorageFailure, IOException {
     return new Details(system(name).details(uuid));
   }
 
+  /// The unmodified extents of a snapshot.
+  ///
+  /// @throws StorageFailure if it cannot be read
+  /// @throws IOException if the system is not the served pool
   public UnmodifiedExtents unmodified(String name, String uuid) throws StorageFailure, IOException {
     return new UnmodifiedExtents(system(name).unmodifiedExtents(uuid));
   }
 
+  /// The interrupted plans.
+  ///
+  /// @throws StorageFailure if the journal cannot be read
+  /// @throws IOException if the system is not the served pool
   public UnfinishedPlans unfinished(String name) throws StorageFailure, IOException {
     return new UnfinishedPlans(system(name).unfinished());
   }
 
   /// A page has all pools, and the next volumes by name.
+  ///
+  /// @throws StorageFailure if the pool cannot be read
+  /// @throws IOException if the system is not the served pool
   public InventoryPage inventory(String name, String after, int limit)
       throws StorageFailure, IOException {
     var all = system(name).inventory();
@@ -62,6 +77,10 @@ public final class RemoteDriverService {
     return InventoryPage.of(all, page);
   }
 
+  /// Plans a change and caches the plan.
+  ///
+  /// @throws StorageFailure if the change is rejected
+  /// @throws IOException if the system is not the served pool
   public Plan plan(String name, Change change) throws StorageFailure, IOException {
     var plan = system(name).planFromLastLook(change);
     synchronized (plans) {
@@ -73,7 +92,10 @@ public final class RemoteDriverService {
     return plan;
   }
 
-  /// The owner's rules are the client's to apply: it has made them part of its plan.
+  /// Applies a cached plan. The client has already enforced the owner's rules.
+  ///
+  /// @throws StorageFailure if the plan is unknown or stale, or fails
+  /// @throws IOException if the audit log cannot be written
   public Outcome apply(ServerContext context, String name, String id, Optional<String> verb)
       throws StorageFailure, IOException {
     var plan = kept(id);
@@ -100,6 +122,9 @@ public final class RemoteDriverService {
   }
 
   /// Completes or rolls back an interrupted plan. Succeeds if it has ended already.
+  ///
+  /// @throws StorageFailure if a step fails
+  /// @throws IOException if the audit log cannot be written
   public Outcome settle(ServerContext context, String name, String id, boolean finish)
       throws StorageFailure, IOException {
     var system = system(name);
@@ -123,7 +148,7 @@ public final class RemoteDriverService {
       var plan = plans.get(id);
       if (plan == null) {
         throw new StorageFailure.Moved(
-            "the server does not know plan %s: it is old, or was made before the server started; plan again"
+            "plan %s has expired or predates a server restart; plan again"
                 .formatted(Words.printable(id)));
       }
       return plan;

@@ -14,29 +14,39 @@ import java.util.List;
 /// Thread-safe.
 public record ServedPoolService(ServedSystems systems, OpenPool volumes) {
 
-  /// Takes no inventory: this is asked for every second.
+  /// Returns the pool's details without taking an inventory, since clients poll it every second.
+  ///
+  /// @throws IOException if the system is not the served pool
   public PoolView pool(String system, String name) throws IOException {
     systems.served(system);
     var pool = volumes.pool();
 
     if (!List.of(pool.name(), pool.uuid(), DriverBodies.OWN).contains(name)) {
       throw new StorageException.NotFound(
-          "there is no pool '%s'; the pool here is '%s'".formatted(name, pool.name()));
+          "pool '%s' does not exist; the served pool is '%s'".formatted(name, pool.name()));
     }
     return pool;
   }
 
+  /// Lists the NBD exports.
+  ///
+  /// @throws IOException if the system is not the served pool
   public List<ExportView> exports(String system) throws IOException {
     systems.served(system);
     return volumes.exports();
   }
 
+  /// Returns the dm-thin status.
+  ///
+  /// @throws IOException if the system is not the served pool
   public StatusView status(String system, String name) throws IOException {
     pool(system, name);
     return volumes.status();
   }
 
   /// A map of the data device, divided into `parts`.
+  ///
+  /// @throws IOException if the system is not the served pool
   public AllocationView allocation(String system, String name, int parts) throws IOException {
     pool(system, name);
     return volumes.allocation(parts);

@@ -26,8 +26,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/// The systems under `/api/v1/systems`: those of the agent, if the server has one, and the pool
-/// that it serves, whether the agent looks after that or not. Safe for use by several threads.
+/// The systems under `/api/v1/systems`: those of the server's agent, if any, and the served pool,
+/// whether or not the agent manages it. Thread-safe.
 public final class ServedSystems {
   private static final System.Logger LOG = System.getLogger(ServedSystems.class.getName());
 
@@ -64,6 +64,9 @@ public final class ServedSystems {
     return members;
   }
 
+  /// The system with this name.
+  ///
+  /// @throws StorageException if it does not exist
   public Member member(String name) throws StorageException {
     var members = members();
     var own =
@@ -73,12 +76,12 @@ public final class ServedSystems {
     return own.isPresent() ? own.get() : Member.named(name, members);
   }
 
-  /// The same of a resource that only the served pool has.
+  /// The system with this name, which must be the served pool.
   Member served(String name) throws StorageException {
     var member = member(name);
     if (!isServed(member)) {
       throw new StorageException.NotFound(
-          "%s has no such resource; only the pool that this server serves has: ask systems/%s"
+          "%s does not have this resource; it exists only for the served pool, systems/%s"
               .formatted(member.name(), DriverBodies.OWN));
     }
     return member;
@@ -110,12 +113,12 @@ public final class ServedSystems {
 
   // --- changes
 
-  /// Records in the agent's record; without an agent there is none.
+  /// Writes to the agent's audit log; without an agent nothing is audited.
   ChangeService changes() {
     return changes;
   }
 
-  // --- what deleting frees
+  // --- exclusive space
 
   /// The latest counts of a system, by uuid.
   public Map<String, Count> counts(Member member, Inventory seen) {
@@ -125,7 +128,10 @@ public final class ServedSystems {
     return all;
   }
 
-  /// Counts now, and keeps the result for lists.
+  /// Computes exclusive space and caches it for listings.
+  ///
+  /// @throws StorageFailure if the scan fails
+  /// @throws IOException if the system has not been polled yet
   public Map<String, Count> count(
       Member member, Inventory seen, Set<String> volumes, Progress progress)
       throws StorageFailure, IOException {
@@ -143,9 +149,8 @@ public final class ServedSystems {
         SpaceCounts.read(state, uuid).with(fresh, seen, uuid).write(state, uuid);
       }
     } catch (IOException e) {
-      // The caller has its answer, as it must on a full disk; only lists go on with the older
-      // count.
-      LOG.log(System.Logger.Level.WARNING, "a count is not kept: {0}", e.toString());
+      // The request must succeed even on a full disk; listings keep the older value.
+      LOG.log(System.Logger.Level.WARNING, "cannot cache the exclusive space: {0}", e.toString());
     }
   }
 

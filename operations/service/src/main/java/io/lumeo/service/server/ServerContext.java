@@ -74,7 +74,7 @@ public record ServerContext(
   public NameResolver readConfigured(String system) throws StorageFailure, IOException {
     var members = managed().members(system.isEmpty() ? host : Optional.of(system));
     if (members.size() != 1) {
-      throw new StorageException.InvalidArgument("say in 'system' where the volumes are");
+      throw new StorageException.InvalidArgument("specify the 'system' that contains the volumes");
     }
     return new NameResolver(members.getFirst().setup().system().outline());
   }

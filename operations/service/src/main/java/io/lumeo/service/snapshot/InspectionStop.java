@@ -9,10 +9,11 @@ import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
-/// Stops an inspection on Ctrl-C or SIGTERM, and lets it detach what it has attached.
+/// Cancels an inspection on Ctrl-C or SIGTERM and lets it detach its devices.
 ///
-/// An inspection asks between its steps. One that does not ask soon is waiting for a program that
-/// got no signal, and is interrupted. One that has asked is cleaning up, and is left alone.
+/// An inspection checks for cancellation between steps. If it does not check soon, it is blocked on
+/// a program that received no signal, and is interrupted. Once it has checked, it is cleaning up
+/// and is left alone.
 final class InspectionStop implements Progress, AutoCloseable {
   private static final Duration GRACE = Duration.ofSeconds(2);
 
@@ -66,7 +67,7 @@ final class InspectionStop implements Progress, AutoCloseable {
     return isAsked;
   }
 
-  /// Takes the interrupt back, so that the result can be printed.
+  /// Clears the interrupt so that the result can be printed.
   @Override
   public synchronized void close() {
     listener.close();

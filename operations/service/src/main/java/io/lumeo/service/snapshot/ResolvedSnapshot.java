@@ -30,6 +30,9 @@ public record ResolvedSnapshot(
     Volume snapshot,
     String name) {
   /// Reads the system. Refuses an incomplete copy, and warns of a diverged one.
+  ///
+  /// @throws StorageFailure if the system cannot be read or the object does not exist
+  /// @throws IOException if the configuration is unreadable or invalid
   public static ResolvedSnapshot find(ServiceContext context, VolumeLookup ref)
       throws StorageFailure, IOException {
     var system = context.open(ref.system());

@@ -25,6 +25,10 @@ import org.jspecify.annotations.Nullable;
 
 /// Restores data from a snapshot: files, a new volume, or the origin in place.
 public record RestoreService(ServiceContext context) {
+  /// Restores a snapshot to a new volume.
+  ///
+  /// @throws StorageFailure if the object does not exist, or the change is rejected or fails
+  /// @throws IOException if the configuration or the audit log is inaccessible
   public SnapshotReport toNewVolume(Address address, String name)
       throws StorageFailure, IOException {
     var found = ResolvedSnapshot.find(context, VolumeLookup.snapshot(address));
@@ -37,12 +41,15 @@ public record RestoreService(ServiceContext context) {
   }
 
   /// Replaces the content of the origin, after confirmation and a safety snapshot.
+  ///
+  /// @throws StorageFailure if the object does not exist, or the change is rejected or fails
+  /// @throws IOException if the caller declines or the audit log cannot be written
   public SnapshotReport inPlace(Address address, boolean keepSnapshot)
       throws StorageFailure, IOException {
     var found = ResolvedSnapshot.find(context, VolumeLookup.snapshot(address));
     context.confirm(
-        "restoring %s in place replaces what its volume holds now%s"
-            .formatted(found.name(), keepSnapshot ? "" : ", and uses the snapshot up"));
+        "restoring %s in place will replace the volume's current content%s"
+            .formatted(found.name(), keepSnapshot ? "" : " and consume the snapshot"));
     try (var workspace = context.workspace(found.configuration())) {
       return found.report(
           found
@@ -61,6 +68,9 @@ public record RestoreService(ServiceContext context) {
   /// Copies files and directories out of a snapshot, without overwriting any. Requires root.
   ///
   /// @param to a directory on the host of the snapshot; null for `restored-SNAPSHOT`
+  /// @throws StorageFailure if the snapshot cannot be mounted or the directory is unusable
+  /// @throws IOException if the audit log cannot be written
+  /// @throws InterruptedException if the thread is interrupted
   public SnapshotReport files(Address address, List<String> files, @Nullable String to)
       throws StorageFailure, IOException, InterruptedException {
     var found = ResolvedSnapshot.find(context, VolumeLookup.snapshot(address));
@@ -70,12 +80,15 @@ public record RestoreService(ServiceContext context) {
   }
 
   /// Copies one regular file of a snapshot into an existing file on this machine. Requires root.
+  ///
+  /// @throws StorageFailure if the snapshot or file does not exist
+  /// @throws IOException if the snapshot cannot be mounted
   public void download(Address address, String path, Path file) throws StorageFailure, IOException {
     var found = ResolvedSnapshot.find(context, VolumeLookup.snapshot(address));
     try (var workspace = context.workspace(found.configuration());
         var progress = context.progress(Activity.STEPS)) {
       if (found.host().throughHelper()) {
-        throw new StorageFailure.Denied("root's helper hands out nothing that volumes hold");
+        throw new StorageFailure.Denied("the root helper does not give access to volume content");
       }
       var inspection =
           found
@@ -83,14 +96,14 @@ public record RestoreService(ServiceContext context) {
               .download(found.host(), found.snapshot(), path, file, progress);
       if (inspection.copied().isEmpty()) {
         throw new StorageFailure.Refused(
-            "%s of %s cannot be downloaded: %s"
+            "cannot download %s from %s: %s"
                 .formatted(
                     Words.printable(path), found.name(), inspection.findings().getLast().detail()),
             RemedyAction.RESTORE_FILES.of().withInstruction("check the path, or use '{command}'"));
       }
     } catch (StorageFailure.Denied | StorageFailure.CommandFailed failure) {
       throw new StorageException.Unsupported(
-          "this server cannot mount %s, which takes root: %s"
+          "this server cannot mount %s because mounting requires root: %s"
               .formatted(found.name(), failure.getMessage()),
           RemedyAction.RESTORE_FILES.of().withInstruction("use '{command}' as root"));
     }
@@ -102,7 +115,7 @@ public record RestoreService(ServiceContext context) {
         .findFirst()
         .orElseThrow(() ->
             new StorageFailure.NotFound(
-                "what %s was taken of is no longer there; restore it --to a new volume"
+                "the origin of %s no longer exists; restore to a new volume with --to"
                     .formatted(found.name())));
   }
 
@@ -111,7 +124,7 @@ public record RestoreService(ServiceContext context) {
       throws StorageFailure, IOException, InterruptedException {
     if (found.host().throughHelper()) {
       throw new StorageFailure.Refused(
-          "root's helper hands out nothing that volumes hold; run this as root, or add --sudo");
+          "the root helper does not give access to volume content; run as root or add --sudo");
     }
     var named = Path.of(to == null ? "restored-" + found.snapshot().name() : to);
     var directory = named.isAbsolute() ? named : workingDirectory(found).resolve(named).normalize();
@@ -143,7 +156,7 @@ public record RestoreService(ServiceContext context) {
     var path = directory.toString();
     if (!run(found, "test", "-O", path, "-a", "!", "-L", path).succeeded()) {
       throw new StorageFailure.Refused(
-          "%s is a link or another user's, so nothing is copied there; name a directory with --to"
+          "%s is a symbolic link or belongs to another user; specify a directory with --to"
               .formatted(directory));
     }
   }
@@ -159,7 +172,7 @@ public record RestoreService(ServiceContext context) {
     var result = run(found, words);
     if (!result.succeeded()) {
       throw new StorageFailure.CommandFailed(
-          "%s; name another directory with --to".formatted(result.complaint()));
+          "%s; specify another directory with --to".formatted(result.complaint()));
     }
     return result.stdout();
   }

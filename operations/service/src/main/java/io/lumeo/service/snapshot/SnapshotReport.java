@@ -6,6 +6,6 @@ import java.util.List;
 
 /// The results of an operation on one snapshot.
 ///
-/// @param snapshot what the address has selected
+/// @param snapshot the resolved snapshot
 /// @param name its address
 public record SnapshotReport(Volume snapshot, String name, List<OperationResult> results) {}

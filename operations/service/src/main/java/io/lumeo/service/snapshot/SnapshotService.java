@@ -27,6 +27,9 @@ import org.jspecify.annotations.Nullable;
 /// Creates, holds, verifies and rolls back to snapshots.
 public record SnapshotService(ServiceContext context) {
   /// Creates one snapshot, or several atomically.
+  ///
+  /// @throws StorageFailure if the object does not exist, or the change is rejected or fails
+  /// @throws IOException if the configuration or the audit log is inaccessible
   public ChangeReport create(String system, List<NewSnapshot> wanted)
       throws StorageFailure, IOException {
     return ChangeRunner.run(
@@ -55,11 +58,17 @@ public record SnapshotService(ServiceContext context) {
   }
 
   /// Rolls a volume back, after confirmation.
+  ///
+  /// @throws StorageFailure if the object does not exist, or the change is rejected or fails
+  /// @throws IOException if the caller declines or the audit log cannot be written
   public ChangeReport rollBack(Rollback wanted) throws StorageFailure, IOException {
     return ChangeRunner.run(context, wanted.snapshot().system(), names -> rollback(names, wanted));
   }
 
   /// Extends the store of a classic snapshot.
+  ///
+  /// @throws StorageFailure if the object does not exist, or the change is rejected or fails
+  /// @throws IOException if the configuration or the audit log is inaccessible
   public ChangeReport extendStore(Address address, SizeChange size)
       throws StorageFailure, IOException {
     return ChangeRunner.one(
@@ -76,6 +85,8 @@ public record SnapshotService(ServiceContext context) {
   /// The ranges in which a snapshot differs from an older one.
   ///
   /// @param since a snapshot of the same system; null for all ranges that hold data
+  /// @throws StorageFailure if the system cannot be read or the object does not exist
+  /// @throws IOException if the configuration is unreadable or invalid
   public List<ChangedExtent> changes(Address address, @Nullable String since)
       throws StorageFailure, IOException {
     return context.read(
@@ -87,6 +98,9 @@ public record SnapshotService(ServiceContext context) {
   }
 
   /// At most `limit` of these ranges, from a byte offset on.
+  ///
+  /// @throws StorageFailure if the system cannot be read or the object does not exist
+  /// @throws IOException if the configuration is unreadable or invalid
   public List<ChangedExtent> changes(
       Address address, @Nullable String since, long offset, int limit)
       throws StorageFailure, IOException {
@@ -102,6 +116,9 @@ public record SnapshotService(ServiceContext context) {
   }
 
   /// Protects a snapshot from deletion until the holder releases it.
+  ///
+  /// @throws StorageFailure if the object does not exist, or the change is rejected or fails
+  /// @throws IOException if the configuration or the audit log is inaccessible
   public SnapshotReport hold(Address address, String holder) throws StorageFailure, IOException {
     return changeHold(ResolvedSnapshot.find(context, VolumeLookup.snapshot(address)), holder, true);
   }
@@ -109,7 +126,9 @@ public record SnapshotService(ServiceContext context) {
   /// Releases a hold.
   ///
   /// @param isImplied whether the holder is only a default; it is then an error if only others hold
-  ///   the snapshot
+  ///     the snapshot
+  /// @throws StorageFailure if the object does not exist, or the change is rejected or fails
+  /// @throws IOException if the configuration or the audit log is inaccessible
   public SnapshotReport release(Address address, String holder, boolean isImplied)
       throws StorageFailure, IOException {
     var found = ResolvedSnapshot.find(context, VolumeLookup.snapshot(address));
@@ -123,11 +142,14 @@ public record SnapshotService(ServiceContext context) {
   ///
   /// @param sentinels files that it must contain
   /// @param manifest a file in it with SHA-256 checksums
+  /// @throws StorageFailure if the snapshot does not exist
+  /// @throws IOException if the audit log cannot be written
+  /// @throws InterruptedException if the thread is interrupted
   public SnapshotReport verify(Address address, List<String> sentinels, Optional<Path> manifest)
       throws StorageFailure, IOException, InterruptedException {
     var found = ResolvedSnapshot.find(context, VolumeLookup.snapshot(address));
     if (context.dryRun()) {
-      return found.report(found.would("look into it, and change nothing that stays"));
+      return found.report(found.would("verify it without making permanent changes"));
     }
     context.requester().audited(true);
     try (var workspace = context.workspace(found.configuration());
@@ -160,13 +182,13 @@ public record SnapshotService(ServiceContext context) {
     boolean keep =
         Objects.requireNonNullElse(
             wanted.keepSnapshot(), snapshot.kind() != Volume.Kind.CLASSIC_SNAPSHOT);
-    var summary = "'%s' is as it was at '%s'".formatted(volume.name(), snapshot.name());
+    var summary = "'%s' rolled back to '%s'".formatted(volume.name(), snapshot.name());
     String safety = null;
     if (wanted.safety()) {
       var seen = names.inventory();
       safety =
           Objects.requireNonNullElse(wanted.safetyName(), seen.safetyName(volume, seen.takenAt()));
-      summary += "; what it held is kept in the snapshot '%s'".formatted(safety);
+      summary += "; its previous content is saved in snapshot '%s'".formatted(safety);
     }
     return ChangeSet.of(new Change.RollBack(volume.uuid(), snapshot.uuid(), keep, safety))
         .saying(summary);
@@ -193,12 +215,12 @@ public record SnapshotService(ServiceContext context) {
     }
   }
 
-  /// Another's hold is released only by naming it.
+  /// Another user's hold must be named explicitly.
   private static void requireHolder(ResolvedSnapshot found, String user) throws StorageFailure {
     var holders = SnapshotTags.read(found.snapshot(), false, false).holds();
     if (!holders.isEmpty() && !holders.contains(user)) {
       throw new StorageFailure.Refused(
-          "%s is held by %s, not by you; say whose hold to release with --by"
+          "%s is held by %s, not by you; specify the holder with --by"
               .formatted(found.name(), String.join(", ", holders)));
     }
   }

@@ -25,11 +25,13 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/// Deletes volumes and snapshots, and restores or purges what is in the trash.
+/// Deletes volumes and snapshots, and restores or purges trashed ones.
 public record TrashService(ServiceContext context) {
   /// Moves volumes of one system to the trash. Nothing is changed unless all are found.
   ///
   /// @param keepFor null for seven days
+  /// @throws StorageFailure if the object does not exist, or the change is rejected or fails
+  /// @throws IOException if the configuration or the audit log is inaccessible
   public ChangeReport trash(List<VolumeLookup> refs, @Nullable Duration keepFor)
       throws StorageFailure, IOException {
     var time = Objects.requireNonNullElse(keepFor, Change.Trash.USUAL_TIME);
@@ -38,11 +40,11 @@ public record TrashService(ServiceContext context) {
         systemOf(refs),
         names -> {
           var volumes = resolveAll(names, refs, false);
-          var changes = each(volumes, uuid -> new Change.Trash(uuid, time), " is in the trash");
+          var changes = each(volumes, uuid -> new Change.Trash(uuid, time), " moved to the trash");
           for (var volume : volumes) {
             changes =
                 changes.hinting(
-                    hint(RemedyAction.RESTORE_FROM_TRASH, "to get it back:        ", names, volume),
+                    hint(RemedyAction.RESTORE_FROM_TRASH, "to restore it:         ", names, volume),
                     hint(RemedyAction.PURGE_FROM_TRASH, "to free its space now: ", names, volume));
           }
           return changes;
@@ -51,6 +53,9 @@ public record TrashService(ServiceContext context) {
 
   /// Deletes volumes of one system permanently, after confirmation. Nothing is changed unless all
   /// are found.
+  ///
+  /// @throws StorageFailure if the object does not exist, or the change is rejected or fails
+  /// @throws IOException if the caller declines or the audit log cannot be written
   public ChangeReport delete(List<VolumeLookup> refs) throws StorageFailure, IOException {
     boolean prompts = context.requester().prompts();
     return ChangeRunner.run(
@@ -59,7 +64,10 @@ public record TrashService(ServiceContext context) {
         names -> each(resolveAll(names, refs, prompts), Change.Delete::new, " deleted"));
   }
 
-  /// Takes a volume out of the trash, under its former name.
+  /// Restores a volume from the trash under its former name.
+  ///
+  /// @throws StorageFailure if the object does not exist, or the change is rejected or fails
+  /// @throws IOException if the configuration or the audit log is inaccessible
   public ChangeReport restore(Address address) throws StorageFailure, IOException {
     return ChangeRunner.run(
         context,
@@ -67,13 +75,15 @@ public record TrashService(ServiceContext context) {
         names -> {
           var volume = names.trashed(address.path());
           return ChangeSet.of(new Change.RestoreFromTrash(volume.uuid()))
-              .saying("'%s' is back".formatted(formerName(volume)));
+              .saying("'%s' restored".formatted(formerName(volume)));
         });
   }
 
   /// Deletes a volume in the trash permanently, after confirmation.
   ///
   /// @param early whether to do so before its retention time is over
+  /// @throws StorageFailure if the object does not exist, or the change is rejected or fails
+  /// @throws IOException if the caller declines or the audit log cannot be written
   public ChangeReport purge(Address address, boolean early) throws StorageFailure, IOException {
     return ChangeRunner.run(
         context,
@@ -82,10 +92,13 @@ public record TrashService(ServiceContext context) {
   }
 
   /// Empties the trash after one confirmation. The report has no results if it is empty already.
+  ///
+  /// @throws StorageFailure if the object does not exist, or the change is rejected or fails
+  /// @throws IOException if the caller declines or the audit log cannot be written
   public ChangeReport purgeAll(String system) throws StorageFailure, IOException {
     var inventory = context.read(system, (_, names) -> names.inventory());
     var trash = inventory.volumes().stream().filter(NameResolver::isTrashed).toList();
-    var loss = "all in the trash is lost for good: " + listed(trash);
+    var loss = "everything in the trash will be permanently deleted: " + listed(trash);
     return trash.isEmpty()
         ? new ChangeReport(List.of())
         : ChangeRunner.run(context, system, _ -> purging(inventory, trash, true).losing(loss));
@@ -96,7 +109,7 @@ public record TrashService(ServiceContext context) {
     for (var ref : refs) {
       if (!ref.system().equals(first.system())) {
         throw new StorageException.InvalidArgument(
-            "'%s' and '%s' name different systems; delete them one by one"
+            "'%s' and '%s' are on different systems; delete them separately"
                 .formatted(first.address(), ref.address()));
       }
     }

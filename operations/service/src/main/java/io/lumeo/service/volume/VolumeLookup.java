@@ -8,7 +8,7 @@ import io.lumeo.storage.naming.SnapshotSelector;
 
 /// The address of a volume or snapshot, and which of the two it may name.
 public record VolumeLookup(Address address, Kind kind) {
-  /// What an address may name.
+  /// The kinds of object that an address may denote.
   public enum Kind {
     VOLUME,
     SNAPSHOT,
@@ -50,14 +50,17 @@ public record VolumeLookup(Address address, Kind kind) {
     };
   }
 
-  /// Refuses to harm a snapshot that was found by a time, unless a question will show which it is.
-  /// Snapshots are often named after days, and a script that runs twice must not hit another one.
+  /// Rejects changing a snapshot that was selected by time, unless a prompt will show which one it
+  /// is. Snapshots are often named after dates, and a repeated script must not hit a different one.
+  ///
+  /// @throws StorageFailure if it was selected by time and there is no prompt
   public void requireShown(NameResolver names, Volume found, boolean asks) throws StorageFailure {
     int at = address.path().lastIndexOf('@');
     var word = address.path().substring(at + 1);
     if (!asks && at >= 0 && SnapshotSelector.isTime(word) && !word.equals(found.name())) {
       throw new StorageFailure.NotFound(
-          "no snapshot is called %s, and none is changed by its time without a question; if you mean %s, write that"
+          ("snapshot %s does not exist, and selecting by time requires a confirmation"
+              + " prompt; did you mean %s?")
               .formatted(address.quoted(), names.address(found).quoted()));
     }
   }

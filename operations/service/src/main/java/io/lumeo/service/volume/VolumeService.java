@@ -26,6 +26,10 @@ import org.jspecify.annotations.Nullable;
 
 /// Creates and changes volumes. Methods that take a [VolumeLookup] also apply to snapshots.
 public record VolumeService(ServiceContext context) {
+  /// Creates an empty volume.
+  ///
+  /// @throws StorageFailure if the object does not exist, or the change is rejected or fails
+  /// @throws IOException if the configuration or the audit log is inaccessible
   public ChangeReport create(NewVolume wanted) throws StorageFailure, IOException {
     return ChangeRunner.run(
         context,
@@ -49,6 +53,10 @@ public record VolumeService(ServiceContext context) {
         });
   }
 
+  /// Creates a writable clone.
+  ///
+  /// @throws StorageFailure if the object does not exist, or the change is rejected or fails
+  /// @throws IOException if the configuration or the audit log is inaccessible
   public ChangeReport createClone(NewClone wanted) throws StorageFailure, IOException {
     return change(
         VolumeLookup.any(wanted.origin()),
@@ -71,19 +79,25 @@ public record VolumeService(ServiceContext context) {
         });
   }
 
+  /// Renames a volume.
+  ///
+  /// @throws StorageFailure if the object does not exist, or the change is rejected or fails
+  /// @throws IOException if the configuration or the audit log is inaccessible
   public ChangeReport rename(VolumeLookup ref, String newName) throws StorageFailure, IOException {
     return change(
         ref,
         (names, volume) -> {
           ref.requireShown(names, volume, false);
           return ChangeSet.of(new Change.Rename(volume.uuid(), newName))
-              .saying("%s is called '%s' now".formatted(describe(volume), newName));
+              .saying("%s renamed to '%s'".formatted(describe(volume), newName));
         });
   }
 
   /// Changes the tags, the quota, or both. At least one must be given.
   ///
   /// @param quotaBytes 0 for no limit
+  /// @throws StorageFailure if the object does not exist, or the change is rejected or fails
+  /// @throws IOException if the configuration or the audit log is inaccessible
   public ChangeReport set(VolumeLookup ref, @Nullable TagEdit tags, @Nullable Long quotaBytes)
       throws StorageFailure, IOException {
     return change(ref, (_, volume) -> setting(volume, tags, quotaBytes));
@@ -91,22 +105,34 @@ public record VolumeService(ServiceContext context) {
 
   /// Resizes a volume, or the store of a classic snapshot that is referred to as a snapshot.
   /// Shrinking needs confirmation.
+  ///
+  /// @throws StorageFailure if the object does not exist, or the change is rejected or fails
+  /// @throws IOException if the caller declines or the audit log cannot be written
   public ChangeReport resize(VolumeLookup ref, Resize wanted) throws StorageFailure, IOException {
     return change(ref, (_, volume) -> resizing(ref, IncompleteCopies.check(volume), wanted));
   }
 
   /// Returns unused blocks to the pool.
+  ///
+  /// @throws StorageFailure if the object does not exist, or the change is rejected or fails
+  /// @throws IOException if the configuration or the audit log is inaccessible
   public ChangeReport trim(VolumeLookup ref) throws StorageFailure, IOException {
     return change(ref, (_, volume) -> ChangeSet.of(new Change.Trim(volume.uuid())));
   }
 
   /// Creates or removes the block device of a volume.
+  ///
+  /// @throws StorageFailure if the object does not exist, or the change is rejected or fails
+  /// @throws IOException if the configuration or the audit log is inaccessible
   public ChangeReport activate(VolumeLookup ref, boolean active)
       throws StorageFailure, IOException {
     return changeComplete(ref, uuid -> new Change.Activate(uuid, active));
   }
 
   /// Lets a volume be activated with its volume group.
+  ///
+  /// @throws StorageFailure if the object does not exist, or the change is rejected or fails
+  /// @throws IOException if the configuration or the audit log is inaccessible
   public ChangeReport autoActivate(VolumeLookup ref) throws StorageFailure, IOException {
     return changeComplete(ref, uuid -> new Change.Maintain(uuid, Maintenance.AUTOACTIVATE));
   }
@@ -114,16 +140,25 @@ public record VolumeService(ServiceContext context) {
   /// Opens an encrypted volume.
   ///
   /// @param keyFile on the host; null for the one used last
+  /// @throws StorageFailure if the object does not exist, or the change is rejected or fails
+  /// @throws IOException if the configuration or the audit log is inaccessible
   public ChangeReport unlock(VolumeLookup ref, @Nullable String keyFile)
       throws StorageFailure, IOException {
     return changeComplete(ref, uuid -> new Change.Unlock(uuid, keyFile));
   }
 
+  /// Closes an encrypted volume.
+  ///
+  /// @throws StorageFailure if the object does not exist, or the change is rejected or fails
+  /// @throws IOException if the configuration or the audit log is inaccessible
   public ChangeReport lock(VolumeLookup ref) throws StorageFailure, IOException {
     return changeComplete(ref, Change.Lock::new);
   }
 
   /// Explains the space that a volume uses.
+  ///
+  /// @throws StorageFailure if the system cannot be read or the object does not exist
+  /// @throws IOException if the configuration is unreadable or invalid
   public SpaceExplanation explain(VolumeLookup ref) throws StorageFailure, IOException {
     return context.read(ref.system(), (system, names) -> system.explain(ref.resolve(names).uuid()));
   }
@@ -172,9 +207,9 @@ public record VolumeService(ServiceContext context) {
       return ChangeSet.of(new Change.GrowFileSystem(uuid));
     }
     long bytes = wanted.size().applyTo(volume.sizeBytes());
-    var later = volume.open() ? "; who has it open sees that when it is opened anew" : "";
+    var later = volume.open() ? "; connected clients see the new size after reopening it" : "";
     var summary =
-        "volume '%s' has %s now%s".formatted(volume.name(), Words.flooredBytes(bytes), later);
+        "volume '%s' resized to %s%s".formatted(volume.name(), Words.flooredBytes(bytes), later);
     if (wanted.direction() == Resize.Direction.SHRINK
         || (wanted.direction() == Resize.Direction.EITHER && bytes < volume.sizeBytes())) {
       return ChangeSet.of(new Change.ShrinkVolume(uuid, bytes)).saying(summary);
@@ -198,7 +233,8 @@ public record VolumeService(ServiceContext context) {
     return bytes > volume.sizeBytes() && grow == null && mayHideFileSystem
         ? changes.hinting(
             Remedy.manual(
-                "a file system on it keeps its size; grow that too, with resize2fs or xfs_growfs"))
+                "any file system on the volume keeps its size; grow it with resize2fs or"
+                    + " xfs_growfs"))
         : changes;
   }
 

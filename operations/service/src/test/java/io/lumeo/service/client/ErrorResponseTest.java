@@ -75,6 +75,6 @@ class ErrorResponseTest {
                         "d"),
                     ErrorResponse.class)))
         .isInstanceOf(StorageFailure.CommandFailed.class)
-        .hasMessage("the server answered 418: d");
+        .hasMessage("the server returned 418: d");
   }
 }

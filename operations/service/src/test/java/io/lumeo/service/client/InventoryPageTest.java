@@ -74,7 +74,7 @@ class InventoryPageTest {
     for (var bad :
         List.of(Records.with(row, "template", 1), Records.with(row, "usedBytes", 101L))) {
       assertThatThrownBy(() -> new InventoryPage(ALL, page.templates(), List.of(bad)))
-          .hasMessageContaining("does not fit its template");
+          .hasMessageContaining("does not match its template");
     }
   }
 }

@@ -38,7 +38,7 @@ class ServingInspectorTest {
   void aWriteThatFindsNoPlaceIsNotTakenForDamage() {
     assertThatThrownBy(() -> inspect(LOG_BYTES / 2))
         .isInstanceOf(StorageFailure.OutOfSpace.class)
-        .hasMessageStartingWith("the inspection has no result");
+        .hasMessageStartingWith("cannot write the inspection's temporary files");
   }
 
   @Test

@@ -29,7 +29,7 @@ class ServedVolumesIT {
     for (int owner : new int[] {0, 54321}) {
       Files.setAttribute(pool, "unix:uid", owner);
       assertThatThrownBy(() -> inspector.inspect(INSPECTION, ADDRESS, REQUEST, Progress.none()))
-          .hasMessageStartingWith("no host looks into");
+          .hasMessageStartingWith("no host is available to inspect");
     }
     assertThat(warnings)
         .containsExactly(

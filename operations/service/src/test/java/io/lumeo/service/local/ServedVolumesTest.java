@@ -15,8 +15,7 @@ import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Test;
 
-/// How a served volume becomes a device of the host, and that nothing of it stays. That it works is
-/// shown by a real one.
+/// Tests the commands that attach and detach a served volume, against a fake host.
 class ServedVolumesTest {
   private static final String INSPECTION = "01KJMMANG0HHNSNJRJNVNBSND1";
   private static final String ADDRESS = "nbd+unix:///lumeo-verify-x?socket=/run/lumeo/nbd.sock";
@@ -28,7 +27,7 @@ class ServedVolumesTest {
   private boolean isServed = true;
   private volatile boolean isShown;
 
-  /// `nbdfuse` runs until its directory is let go of.
+  /// `nbdfuse` runs until its directory is unmounted.
   private CommandResult answer(Command command) throws InterruptedException {
     var line = String.join(" ", command.arguments());
     if (command.program().equals("nbdfuse")) {

@@ -64,10 +64,10 @@ class MountRecordsTest {
     var file = dir.resolve("v.json");
 
     permit(file, "rw-rw-r--");
-    assertNotBelieved("v", file, "can be written by others");
+    assertNotBelieved("v", file, "is writable by other users");
     permit(file, "rw-r--r--");
     permit(dir, "rwxrwxrwx");
-    assertNotBelieved("v", dir, "can be written by others");
+    assertNotBelieved("v", dir, "is writable by other users");
     assertThatThrownBy(() -> write("w")).isInstanceOf(StorageException.Denied.class);
     permit(dir, "rwxr-xr-x");
     assertThat(records.read("v")).isPresent();
@@ -88,7 +88,7 @@ class MountRecordsTest {
     assertThat(elsewhere).isEmptyDirectory();
   }
 
-  /// Who owns the directory can put anything in the directory's place, at any moment.
+  /// The owner can replace the directory at any time.
   @Test
   void aDirectoryThatIsExchangedWhileItIsReadIsNotBelieved(@TempDir Path elsewhere)
       throws Exception {
@@ -124,7 +124,7 @@ class MountRecordsTest {
     try {
       return records.read("v");
     } catch (IOException _) {
-      return Optional.empty(); // nothing is believed
+      return Optional.empty(); // rejected
     }
   }
 

@@ -14,7 +14,7 @@ class ToolsTest {
   @Test
   void aMissingProgramNamesItsPackage() {
     assertThatThrownBy(() -> tools.run("some", List.of("no-such-program")))
-        .hasMessage("no-such-program cannot be run; install the package some");
+        .hasMessage("cannot run no-such-program; install the package some");
   }
 
   @Test
