@@ -1,6 +1,6 @@
 import org.jspecify.annotations.NullMarked;
 
-/// The command line: what people type, and what they read back.
+/// The command-line interface: option parsing and output formatting.
 @NullMarked
 module io.lumeo.cli {
   requires transitive info.picocli;

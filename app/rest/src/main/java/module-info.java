@@ -1,6 +1,6 @@
 import org.jspecify.annotations.NullMarked;
 
-/// Volumes over HTTP: the JSON, the resources, the metrics, and a client.
+/// The REST API server: routes, authentication, background tasks, events and metrics.
 @NullMarked
 module io.lumeo.rest {
   requires transitive io.lumeo.accounts;

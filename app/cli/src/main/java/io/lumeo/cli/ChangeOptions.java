@@ -9,7 +9,7 @@ import picocli.CommandLine.Option;
 public class ChangeOptions extends SystemOptions {
   @Option(
       names = {"-n", "--dry-run"},
-      description = "Say what would be done, and do nothing; with -o wide always step by step.")
+      description = "Print the plan without applying it; -o wide shows every step.")
   boolean dryRun;
 
   @Option(
@@ -17,19 +17,17 @@ public class ChangeOptions extends SystemOptions {
       paramLabel = "TIME",
       defaultValue = "1s",
       description =
-          "Wait for so long while it is in use, or somebody else is changing it (default: 1s, as others look"
-              + " at devices for a moment).")
+          "Wait this long if the object is in use or locked (default: 1s).")
   Duration patience = Duration.ZERO;
 
   @Option(
       names = "--timeout",
       paramLabel = "TIME",
       description =
-          "Stop between two steps after so long, as Ctrl-C does: what was done is taken back, or left"
-              + " to be finished (default: never).")
+          "Cancel between two steps after this time, as Ctrl-C does (default: never).")
   @Nullable Duration timeout;
 
-  /// Made by picocli, which then fills it.
+  /// Called by picocli.
   public ChangeOptions() {}
 
   boolean isConfirmed() {

@@ -7,7 +7,7 @@ import io.lumeo.problem.RemedyAction;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/// Spells each remedy as a `lumeo` command line. Stateless.
+/// Formats remedies as `lumeo` command lines. Stateless.
 public final class CliCommandFormatter implements CommandFormatter {
   /// An argument with its option, if it has one. Both are omitted if the argument is unset.
   private static final Pattern ARGUMENT = Pattern.compile("((?: --[\\w-]+)? )\\{(\\w+)}");

@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/// What all commands share: it turns options into the context of a service, and prints the common
+/// The state that all commands share. It turns options into a service context and prints common
 /// kinds of results. Each `print` method returns the exit code.
 public record CliSession(ProcessEnvironment environment, Console console, StopSignal stop) {
   public LocalContext context(ConfigurationOptions options) {
@@ -96,11 +96,11 @@ public record CliSession(ProcessEnvironment environment, Console console, StopSi
     return ExitCode.OK.code();
   }
 
-  /// Tells a person whose systems have no pool how to get one.
+  /// Explains how to create a pool, if the user has selected no system.
   public void sayHowToBegin(SystemOptions options) {
     if (options.output().isForPeople() && !options.selector().choosesSystem()) {
       console.warn(
-          "there is no pool here; make one with 'lumeo up', or name its directory with --dir");
+          "no pool found; create one with 'lumeo up', or specify its directory with --dir");
     }
   }
 

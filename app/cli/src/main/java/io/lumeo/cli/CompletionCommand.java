@@ -7,12 +7,13 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/// `lumeo completion`
+/// `lumeo completion`: prints a shell completion script.
 @Command(
     name = "completion",
     footer = {
       "",
-      "Use it with 'source <(lumeo completion)', and in fish with 'lumeo completion fish | source'."
+      "Load it with 'source <(lumeo completion)', or in fish with 'lumeo completion fish |"
+          + " source'."
     })
 final class CompletionCommand implements Runnable {
   private final Console console;
@@ -22,7 +23,7 @@ final class CompletionCommand implements Runnable {
   @Parameters(
       arity = "0..1",
       paramLabel = "SHELL",
-      description = "For which: ${COMPLETION-CANDIDATES} (default: bash).",
+      description = "Shell: ${COMPLETION-CANDIDATES} (default: bash).",
       defaultValue = "bash")
   private Shell shell = Shell.BASH;
 
@@ -30,7 +31,6 @@ final class CompletionCommand implements Runnable {
     this.console = console;
   }
 
-  /// The shells that can be told.
   enum Shell {
     BASH,
     ZSH,
@@ -47,7 +47,7 @@ final class CompletionCommand implements Runnable {
     var lumeo = spec.root();
     console.print(
         switch (shell) {
-          // Zsh understands the same script, which begins with what it takes for that.
+          // The bash script starts with the set-up that zsh needs.
           case BASH, ZSH -> AutoComplete.bash(lumeo.name(), lumeo.commandLine());
           case FISH -> FishCompletion.of(lumeo);
         });

@@ -11,7 +11,8 @@ import picocli.CommandLine.Option;
 public class ConfigurationOptions {
   /// The help of `--config`.
   public static final String FILE =
-      "The configuration (default: $LUMEO_CONFIG, else that of the pool, else /etc/lumeo/lumeo.yaml).";
+      "Configuration file (default: $LUMEO_CONFIG, then the pool's own, then"
+          + " /etc/lumeo/lumeo.yaml).";
 
   @Option(names = "--dir", paramLabel = "DIR", description = PoolLocation.DIRECTORY)
   @Nullable Path directory;
@@ -21,7 +22,7 @@ public class ConfigurationOptions {
 
   @Mixin private Output output = new Output();
 
-  /// Made by picocli, which then fills it.
+  /// Called by picocli.
   public ConfigurationOptions() {}
 
   public Output output() {

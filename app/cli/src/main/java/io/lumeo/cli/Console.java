@@ -16,11 +16,10 @@ import org.jspecify.annotations.Nullable;
 
 /// A command's output streams and prompts.
 ///
-/// @param bytes where `out` leads, for large ASCII documents; unlike `out` it throws when a write
-///   fails
-/// @param terminal whether a person sits there; asked only when it matters, for it takes time to
-///   find out
-/// @param command how the user called the program, for commands that can be copied
+/// @param bytes the stream below `out`, for large documents; unlike `out`, it throws when a write
+///     fails
+/// @param terminal whether the console is a terminal; lazy, because the check is slow
+/// @param command the name by which the program was invoked, for suggested commands
 public record Console(
     BufferedReader in,
     PrintWriter out,
@@ -29,7 +28,7 @@ public record Console(
     BooleanSupplier terminal,
     String command) {
 
-  /// A console of writers alone.
+  /// Creates a console from writers only.
   public Console(
       BufferedReader in,
       PrintWriter out,
@@ -49,7 +48,7 @@ public record Console(
       @Override
       public void flush() throws IOException {
         if (out.checkError()) {
-          throw new IOException("the output could not be written");
+          throw new IOException("cannot write the output");
         }
       }
     };
@@ -66,17 +65,17 @@ public record Console(
         System.getProperty("lumeo.command", "lumeo"));
   }
 
-  @SuppressWarnings("SystemConsoleNull") // NullAway still holds it for nullable.
+  @SuppressWarnings("SystemConsoleNull") // NullAway still treats it as nullable.
   private static boolean isTerminal() {
     var console = System.console();
     return console != null && console.isTerminal();
   }
 
-  /// Asks whether to go on, unless that was said already.
+  /// Asks the user to confirm a destructive operation.
   ///
   /// @param consented whether `--yes` was given
-  /// @param loss what is lost, as the beginning of a sentence
-  /// @throws StorageException.InvalidArgument if there is nobody to ask
+  /// @param loss the consequence, as a clause
+  /// @throws StorageException.InvalidArgument if the console is not interactive
   /// @throws Declined if the answer is not yes
   public void requireConsent(boolean consented, String loss) throws IOException {
     if (consented) {
@@ -84,32 +83,32 @@ public record Console(
     }
     if (!interactive()) {
       throw new StorageException.InvalidArgument(
-          loss + "; nobody is there to be asked: say --yes to do it");
+          "confirmation required: " + loss + "; use --yes to proceed");
     }
-    if (!confirm(loss + ". Go on?")) {
+    if (!confirm(loss + ". Continue?")) {
       throw new Declined();
     }
   }
 
-  /// Tells of a failure or a warning: on one line, and without the credentials of URLs.
+  /// Prints an error or a warning on one line, with URL credentials masked.
   public void warn(String message) {
     out.flush();
     err.println("lumeo: " + Printer.oneLine(UrlCredentials.masked(message)));
     err.flush();
   }
 
-  /// Prints a text as it is, at once.
+  /// Prints and flushes text unchanged.
   public void print(String text) {
     out.print(text);
     out.flush();
   }
 
-  /// Whether a person sits there.
+  /// Whether the console is a terminal.
   public boolean interactive() {
     return terminal.getAsBoolean();
   }
 
-  /// Asks; only yes is yes.
+  /// Prompts the user. The default answer is no.
   boolean confirm(String question) throws IOException {
     err.print(Printer.oneLine(question) + " [y/N] ");
     err.flush();

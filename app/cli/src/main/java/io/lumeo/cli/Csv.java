@@ -9,17 +9,17 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/// Writes trees as CSV: RFC 4180, but with this platform's line ends.
+/// Writes JSON trees as CSV: RFC 4180, but with Unix line endings.
 ///
-/// Each field is a column under its name; a nested field is named by its path, `data.sizeBytes`. A
-/// list of words is joined by commas, any other list is JSON. A document of lists, such as a host's
-/// pools and volumes, has a row per item, whose first column names the list.
+/// Each field is a column; a nested field is named by its path, `data.sizeBytes`. A list of scalars
+/// is joined by commas, any other list is JSON. A document of lists, such as a host's pools and
+/// volumes, has a row per item, whose first column names the list.
 final class Csv {
   private static final String PART = "part";
 
   private Csv() {}
 
-  /// The text, which is empty when there is nothing in a list.
+  /// Returns the CSV text, which is empty for an empty list.
   static String write(@Nullable Object tree) {
     var rows = rows(tree).stream().map(Csv::flat).toList();
     var columns = columns(rows);
@@ -40,7 +40,7 @@ final class Csv {
         var parts = parts(map);
         yield parts.isEmpty() ? List.of(map) : parts;
       }
-      case null, default -> throw new IllegalArgumentException("no record: " + tree);
+      case null, default -> throw new IllegalArgumentException("not a record: " + tree);
     };
   }
 
@@ -83,7 +83,8 @@ final class Csv {
     });
   }
 
-  /// Those of all rows; what is missing in one and nested in another is there as the latter.
+  /// The union of all rows' columns. A field that is nested in any row appears only as nested
+  /// columns.
   private static List<String> columns(List<Map<String, @Nullable Object>> rows) {
     var all = new LinkedHashSet<String>();
     rows.forEach(row -> all.addAll(row.keySet()));

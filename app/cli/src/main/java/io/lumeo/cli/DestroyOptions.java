@@ -7,10 +7,10 @@ import picocli.CommandLine.Option;
 public class DestroyOptions extends ChangeOptions {
   @Option(
       names = {"-y", "--yes"},
-      description = "Do it without asking.")
+      description = "Do not ask for confirmation.")
   private boolean yes;
 
-  /// Made by picocli, which then fills it.
+  /// Called by picocli.
   public DestroyOptions() {}
 
   @Override

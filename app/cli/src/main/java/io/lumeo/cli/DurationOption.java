@@ -6,19 +6,19 @@ import java.util.regex.Pattern;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
-/// A span of time as people write it: `30s`, `5m`, `1h30m`, `7d`, `2w`.
+/// Parses durations such as `30s`, `5m`, `1h30m`, `7d` and `2w`.
 public final class DurationOption implements ITypeConverter<Duration> {
   private static final Pattern TEXT =
       Pattern.compile("(\\d{1,6}w)?(\\d{1,6}d)?(\\d{1,6}h)?(\\d{1,6}m)?(\\d{1,6}s)?");
 
-  /// Made by picocli.
+  /// Called by picocli.
   public DurationOption() {}
 
   @Override
   public Duration convert(String text) {
     if (text.isBlank() || !TEXT.matcher(text.strip()).matches()) {
       throw new TypeConversionException(
-          "'%s' is no span of time; write it as 30s, 5m, 1h30m or 7d".formatted(text));
+          "invalid duration '%s'; expected a value such as 30s, 5m, 1h30m or 7d".formatted(text));
     }
     return Units.duration(text);
   }

@@ -4,20 +4,20 @@ import java.util.function.Supplier;
 
 /// A command's name, summary and factory.
 ///
-/// Commands are created lazily: reading the annotations of two dozen takes longer than most of them
-/// run.
+/// Commands are created lazily, because reading the annotations of all of them takes longer than
+/// most of them run.
 ///
-/// @param name of the first level, or behind the name of such a one: `snapshot hold`
-/// @param command makes the object with picocli's annotations, or a `CommandSpec`
+/// @param name one or two levels, such as `snapshot hold`
+/// @param command creates the annotated picocli object, or a `CommandSpec`
 public record Entry(String name, String description, Supplier<Object> command) {
 
-  /// The command of the first level that it is or belongs to.
+  /// The top-level command.
   String parent() {
     var space = name.indexOf(' ');
     return space < 0 ? name : name.substring(0, space);
   }
 
-  /// Its name among its siblings.
+  /// The last part of the name.
   String ownName() {
     return name.substring(name.indexOf(' ') + 1);
   }

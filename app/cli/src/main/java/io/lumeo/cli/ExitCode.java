@@ -16,25 +16,24 @@ import java.util.Locale;
 /// The exit codes. Scripts depend on them, so they are only added, never changed. Up to 10 they
 /// follow other storage tools.
 public enum ExitCode {
-  OK(0, "done"),
-  UNEXPECTED(1, "failure, or the answer was no"),
-  USAGE(2, "the command line, a name, a size, an option or the configuration is not acceptable"),
-  NOT_FOUND(3, "what was named does not exist"),
-  REFUSED(4, "refused by a safety rule: it could lose data"),
-  FAILED(5, "LVM or another command of the system has failed"),
-  HALF_DONE(6, "a part of it was done; after a plan see 'lumeo plan list'"),
+  OK(0, "success"),
+  UNEXPECTED(1, "unexpected error, or the operation was cancelled"),
+  USAGE(2, "invalid command line, name, size or configuration"),
+  NOT_FOUND(3, "the object does not exist"),
+  REFUSED(4, "refused by a safety check, to prevent data loss"),
+  FAILED(5, "an LVM or other system command failed"),
+  HALF_DONE(6, "partially completed; see 'lumeo plan list'"),
   BUSY(
       7,
-      "in use: the pool is open elsewhere, the volume has clients, the port is taken; or plan"
-          + " again"),
-  DENIED(8, "no permission: it takes root, the files are somebody else's, or the token is wrong"),
-  TIMED_OUT(9, "it did not end in time"),
-  WOULD_CHANGE(10, "a dry run found something to change"),
-  EXISTS(11, "what was to be made exists already"),
-  OUT_OF_SPACE(12, "no space left in the pool, its files, the volume group, or a quota"),
-  UNSUPPORTED(13, "not possible: read-only, or not in this mode or for this kind of volume"),
+      "the pool, volume or port is in use, or the plan is out of date"),
+  DENIED(8, "permission denied: root is required, another user owns the files, or the token is invalid"),
+  TIMED_OUT(9, "timed out"),
+  WOULD_CHANGE(10, "a dry run found changes to apply"),
+  EXISTS(11, "the object already exists"),
+  OUT_OF_SPACE(12, "no space left in the pool, its file system, the volume group or the quota"),
+  UNSUPPORTED(13, "read-only, or not supported in this mode or for this kind of volume"),
   DAMAGED(14, "a check found problems, or the files are not a pool"),
-  UNREACHABLE(15, "no answer from the host, the server, or a pool that has failed");
+  UNREACHABLE(15, "the host or server is unreachable, or the pool has failed");
 
   private final int code;
   private final String meaning;
@@ -52,8 +51,8 @@ public enum ExitCode {
     return meaning;
   }
 
-  /// The code of several results: the one that all share, else that damage was found, that work
-  /// remains or that a part succeeded.
+  /// Combines exit codes: their common value, or else the code for damage, pending changes or
+  /// partial success.
   public static int overall(List<Integer> codes) {
     if (codes.stream().distinct().count() < 2) {
       return codes.isEmpty() ? OK.code : codes.getFirst();
@@ -67,14 +66,14 @@ public enum ExitCode {
     return (codes.stream().anyMatch(ExitCode::isSuccess) ? HALF_DONE : FAILED).code;
   }
 
-  /// The same for the answers of several hosts.
+  /// Combines the results of several hosts.
   public static int overall(HostResults<?> results) {
     var codes = new ArrayList<>(Collections.nCopies(results.answered(), OK.code));
     results.failures().forEach(failure -> codes.add(of(failure).code));
     return overall(codes);
   }
 
-  /// Whether a code says that it was done, or would be.
+  /// Whether the code means success, including a successful dry run.
   public static boolean isSuccess(int code) {
     return code == OK.code || code == WOULD_CHANGE.code;
   }
@@ -129,13 +128,12 @@ public enum ExitCode {
     };
   }
 
-  /// Whether a directory of the path is a file. The JDK has no type for ENOTDIR, only the C
-  /// library's words.
+  /// Detects ENOTDIR by the C library's message, because the JDK has no exception type for it.
   static boolean isNotADirectory(FileSystemException failure) {
     return "Not a directory".equals(failure.getReason());
   }
 
-  /// The JDK has no type for ENOSPC, only the C library's words.
+  /// Detects ENOSPC in the same way.
   private static boolean isOutOfSpace(IOException failure) {
     return String.valueOf(failure.getMessage())
         .toLowerCase(Locale.ROOT)

@@ -28,10 +28,10 @@ final class FishCompletion {
     return """
     # Completes %1$s in fish.
     function __%1$s_at
-        set -l words (commandline -opc)
-        set -e words[1]
+        set -l tokens (commandline -opc)
+        set -e tokens[1]
         set -l path
-        for word in $words
+        for word in $tokens
             string match -q -- '-*' $word; and continue
             contains -- (string join ' ' $path $word) $__%1$s_commands; or break
             set -a path $word
@@ -107,7 +107,7 @@ final class FishCompletion {
             .collect(Collectors.joining(" ")));
   }
 
-  /// The first sentence, without what is in parentheses or would have to be looked up.
+  /// The first sentence, without parentheses and variables.
   private static String about(String... description) {
     var first = description.length == 0 ? "" : description[0];
     return quoted(

@@ -10,14 +10,13 @@ public class HostOptions extends ConfigurationOptions {
       names = "--host",
       paramLabel = "HOST",
       description =
-          "Only this host of the configuration. A command about one system also takes 'local' or"
-              + " any host that your ssh reaches.")
+          "Select a configured host. Single-system commands also accept 'local' or any SSH host.")
   @Nullable String host;
 
   @Option(names = "--sudo", description = "Run the host's commands through 'sudo -n'.")
   boolean sudo;
 
-  /// Made by picocli, which then fills it.
+  /// Called by picocli.
   public HostOptions() {}
 
   @Override

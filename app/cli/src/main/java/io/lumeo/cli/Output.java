@@ -7,14 +7,14 @@ public final class Output {
   @Option(
       names = {"-o", "--output"},
       paramLabel = "FORMAT",
-      description = "How to print: ${COMPLETION-CANDIDATES} (default: table).",
+      description = "Output format: ${COMPLETION-CANDIDATES} (default: table).",
       defaultValue = "table")
   private OutputFormat format = OutputFormat.TABLE;
 
-  /// Made by picocli, which then fills it.
+  /// Called by picocli.
   public Output() {}
 
-  /// What prints so.
+  /// Returns a printer for this format.
   public Printer to(Console console) {
     return new Printer(console.out(), format);
   }

@@ -2,7 +2,7 @@ package io.lumeo.cli;
 
 import io.lumeo.common.json.Records;
 
-/// How results are printed: for people, or for programs.
+/// The values of `--output`.
 public enum OutputFormat {
   TABLE,
   WIDE,
@@ -10,7 +10,6 @@ public enum OutputFormat {
   YAML,
   CSV;
 
-  /// Whether a person reads it.
   public boolean isForPeople() {
     return switch (this) {
       case TABLE, WIDE -> true;

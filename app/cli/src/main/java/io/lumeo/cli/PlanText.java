@@ -18,7 +18,7 @@ public final class PlanText {
 
   private PlanText() {}
 
-  /// What a dry run prints: one line for a plan of one step, else all of it.
+  /// Formats a dry run: one line for a single-step plan, otherwise the full plan.
   static List<String> dryRun(PlanView plan, boolean detailed) {
     if (detailed || plan.steps().size() != 1) {
       return lines(plan);
@@ -28,7 +28,7 @@ public final class PlanText {
         .toList();
   }
 
-  /// What a command prints after its changes: its summary if that tells all, else their effects.
+  /// Formats applied changes: the summary if it is complete, otherwise their effects.
   static List<String> report(ChangeReport report) {
     var results = report.results();
     var made = results.stream().filter(result -> !result.plan().isEmpty()).toList();
@@ -45,7 +45,8 @@ public final class PlanText {
     report.hints().forEach(hint -> lines.add(hint.text()));
     for (var policy : report.idlePolicies()) {
       lines.add(
-          "policy '%s' now protects nothing on this system; pause or remove it if that is meant"
+          ("policy '%s' no longer matches any volume on this system; pause or remove it if"
+              + " this is intended")
               .formatted(policy));
     }
     for (var lost : report.deselections()) {
@@ -68,20 +69,20 @@ public final class PlanText {
     return warnings.stream().map(warning -> "warning: " + warning);
   }
 
-  /// All of a plan.
+  /// Formats a plan in full.
   public static List<String> lines(PlanView plan) {
     var lines = new ArrayList<String>();
     if (plan.steps().isEmpty()) {
       return nothingToDo(plan.notes());
     }
     lines.add("plan %s for %s".formatted(plan.id(), plan.host()));
-    section(lines, "provided that", plan.preconditions());
+    section(lines, "preconditions", plan.preconditions());
     lines.add("steps:");
     for (int i = 0; i < plan.steps().size(); i++) {
       step(lines, i + 1, plan.steps().get(i));
     }
     section(lines, "afterwards", plan.expected());
-    section(lines, "what is lost", plan.loss() == null ? List.of() : List.of(plan.loss()));
+    section(lines, "data loss", plan.loss() == null ? List.of() : List.of(plan.loss()));
     section(
         lines, "note", Stream.concat(plan.notes().stream(), warnings(plan.warnings())).toList());
     return lines;
@@ -115,14 +116,14 @@ public final class PlanText {
         : "'" + argument.replace("'", "'\"'\"'") + "'";
   }
 
-  /// What came of a plan.
+  /// Formats the outcome of a plan.
   private static List<String> outcome(Plan plan, Outcome outcome) {
     return switch (outcome.result()) {
       case DONE -> outcome.effects();
       case UNCHANGED -> nothingToDo(outcome.effects().isEmpty() ? plan.notes() : outcome.effects());
       case DELAYED -> {
         var lines = new ArrayList<>(outcome.effects());
-        outcome.pending().forEach(pending -> lines.add("not yet: " + pending));
+        outcome.pending().forEach(pending -> lines.add("pending: " + pending));
         yield lines;
       }
       case UNDONE -> {

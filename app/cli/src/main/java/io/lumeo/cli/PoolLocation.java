@@ -13,16 +13,15 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/// Which pool a command is about: a directory that `lumeo up` serves or could serve, or two files.
+/// The options that locate a pool: its directory, or its metadata and data files.
 public class PoolLocation {
   /// The help of `--dir`.
   public static final String DIRECTORY =
-      "The pool's directory (default: $LUMEO_DIR, else this directory if it holds a pool, else"
-          + " ./lumeo-data).";
+      "Pool directory (default: $LUMEO_DIR, then the current directory if it has a pool,"
+          + " then ./lumeo-data).";
 
   private final Variables variables;
 
-  /// For picocli to fill.
   public PoolLocation(Variables variables) {
     this.variables = variables;
   }
@@ -34,6 +33,9 @@ public class PoolLocation {
 
   @Mixin TwoFiles twoFiles = new TwoFiles();
 
+  /// The pool directory.
+  ///
+  /// @throws IOException if the default directory is unreadable or untrusted
   public Path directory() throws IOException {
     if (directory == null) {
       directory = PoolDirectories.defaultDirectory(variables);
@@ -42,28 +44,33 @@ public class PoolLocation {
     return directory;
   }
 
-  /// Takes a directory as if it stood behind `--dir`.
+  /// Sets the value of `--dir`.
   public void takeDirectory(Path dir) {
     directory = dir;
     isDefault = false;
   }
 
-  /// What a command for people to paste needs after it to find the same directory.
+  /// The `--dir` option for suggested commands; empty if the default is used.
   public String directoryOption() {
     return directory == null || isDefault ? "" : " --dir " + Words.quoted(directory.toString());
   }
 
-  /// Takes a `file` that was given as a parameter, if any, as if it stood behind `--meta`.
+  /// Sets `--meta` from a positional parameter, unless that is null.
+  ///
+  /// @throws StorageException if `--meta` was also given
   public void takeMetadata(@Nullable Path file) throws StorageException {
     if (file != null) {
       if (twoFiles.metadata != null) {
         throw new StorageException.InvalidArgument(
-            "the metadata is named twice; give FILE or --meta");
+            "specify either FILE or --meta, not both");
       }
       twoFiles.metadata = file;
     }
   }
 
+  /// The selected pool.
+  ///
+  /// @throws IOException if the default directory is unreadable or untrusted
   public PoolRef pool() throws IOException {
     var paths = twoFiles.paths();
     return paths.areGiven() ? new PoolRef(paths) : new PoolRef(directory(), paths);

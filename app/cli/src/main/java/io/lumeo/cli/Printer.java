@@ -14,8 +14,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/// Prints results as tables for people, as JSON, YAML or CSV for programs. The fields of the latter
-/// are those of the REST resources: times are RFC 3339 in UTC, sizes bytes.
+/// Prints results as tables, JSON, YAML or CSV. The structured formats have the fields of the REST
+/// resources: times are RFC 3339 in UTC, and sizes are bytes. Not thread-safe.
 public final class Printer {
   /// The JSON format's version: within it fields are added, never changed.
   static final String API_VERSION = "lumeo/v1";
@@ -29,7 +29,6 @@ public final class Printer {
   private final PrintWriter out;
   private final OutputFormat format;
 
-  /// A printer of this format.
   public Printer(PrintWriter out, OutputFormat format) {
     this.out = out;
     this.format = format;
@@ -41,12 +40,12 @@ public final class Printer {
   /// @param wide whether only a wide table has it
   public record Column<T>(
       String title, boolean right, boolean wide, Function<T, @Nullable Object> value) {
-    /// Words.
+    /// A left-aligned column.
     public static <T> Column<T> text(String title, Function<T, @Nullable Object> value) {
       return new Column<>(title, false, false, value);
     }
 
-    /// A number.
+    /// A right-aligned column.
     public static <T> Column<T> number(String title, Function<T, @Nullable Object> value) {
       return new Column<>(title, true, false, value);
     }
@@ -64,7 +63,7 @@ public final class Printer {
     }
   }
 
-  /// A table for people, whatever the format.
+  /// Prints a table regardless of the format.
   public <T> void table(List<T> items, List<Column<T>> all) {
     var columns =
         all.stream().filter(column -> format == OutputFormat.WIDE || !column.wide()).toList();
@@ -94,7 +93,7 @@ public final class Printer {
     return new String(line).stripTrailing();
   }
 
-  /// What a column shows: its title, and a cell for each item.
+  /// A column's title and formatted values.
   private static final class Cells {
     final String[] texts;
     final boolean right;
@@ -126,12 +125,12 @@ public final class Printer {
     }
   }
 
-  /// One thing: a line for every field, sizes with their unit.
+  /// Prints one object, with a line for each field.
   public void show(Record item) {
     show(Records.fields(item));
   }
 
-  /// The same of fields that are JSON values already.
+  /// Prints one object, given as JSON fields.
   public void show(Map<String, @Nullable Object> fields) {
     if (structured(fields)) {
       return;
@@ -165,7 +164,7 @@ public final class Printer {
     };
   }
 
-  /// A sentence for people, the result for programs.
+  /// Prints the message, or the result in a structured format.
   public void done(String sentence, Object result) {
     if (structured(result)) {
       return;
@@ -174,19 +173,19 @@ public final class Printer {
     out.flush();
   }
 
-  /// What a dry run found to do.
+  /// Prints the action that a dry run found.
   ///
-  /// @param what as an order: "create volume 'v' of 10 GiB"
+  /// @param what in the imperative: "create volume 'v' of 10 GiB"
   /// @return the exit code
   public int would(String what) {
     done("would " + what, new Intended(what, true));
     return ExitCode.WOULD_CHANGE.code();
   }
 
-  /// What a dry run says to programs.
+  /// The structured output of a dry run.
   public record Intended(String action, boolean dryRun) {}
 
-  /// One document for programs; for people whatever `forPeople` prints.
+  /// Prints the document in a structured format, or else runs `forPeople`.
   public void document(Object document, Runnable forPeople) {
     if (!structured(document)) {
       forPeople.run();
@@ -194,7 +193,7 @@ public final class Printer {
     }
   }
 
-  /// A line for people.
+  /// Prints one sanitized line.
   public void line(String text) {
     out.println(oneLine(text));
   }
@@ -207,13 +206,13 @@ public final class Printer {
     }
   }
 
-  /// Without characters that a terminal would obey: names and messages come from hosts. Line feeds
-  /// and tabs stay.
+  /// Replaces terminal control characters, because names and messages come from untrusted hosts.
+  /// Keeps line feeds and tabs.
   public static String plain(String text) {
     return CONTROL.matcher(text.replace("\r\n", "\n")).replaceAll("?");
   }
 
-  /// The same on one line.
+  /// Like [#plain], but also replaces line feeds and tabs.
   public static String oneLine(String text) {
     return plain(text).replace('\n', '?').replace('\t', '?');
   }
@@ -241,7 +240,7 @@ public final class Printer {
     return true;
   }
 
-  /// An object that says what its fields mean; a list is such an object's `items`.
+  /// Adds `apiVersion`, and wraps a list in `items`.
   private static Map<String, @Nullable Object> versioned(@Nullable Object tree) {
     var document = new LinkedHashMap<String, @Nullable Object>();
     document.put("apiVersion", API_VERSION);

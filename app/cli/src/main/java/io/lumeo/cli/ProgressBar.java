@@ -4,7 +4,7 @@ import io.lumeo.service.ProgressScope;
 import java.io.PrintWriter;
 import java.util.function.BooleanSupplier;
 
-/// A progress bar: one line on a terminal that fills as work goes on, and is gone when it is done.
+/// A one-line terminal progress bar, which is erased when it is closed. Thread-safe.
 
 public final class ProgressBar implements ProgressScope {
   private static final int WIDTH = 30;

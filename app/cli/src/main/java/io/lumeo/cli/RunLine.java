@@ -23,7 +23,7 @@ public record RunLine(
           Column.text("HOST", RunLine::host),
           Column.text("OBJECT", RunLine::object),
           Column.text("RESULT", RunLine::result),
-          Column.text("WHAT", RunLine::what),
+          Column.text("MESSAGE", RunLine::what),
           Column.number("CODE", (RunLine line) -> line.exitCode()).ifWide(),
           Column.text("COMMANDS", RunLine::commandLines).ifWide());
 
@@ -49,7 +49,7 @@ public record RunLine(
               result.commands().isEmpty() ? ExitCode.OK : ExitCode.WOULD_CHANGE);
       case WOULD -> of(result, "would", "would " + message, ExitCode.WOULD_CHANGE);
       case UP_TO_DATE ->
-          of(result, "done", "nothing would change: it is there already", ExitCode.OK);
+          of(result, "done", "already up to date", ExitCode.OK);
       case REFUSED -> of(result, "refused", message, ExitCode.REFUSED);
       case SKIPPED -> of(result, "skipped", message, ExitCode.UNSUPPORTED);
       case FAILED ->

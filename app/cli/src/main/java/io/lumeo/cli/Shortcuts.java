@@ -4,13 +4,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/// Aliases and hints for the words that people guess first. A word with one meaning runs that
-/// command; one with several names them.
+/// Aliases and hints for commonly guessed commands. An unambiguous alias runs its command; an
+/// ambiguous one lists the candidates.
 final class Shortcuts {
 
   private Shortcuts() {}
 
-  /// The words with an alias at their start spelled out, and its options too.
+  /// Expands a leading alias and its options.
   static List<String> expand(List<String> typed) {
     var words = new ArrayList<>(typed);
     if (!words.isEmpty()) {
@@ -83,16 +83,17 @@ final class Shortcuts {
     };
   }
 
-  /// The commands that someone may mean by a word that is none.
+  /// Suggests commands for an unknown one.
   ///
-  /// @param parent the whole command that it follows: `lumeo lvm volume`
+  /// @param parent the preceding command, such as `lumeo lvm volume`
   static Optional<String> hint(String parent, String word) {
     if (parent.equals("lumeo grow")) {
       return Optional.of("'lumeo volume resize' grows a volume, 'lumeo pool extend' a pool");
     }
     if (parent.matches("lumeo( volume)?") && word.equals("attach")) {
       return Optional.of(
-          "'lumeo volume export' gives a volume to a virtual machine, 'lumeo volume mount' mounts it here");
+          "'lumeo volume export' shows how to attach a volume to a virtual machine, 'lumeo"
+              + " volume mount' mounts it locally");
     }
     if ((parent + " " + word).matches("lumeo (hosts|host (list|ls))")) {
       return Optional.of("'lumeo pool list' lists the pools of every system you have");
@@ -100,20 +101,20 @@ final class Shortcuts {
     return Optional.ofNullable(
         switch (parent.equals("lumeo") ? word : "") {
           case "backup", "copy", "cp", "send" ->
-              "'lumeo snapshot copy' copies a snapshot elsewhere, 'lumeo policy add' takes snapshots"
-                  + " by a schedule, 'lumeo state backup' saves Lumeo's own records";
+              "'lumeo snapshot copy' copies a snapshot elsewhere, 'lumeo policy add'"
+                  + " schedules snapshots, 'lumeo state backup' backs up the state database";
           case "restore", "recover", "undo" ->
-              "'lumeo snapshot restore' gets files or a volume back from a snapshot, 'lumeo snapshot"
-                  + " rollback' puts a volume back in place, 'lumeo trash restore' brings back what was"
-                  + " deleted";
+              "'lumeo snapshot restore' restores files or a volume from a snapshot, 'lumeo"
+                  + " snapshot rollback' reverts a volume, 'lumeo trash restore' undoes a"
+                  + " deletion";
           case "extend", "expand" ->
               "'lumeo volume resize' grows a volume, 'lumeo pool extend' a pool";
           case "move", "migrate" -> "'lumeo migration start' moves a volume to another pool";
-          case "schedule", "cron" -> "'lumeo policy add' takes snapshots by a schedule";
-          case "start", "init" -> "'lumeo up' makes a pool and serves it";
+          case "schedule", "cron" -> "'lumeo policy add' schedules snapshots";
+          case "start", "init" -> "'lumeo up' creates a pool and serves it";
           case "stop", "down" -> "Ctrl-C or SIGTERM stops 'lumeo up'";
           case "check", "fsck", "health" ->
-              "'lumeo doctor' says what is wrong, 'lumeo pool check' checks a pool's metadata";
+              "'lumeo doctor' checks a host, 'lumeo pool check' checks a pool's metadata";
           default -> null;
         });
   }

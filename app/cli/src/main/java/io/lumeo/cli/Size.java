@@ -9,15 +9,15 @@ import java.util.regex.Pattern;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
-/// A number of bytes as people write it: `10G`, `10GiB`, `1.5T`, `512MiB`, `64K`, `65536`, and
-/// `4096s` for sectors of 512 bytes. Units are powers of 1024; the `iB` may be left out.
+/// A size argument: `10G`, `10GiB`, `1.5T`, `65536`, or `4096s` for 512-byte sectors. Units are
+/// powers of 1024, and the `iB` is optional.
 public record Size(long bytes) {
   private static final Pattern TEXT = Pattern.compile("([0-9]+(?:\\.[0-9]+)?)\\s*([A-Za-z]*)");
   private static final int SMALLEST_BLOCK = 64 << 10;
 
-  /// Reads a size.
+  /// Parses a size.
   ///
-  /// @throws IllegalArgumentException saying what is wrong with it
+  /// @throws IllegalArgumentException if the number or unit is invalid
   public static Size parse(String text) {
     var matcher = TEXT.matcher(text.strip());
     if (!matcher.matches()) {
@@ -50,14 +50,14 @@ public record Size(long bytes) {
     return Words.flooredBytes(bytes);
   }
 
-  /// A byte count for people.
+  /// Formats a byte count with a unit.
   public static String human(long bytes) {
     return new Size(bytes).toString();
   }
 
-  /// Lets options be sizes.
+  /// The picocli converter for sizes.
   public static final class Converter implements ITypeConverter<Size> {
-    /// Made by picocli.
+    /// Called by picocli.
     public Converter() {}
 
     @Override

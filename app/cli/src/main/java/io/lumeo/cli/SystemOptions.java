@@ -10,15 +10,15 @@ import picocli.CommandLine.Option;
 public class SystemOptions extends HostOptions {
   /// The help of `--state`.
   public static final String STATE =
-      "Where plans and locks are kept (default: $LUMEO_STATE, else as the configuration says, else"
-          + " in the pool's directory or /var/lib/lumeo).";
+      "Directory for plans and locks (default: $LUMEO_STATE, then the configured one, then"
+          + " the pool directory or /var/lib/lumeo).";
 
   @Mixin private TwoFiles twoFiles = new TwoFiles();
 
   @Option(names = "--state", paramLabel = "DIR", description = STATE)
   private @Nullable Path state;
 
-  /// Made by picocli, which then fills it.
+  /// Called by picocli.
   public SystemOptions() {}
 
   @Override

@@ -4,12 +4,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/// The option of a command that makes something with tags.
+/// The `--tag` option of commands that create volumes or snapshots.
 public final class Tags {
-  @Option(names = "--tag", paramLabel = "TAG", description = "A tag; may be repeated.")
+  @Option(names = "--tag", paramLabel = "TAG", description = "Add a tag; repeatable.")
   private @Nullable List<String> tags;
 
-  /// Made by picocli, which then fills it.
+  /// Called by picocli.
   public Tags() {}
 
   /// As they were given.

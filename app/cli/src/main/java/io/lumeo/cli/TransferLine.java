@@ -14,7 +14,7 @@ final class TransferLine implements ProgressScope {
   private static final long REDRAWN_EVERY_NANOS = Duration.ofMillis(250).toNanos();
   private static final long LOGGED_EVERY_NANOS = Duration.ofMinutes(1).toNanos();
 
-  /// How many points in time the rate is drawn from: some ten seconds on a terminal.
+  /// The rate is averaged over these samples: about ten seconds on a terminal.
   private static final int POINTS = 40;
 
   private final PrintWriter out;
@@ -25,7 +25,6 @@ final class TransferLine implements ProgressScope {
 
   private record Point(long nanos, long done) {}
 
-  /// How it is shown.
   enum Style {
     HIDDEN,
     /// On a terminal, where it is erased at the end.
@@ -120,7 +119,7 @@ final class TransferLine implements ProgressScope {
     erase();
   }
 
-  /// Makes room for other output. The next report begins a new line.
+  /// Erases the line before other output. The next report starts a new one.
   void erase() {
     if (style == Style.REDRAWN && !points.isEmpty()) {
       out.print("\r\u001b[K");

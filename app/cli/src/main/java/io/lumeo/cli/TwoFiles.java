@@ -5,31 +5,30 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/// The options that name a pool outside a directory of its own: two files or block devices, and
-/// where its names are kept.
+/// The options that locate a pool by its metadata, data and catalog files instead of a directory.
 public final class TwoFiles {
   @Option(
       names = {"--meta", "--metadata"},
       paramLabel = "FILE",
-      description = "The metadata of a pool outside a directory: a file or block device.")
+      description = "Pool metadata file or block device, instead of --dir.")
   @Nullable Path metadata;
 
   @Option(
       names = "--data",
       paramLabel = "FILE",
-      description = "The data of a pool outside a directory: a file or block device.")
+      description = "Pool data file or block device, instead of --dir.")
   @Nullable Path data;
 
   @Option(
       names = "--catalog",
       paramLabel = "FILE",
       description = {
-        "Where names, sizes and options are kept of a pool outside a directory",
-        "(default: beside the metadata; to be given when that is a block device)."
+        "Pool catalog file, instead of --dir",
+        "(default: next to the metadata; required if that is a block device)."
       })
   @Nullable Path catalog;
 
-  /// Made by picocli, which then fills it.
+  /// Called by picocli.
   public TwoFiles() {}
 
   public PoolPaths paths() {

@@ -45,7 +45,7 @@ class BadPoolTest {
     for (var command : new String[] {"volume list", "volume create w 1G", "pool show"}) {
       assertRefused(
           2,
-          metadata + " is not a directory; name that of a pool",
+          metadata + " is not a directory; specify a pool's directory",
           new CommandLineFixture(metadata).run(command.split(" ")));
     }
   }
@@ -144,19 +144,19 @@ class BadPoolTest {
   @Test
   void anEmptyFileIsRefused() throws IOException {
     truncate(metadata, 0);
-    refused(14, "has 0 bytes, too few for a superblock");
+    refused(14, "(0 bytes) is too small for a superblock");
   }
 
   @Test
   void aTruncatedMetadataFileIsRefused() throws IOException {
     truncate(metadata, 1 << 20);
-    refused(14, "the metadata device has 256 blocks");
+    refused(14, "the metadata device is truncated: it has 256 blocks");
   }
 
   @Test
   void aShortDataFileIsRefused() throws IOException {
     truncate(data, 1 << 20);
-    refused(14, "the data device has 1048576 bytes and the pool needs 67108864");
+    refused(14, "the data device has 1048576 bytes but the pool needs 67108864");
   }
 
   @Test
@@ -164,7 +164,7 @@ class BadPoolTest {
     Files.delete(data);
     refused(3, data.toString());
     Files.delete(metadata);
-    refused(3, "there is no pool in " + directory);
+    refused(3, "no pool found in " + directory);
   }
 
   @Test
@@ -194,7 +194,7 @@ class BadPoolTest {
   @Test
   void tooSmallMakesNoPool(@TempDir Path other) {
     var there = new CommandLineFixture(other);
-    assertRefused(2, "holds no data block", there.run("pool", "create", "--data-size", "1K"));
+    assertRefused(2, "is smaller than one data block", there.run("pool", "create", "--data-size", "1K"));
     assertRefused(
         2, "metadata", there.run("pool", "create", "--data-size", "64M", "--meta-size", "4K"));
     assertThat(other).isEmptyDirectory();

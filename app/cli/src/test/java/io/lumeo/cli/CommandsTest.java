@@ -118,12 +118,12 @@ class CommandsTest {
         .startsWith("NAME  KIND     SIZE   MAPPED    FREES  COUNTED  ORIGIN  CREATED")
         .contains("v     volume  1 GiB  192 KiB  192 KiB  now      -       20");
     assertThat(ok("volume", "resize", "v", "+1G").out())
-        .startsWith("volume 'v' has 2 GiB now\na file system on it keeps its size");
+        .startsWith("volume 'v' resized to 2 GiB\nany file system on the volume keeps its size");
     assertThat(ok("volume", "show", "v").out())
         .contains("size:            2 GiB (2147483648)")
         .contains("exclusive:       192 KiB (196608)")
         .contains("quota:           32 MiB (33554432)");
-    assertThat(ok("volume", "trim", "v").out()).endsWith("0 B given back by 'v'\n");
+    assertThat(ok("volume", "trim", "v").out()).endsWith("0 B reclaimed from 'v'\n");
     assertThat(ok("volume", "delete", "v", "--now", "--yes").out())
         .isEqualTo("volume 'v' deleted\n");
     assertThat(json("volume", "list")).isEqualTo(List.of());
@@ -138,13 +138,13 @@ class CommandsTest {
     fill("v", 2);
     assertThat(ok("clone", "monday", "c").out()).isEqualTo("'c' is a clone of 'monday'\n");
     assertThat(ok("snapshot", "rollback", "v", "--to", "monday", "-y", "--no-safety").out())
-        .isEqualTo("'v' is as it was at 'monday'\n");
+        .isEqualTo("'v' rolled back to 'monday'\n");
     assertThat(fields("volume", "show", "v")).containsEntry("mappedBytes", 65536L);
     assertThat(ok("snapshot", "list", "v").out()).contains("monday  snapshot");
     assertThat(json("snapshot", "list", "c")).isEqualTo(List.of());
     assertThat(ok("snapshot", "delete", "monday", "--now", "--yes").out())
         .isEqualTo("snapshot 'monday' deleted\n");
-    assertThat(ok("pool", "check").out()).startsWith("sound: 2 devices, 1 data blocks");
+    assertThat(ok("pool", "check").out()).startsWith("clean: 2 devices, 1 data blocks");
   }
 
   @Test
@@ -157,7 +157,8 @@ class CommandsTest {
 
     assertThat(ok("snapshot", "rollback", "v@monday", "-y").out())
         .startsWith(
-            "'v' is as it was at 'monday'; what it held is kept in the snapshot 'v-before-restore-");
+            "'v' rolled back to 'monday'; its previous content is saved in snapshot"
+                + " 'v-before-restore-");
     assertThat(fields("snapshot", "show", "v@latest")).containsEntry("mappedBytes", 2 * 65536L);
 
     ok("volume", "delete", "v");
@@ -277,13 +278,13 @@ class CommandsTest {
     for (var dry : new String[] {"--dry-run=false", "--dry-run"}) {
       fails(
           2,
-          "a low-water mark of 65 MiB is more than the 64 MiB the pool has; give less",
+          "a low-water mark of 65 MiB exceeds the pool size of 64 MiB",
           lumeo.run("pool", "set", "--low-water", "65M", dry));
     }
     ok("pool", "set", "--low-water", "64M");
     fails(
         2,
-        "more than the 64 MiB the pool has",
+        "exceeds the pool size of 64 MiB",
         new CommandLineFixture(empty)
             .run("pool", "create", "--data-size", "64M", "--low-water", "1G"));
   }
@@ -319,7 +320,7 @@ class CommandsTest {
 
   @Test
   void metadataBeyondWhatTheFormatCanAddressIsRefused() {
-    fails(4, "the format ends at 15.8", lumeo.run("pool", "extend", "--meta-size", "20G", "-n"));
+    fails(4, "the format limit is 15.8", lumeo.run("pool", "extend", "--meta-size", "20G", "-n"));
     assertThat(would("pool", "extend", "--meta-size", "32M", "-n").out())
         .isEqualTo("would extend the pool's metadata to 32 MiB\n");
   }
@@ -329,7 +330,7 @@ class CommandsTest {
     ok("volume", "create", "v", "1G");
     fill("v", 2);
     var hints = ok("volume", "rm", "v").out().lines().toList();
-    assertThat(hints.getFirst()).isEqualTo("volume 'v' is in the trash");
+    assertThat(hints.getFirst()).isEqualTo("volume 'v' moved to the trash");
     assertThat(json("volume", "list")).isEqualTo(List.of());
     assertThat(ok("trash", "list").out())
         .containsPattern("\nv +volume +1 GiB +128 KiB +128 KiB +now");
@@ -337,10 +338,10 @@ class CommandsTest {
     ok("volume", "create", "v", "1M");
     fails(11, "rename that one first", pasted(hints.get(1), null));
     ok("volume", "rename", "v", "other");
-    assertThat(pasted(hints.get(1), null).out()).isEqualTo("'v' is back\n");
+    assertThat(pasted(hints.get(1), null).out()).isEqualTo("'v' is restored\n");
 
     ok("volume", "delete", "v");
-    fails(2, "say --yes", pasted(hints.get(2), null));
+    fails(2, "use --yes", pasted(hints.get(2), null));
     assertThat(pasted(hints.get(2), "y").out()).isEqualTo("'v' purged\n");
     assertThat(fields("pool", "show")).containsEntry("dataUsedBytes", 0L);
   }
@@ -358,7 +359,7 @@ class CommandsTest {
     ok("snapshot", "rm", "v@s");
     ok("volume", "delete", "v");
     var purged = lumeo.answering("y", "trash", "purge", "--all");
-    assertThat(purged.err()).containsOnlyOnce("Go on?");
+    assertThat(purged.err()).containsOnlyOnce("Continue?");
     assertThat(json("trash", "list")).isEqualTo(List.of());
     assertThat((List<?>) json("snapshot", "list")).hasSize(1);
   }
@@ -369,7 +370,7 @@ class CommandsTest {
     String[] words = {
       "volume", "resize", "v", "--dir", directory.toString(), "--yes", "--", "-512M"
     };
-    assertThat(CommandLineFixture.run(null, words).out()).isEqualTo("volume 'v' has 1.5 GiB now\n");
+    assertThat(CommandLineFixture.run(null, words).out()).isEqualTo("volume 'v' resized to 1.5 GiB\n");
   }
 
   @Test
@@ -390,7 +391,7 @@ class CommandsTest {
     assertThat(ok("pool", "status").out()).contains("thin-pool 7 ").doesNotContain(" - rw");
     ok("pool", "message", "release_metadata_snap");
     assertThat(ok("volume", "list").out()).contains("thin-0").contains("thin-1");
-    fails(2, "say --yes", lumeo.run("pool", "message", "delete", "1"));
+    fails(2, "use --yes", lumeo.run("pool", "message", "delete", "1"));
     ok("pool", "message", "delete", "1", "--yes");
     assertThat(lumeo.run("pool", "message", "set_transaction_id", "0", "8").exitCode()).isNotZero();
   }
@@ -411,7 +412,7 @@ class CommandsTest {
     var before = bytesOnDisk();
 
     assertThat(would("volume", "create", "w", "2G", "--dry-run").out())
-        .isEqualTo("would make volume 'w' of 2 GiB\n");
+        .isEqualTo("would create volume 'w' of 2 GiB\n");
     assertThat(would("volume", "delete", "v", "-n").out())
         .isEqualTo("would move 'v' to the trash\n");
     assertThat(would("volume", "resize", "v", "1M", "-n").out())
@@ -443,7 +444,7 @@ class CommandsTest {
 
     for (var how : List.of("--yes", "--dry-run")) {
       fails(
-          4, "'s' is no snapshot of 'v'", lumeo.run("snapshot", "rollback", "v", "--to", "s", how));
+          4, "'s' is not a snapshot of 'v'", lumeo.run("snapshot", "rollback", "v", "--to", "s", how));
     }
   }
 
@@ -481,10 +482,10 @@ class CommandsTest {
     assertThat(scratch).isEmptyDirectory();
 
     fails(11, "already", lumeo.run("pool", "create", "-n"));
-    fails(2, "holds no data block", empty.run("pool", "create", "--data-size", "1K", "-n"));
+    fails(2, "is smaller than one data block", empty.run("pool", "create", "--data-size", "1K", "-n"));
     fails(
         2,
-        "already and cannot grow by itself up to 1 MiB",
+        "exceeds the auto-extend maximum of 1 MiB",
         empty.run(
             "pool",
             "create",
@@ -506,13 +507,13 @@ class CommandsTest {
     };
     Files.write(scratch.resolve("m"), new byte[16 << 20]);
     assertThat(at(where, "pool", "create", "--data-size", "64M", "-n").out())
-        .contains(scratch.resolve("m") + " (there already)", scratch.resolve("d") + " (new)");
+        .contains(scratch.resolve("m") + " (existing)", scratch.resolve("d") + " (new)");
     try (var held = FileDevice.open(scratch.resolve("m"), FileDevice.Access.READ_WRITE)) {
       held.lockExclusively();
       fails(7, "in use", at(where, "pool", "create", "--data-size", "64M", "-n"));
     }
     Files.write(scratch.resolve("m"), "foreign".repeat(10_000).getBytes(StandardCharsets.UTF_8));
-    fails(11, "something in it", at(where, "pool", "create", "--data-size", "64M", "-n"));
+    fails(11, "is not empty", at(where, "pool", "create", "--data-size", "64M", "-n"));
     assertThat(scratch.resolve("d")).doesNotExist();
   }
 
@@ -520,14 +521,14 @@ class CommandsTest {
   void whatDestroysAsks() {
     ok("volume", "create", "v", "1G");
 
-    fails(2, "say --yes", lumeo.run("volume", "delete", "v", "--now"));
-    fails(2, "say --yes", lumeo.run("volume", "delete", "v", "--keep-for", "0s"));
-    fails(2, "say --yes", lumeo.run("volume", "resize", "v", "1M"));
+    fails(2, "use --yes", lumeo.run("volume", "delete", "v", "--now"));
+    fails(2, "use --yes", lumeo.run("volume", "delete", "v", "--keep-for", "0s"));
+    fails(2, "use --yes", lumeo.run("volume", "resize", "v", "1M"));
 
     var declined = lumeo.answering("n", "volume", "delete", "v", "--now");
     assertThat(declined.exitCode()).isEqualTo(1);
     assertThat(declined.err())
-        .contains("pool/v is lost for good. Go on? [y/N]")
+        .contains("pool/v will be permanently deleted. Continue? [y/N]")
         .contains("nothing was changed");
     assertThat(ok("volume", "list").out()).contains("v ");
 
@@ -538,7 +539,7 @@ class CommandsTest {
   void growAndExtendNeverShrink() {
     ok("volume", "create", "v", "2G");
     for (var verb : List.of("grow", "extend")) {
-      fails(2, "is not made smaller", lumeo.run("volume", verb, "v", "1G", "--yes"));
+      fails(2, "cannot shrink", lumeo.run("volume", verb, "v", "1G", "--yes"));
     }
     assertThat(ok("volume", "grow", "v", "+1G").out()).contains("3 GiB");
   }
@@ -584,50 +585,50 @@ class CommandsTest {
           volume create v 20            | 2 | '20' has no unit and means bytes; write 20M or 20G
           volume create v -- -5         | 2 | is not a size
           volume create                 | 2 | Missing required parameter: 'NAME'
-          volume create a/b 1G          | 3 | there is no pool a
-          volume create .. 1G           | 2 | '..' is not a volume name
-          volume create é 1G            | 2 | is not a volume name
-          volume create thin-5 1G       | 2 | are kept for devices made outside Lumeo
-          volume create v 1G --tag a,b  | 2 | cannot be a tag
-          volume create v 1G more        | 2 | lumeo: 'more' is one word too many; see 'lumeo volume create --help'
-          volume create v 1G --frob     | 2 | there is no option '--frob'; see 'lumeo volume create --help'
-          volume create v 1G --qota=1G  | 2 | there is no option '--qota' (did you mean '--quota'?)
+          volume create a/b 1G          | 3 | pool a does not exist
+          volume create .. 1G           | 2 | invalid volume name '..'
+          volume create é 1G            | 2 | invalid volume name
+          volume create thin-5 1G       | 2 | are reserved for devices created outside Lumeo
+          volume create v 1G --tag a,b  | 2 | invalid tag
+          volume create v 1G more        | 2 | lumeo: unexpected argument 'more'; see 'lumeo volume create --help'
+          volume create v 1G --frob     | 2 | unknown option '--frob'; see 'lumeo volume create --help'
+          volume create v 1G --qota=1G  | 2 | unknown option '--qota' (did you mean '--quota'?)
           volume list --output xml      | 2 | lumeo: --output: 'xml' is not one of table, wide, json, yaml, csv; see
-          volume resize none 1G         | 3 | none on /
-          volume resize none -1G        | 2 | '-1G' is taken for an option; if it is none, end the command with '-- -1G'
-          volume show none              | 3 | none on /
-          snapshot create none s        | 3 | none on /
+          volume resize none 1G         | 3 | none does not exist on /
+          volume resize none -1G        | 2 | '-1G' was read as an option; to pass it as a value, end the command with '-- -1G'
+          volume show none              | 3 | none does not exist on /
+          snapshot create none s        | 3 | none does not exist on /
           snapshot create v@a w         | 2 | 'w' has no name for its snapshot; write VOLUME@NAME for each
           snapshot create v@a b:w@a     | 2 | name different systems
           volume show @a                | 2 | is not an address
-          trash purge                   | 2 | say either what to purge, or --all
+          trash purge                   | 2 | specify either a name or --all
           trash restore v               | 3 | v is not in the trash
           snapshot create               | 2 | Missing required parameter: 'VOLUME@NAME'
-          snapshot list none            | 3 | none on /
-          snapshot rename none s        | 3 | none on /
-          volume rename none v          | 3 | none on /
-          clone none c                  | 3 | none on /
-          snapshot rollback none        | 3 | there is no snapshot none
-          snapshot rollback none --to s | 3 | there is no volume none
+          snapshot list none            | 3 | none does not exist on /
+          snapshot rename none s        | 3 | none does not exist on /
+          volume rename none v          | 3 | none does not exist on /
+          clone none c                  | 3 | none does not exist on /
+          snapshot rollback none        | 3 | snapshot none does not exist
+          snapshot rollback none --to s | 3 | volume none does not exist
           pool create --block-size 65K  | 2 | 64 KiB to 1 GiB in steps of 64 KiB
           pool set --read-only perhaps  | 3 | perhaps
-          volume list --catalog names | 2 | give both --meta and --data
-          volum list                    | 2 | there is no command 'volum' (did you mean 'volume'?)
-          vol list                      | 2 | there is no command 'vol' (did you mean 'volume'?)
+          volume list --catalog names | 2 | --meta and --data must be specified together
+          volum list                    | 2 | unknown command 'volum' (did you mean 'volume'?)
+          vol list                      | 2 | unknown command 'vol' (did you mean 'volume'?)
           backup                    | 2 | 'lumeo snapshot copy' copies a snapshot elsewhere
-          rm nothing --yes          | 3 | no volume nothing
-          pool lst                      | 2 | there is no command 'lst' (did you mean 'list'?)
-          restore v                     | 2 | 'lumeo trash restore' brings back what was deleted
-          pond                          | 2 | there is no command 'pond'; see 'lumeo --help'
-          --dir here volume list        | 2 | '--dir' is no option here; those of a command come after it; see 'lumeo --help'
-          pool delete                   | 2 | there is no command 'delete'; see
+          rm nothing --yes          | 3 | volume nothing does not exist
+          pool lst                      | 2 | unknown command 'lst' (did you mean 'list'?)
+          restore v                     | 2 | 'lumeo trash restore' undoes a deletion
+          pond                          | 2 | unknown command 'pond'; see 'lumeo --help'
+          --dir here volume list        | 2 | unknown option '--dir'; put a command's options after the command; see 'lumeo --help'
+          pool delete                   | 2 | unknown command 'delete'; see
           pool extend                   | 2 | nothing to extend
-          pool extend --data-size 1M    | 2 | is not made smaller
+          pool extend --data-size 1M    | 2 | cannot shrink
           pool set                      | 2 | nothing to set
           pool set --discard all        | 2 | 'all' is not one of
-          pool set --auto-extend-max 1G | 2 | needs a step
-          pool set --auto-extend-step 1M --auto-extend-max 63M | 2 | already and cannot grow by itself up to 63 MiB
-          pool set --auto-extend-step 1M --auto-extend-max 63M -n | 2 | already and cannot grow by itself
+          pool set --auto-extend-max 1G | 2 | requires an auto-extend step
+          pool set --auto-extend-step 1M --auto-extend-max 63M | 2 | exceeds the auto-extend maximum of 63 MiB
+          pool set --auto-extend-step 1M --auto-extend-max 63M -n | 2 | exceeds the auto-extend maximum
           pool message frobnicate       | 2 | frobnicate
           pool message create_thin 16777216 | 2 | 16777216
           pool create --data-size 64M   | 11 | already
@@ -668,24 +669,24 @@ class CommandsTest {
     ok("snapshot", "create", "v", "s");
 
     would("volume", "rename", "v", "w", "-n");
-    assertThat(ok("volume", "rename", "v", "w").out()).isEqualTo("volume 'v' is called 'w' now\n");
+    assertThat(ok("volume", "rename", "v", "w").out()).isEqualTo("volume 'v' renamed to 'w'\n");
     ok("snapshot", "rename", "s", "t");
 
     assertThat(ok("snapshot", "list", "w").out()).contains("t  ");
     fails(11, "'t' already", lumeo.run("volume", "rename", "w", "t"));
     fails(3, "t on " + directory + " is a snapshot", lumeo.run("volume", "rename", "t", "u"));
-    fails(2, "is not a volume name", lumeo.run("volume", "rename", "w", "a/b"));
+    fails(2, "invalid volume name", lumeo.run("volume", "rename", "w", "a/b"));
   }
 
   @Test
   void aNameHas127CharactersAtMost() {
     ok("volume", "create", "n".repeat(127), "1G");
-    fails(2, "is not a volume name", lumeo.run("volume", "create", "n".repeat(128), "1G"));
+    fails(2, "invalid volume name", lumeo.run("volume", "create", "n".repeat(128), "1G"));
   }
 
   @Test
   void whereThereIsNoPoolThatIsSaid(@TempDir Path empty) {
-    fails(3, "there is no pool in " + empty, new CommandLineFixture(empty).run("volume", "list"));
+    fails(3, "no pool found in " + empty, new CommandLineFixture(empty).run("volume", "list"));
     assertThat(empty).isEmptyDirectory();
   }
 
@@ -702,19 +703,19 @@ class CommandsTest {
     };
 
     assertThat(at(where, "pool", "create", "--data-size", "64M", "--block-size", "1M").out())
-        .contains("serve it with 'lumeo up' and the same --meta and --data or make a volume");
+        .contains("serve it with 'lumeo up' and the same --meta and --data or add a volume");
     assertThat(at(where, "volume", "create", "v", "1G").exitCode()).isZero();
     assertThat(at(where, "volume", "list").out()).contains("v     volume");
     fails(
         2,
-        "give both --meta and --data",
+        "--meta and --data must be specified together",
         CommandLineFixture.run(null, new String[] {"volume", "list", "--meta", "m"}));
   }
 
   @Test
   void namesAreNotKeptWhereTheyAreForgotten(@TempDir Path other) {
     String[] devices = {"--meta", "/dev/no-such-meta", "--data", "/dev/no-such-data"};
-    fails(2, "say where with --catalog FILE", at(devices, "volume", "list"));
+    fails(2, "specify --catalog FILE", at(devices, "volume", "list"));
     fails(
         3,
         "no such file",
@@ -747,8 +748,8 @@ class CommandsTest {
   }
 
   @Test
-  void theHelpTellsEveryExitCode() {
-    var help = CommandLineFixture.run(null, new String[] {"--help"}).out();
+  void helpListsEveryExitCode() {
+var help = CommandLineFixture.run(null, new String[] {"help", "exit-codes"}).out();
 
     for (var code : ExitCode.values()) {
       assertThat(help)
@@ -771,8 +772,8 @@ class CommandsTest {
         .isEqualTo("volume 'v' has the tags b, c and no quota\n");
     assertThat(ok("volume", "set", "v", "--tag", "").out())
         .isEqualTo("volume 'v' has no tags and no quota\n");
-    fails(2, "say what to set", lumeo.run("volume", "set", "v"));
-    fails(3, "none on " + directory, lumeo.run("volume", "set", "none", "--quota", "1M"));
+    fails(2, "specify --tag", lumeo.run("volume", "set", "v"));
+    fails(3, "none does not exist on " + directory, lumeo.run("volume", "set", "none", "--quota", "1M"));
   }
 
   @Test
@@ -802,7 +803,7 @@ class CommandsTest {
     ok("volume", "create", "v", "1G", "--quota", "5M");
     assertThat(ok("volume", "list").out()).doesNotContain("QUOTA", "UUID");
     assertThat(ok("volume", "list", "--output", "wide").out())
-        .containsPattern("NAME .* QUOTA +BEHIND IT +UUID")
+        .containsPattern("NAME .* QUOTA +EXTERNAL ORIGIN +UUID")
         .containsPattern("v .* 5 MiB +- +[0-9a-f-]{36}");
   }
 
@@ -877,7 +878,7 @@ class CommandsTest {
     ok("snapshot", "create", "v", "last");
 
     assertThat(ok("pool", "show").out()).containsPattern("snapshot ticks left: +0\n");
-    fails(4, "snapshot clock has come to its end", lumeo.run("snapshot", "create", "v", "more"));
+    fails(4, "snapshot clock is exhausted", lumeo.run("snapshot", "create", "v", "more"));
     assertThat(ok("snapshot", "list").out()).doesNotContain("more");
   }
 

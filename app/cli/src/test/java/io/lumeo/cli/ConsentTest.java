@@ -180,7 +180,7 @@ class ConsentTest {
       assertThat(outcome.err())
           .as(command)
           .startsWith("lumeo: ")
-          .endsWith("; nobody is there to be asked: say --yes to do it\n")
+          .endsWith("; use --yes to proceed\n")
           .hasLineCount(1);
       assertThat(outcome.out()).as(command).isEmpty();
       assertThat(outcome.exitCode()).as(command).isEqualTo(2);
@@ -196,7 +196,7 @@ class ConsentTest {
     ASKING.forEach((command, arguments) -> {
       var outcome =
           lumeo.answering("n", (command + " " + arguments.formatted(directory)).split(" ", -1));
-      assertThat(outcome.err()).as(command).contains("Go on? [y/N]", "nothing was changed");
+      assertThat(outcome.err()).as(command).contains("Continue? [y/N]", "nothing was changed");
       assertThat(outcome.exitCode()).as(command).isEqualTo(1);
     });
 

@@ -68,10 +68,10 @@ class HostConsentTest {
     var before = asked.shape();
     var configuration = Files.readString(directory.resolve("lumeo.yaml"));
 
-    commands.fails(2, "nobody is there to be asked: say --yes to do it", line);
+    commands.fails(2, "use --yes to proceed", line);
     var declined = commands.answering("n", line.split(" ", -1));
 
-    assertThat(declined.err()).as(line).contains("Go on? [y/N]", "nothing was changed");
+    assertThat(declined.err()).as(line).contains("Continue? [y/N]", "nothing was changed");
     assertThat(declined.exitCode()).as(line).isEqualTo(1);
     assertThat(asked.shape()).as(line).isEqualTo(before);
     assertThat(Files.readString(directory.resolve("lumeo.yaml"))).as(line).isEqualTo(configuration);
@@ -194,12 +194,12 @@ class HostConsentTest {
       var outcome = roomy.run("tune", study, "--group", "vg");
       assertThat(outcome.err())
           .as(study)
-          .startsWith("lumeo: make scratch volumes of up to ")
-          .endsWith("; nobody is there to be asked: say --yes to do it\n")
+          .startsWith("lumeo: create scratch volumes of up to ")
+          .endsWith("; use --yes to proceed\n")
           .hasLineCount(1);
       assertThat(outcome.exitCode()).as(study).isEqualTo(2);
       var declined = roomy.answering("n", "tune", study, "--group", "vg");
-      assertThat(declined.err()).contains("Go on? [y/N]", "; nothing was touched");
+      assertThat(declined.err()).contains("Continue? [y/N]", "; nothing was changed");
       assertThat(declined.exitCode()).as(study).isEqualTo(1);
     }
 

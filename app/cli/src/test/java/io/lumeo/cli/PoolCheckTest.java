@@ -63,8 +63,8 @@ class PoolCheckTest {
   private static void assertDamaged(Outcome outcome, long block) {
     assertThat(outcome.err()).isEmpty();
     assertThat(outcome.out())
-        .startsWith("metadata block %d is damaged: its checksum is ".formatted(block))
-        .contains("; what lies below it was not looked at\ndamaged: 'lumeo pool repair --dry-run'")
+        .startsWith("metadata block %d is damaged: checksum mismatch ".formatted(block))
+        .contains("; its subtree was skipped\ndamaged: run 'lumeo pool repair --dry-run'")
         .hasLineCount(2);
     assertThat(outcome.exitCode()).isEqualTo(14);
   }
@@ -93,11 +93,11 @@ class PoolCheckTest {
     refusedBecauseOfTheMark();
 
     assertThat(ok("pool", "check", "--clear-needs-check"))
-        .startsWith("sound: 1 devices, 3 data blocks");
+        .startsWith("clean: 1 devices, 3 data blocks");
 
     assertThat(ok("pool", "check", "-o", "json")).contains("\"needsCheck\" : false");
     ok("volume", "create", "w", "1G");
-    assertThat(ok("pool", "check")).startsWith("sound: 2 devices, 3 data blocks");
+    assertThat(ok("pool", "check")).startsWith("clean: 2 devices, 3 data blocks");
   }
 
   @Test
@@ -116,20 +116,20 @@ class PoolCheckTest {
     var dump = ok("pool", "dump");
     var bare = Files.move(metadata.path(), directory.resolve("copy")).toString();
 
-    assertThat(ok("pool", "check", bare)).startsWith("sound: 1 devices, 3 data blocks");
-    assertThat(ok("pool", "check", "--meta", bare)).startsWith("sound: ");
+    assertThat(ok("pool", "check", bare)).startsWith("clean: 1 devices, 3 data blocks");
+    assertThat(ok("pool", "check", "--meta", bare)).startsWith("clean: ");
     assertThat(ok("pool", "dump", bare)).isEqualTo(dump);
-    assertThat(lumeo.run("pool", "dump", bare, "--meta", bare).err()).contains("named twice");
+    assertThat(lumeo.run("pool", "dump", bare, "--meta", bare).err()).contains("not both");
   }
 
   @Test
   void aRepairShowsWhatIsLostAndAsksFirst() throws IOException {
-    assertThat(ok("pool", "repair")).isEqualTo("nothing to do: the metadata is sound\n");
+    assertThat(ok("pool", "repair")).isEqualTo("nothing to do: the metadata is clean\n");
     metadata.damageFirstLeaf();
     var before = Files.readAllBytes(metadata.path());
 
     var dry = lumeo.run("pool", "repair", "--dry-run");
-    assertThat(dry.out()).containsPattern("v +0 +1073741824 +these bytes").contains("would repair");
+    assertThat(dry.out()).containsPattern("v +0 +1073741824 +this range").contains("would repair");
     assertThat(dry.exitCode()).isEqualTo(10);
     assertThat(lumeo.run("pool", "repair", "-n", "-o", "json").out())
         .startsWith("{")
@@ -153,7 +153,7 @@ class PoolCheckTest {
     String[] words = {"pool", "repair", "--yes", "--dir", directory.toString()};
     PoolConfiguration.prepare(directory);
     var record = Files.createDirectory(directory.resolve("state/audit.jsonl"));
-    assertThat(CommandLineFixture.run(null, words).err()).contains("could not be recorded");
+    assertThat(CommandLineFixture.run(null, words).err()).contains("audit log cannot be written");
     assertThat(directory).isDirectoryNotContaining("glob:**/pool.meta.*");
 
     Files.delete(record);
@@ -170,7 +170,7 @@ class PoolCheckTest {
         .containsPattern("ROOT .*\n +\\d+ +yes ")
         .contains("3 data blocks in use, no known loss");
 
-    assertThat(ok("pool", "check", other)).startsWith("sound: ");
+    assertThat(ok("pool", "check", other)).startsWith("clean: ");
   }
 
   private void zeroTheSuperblock() throws IOException {
@@ -192,7 +192,7 @@ class PoolCheckTest {
     }
     zeroTheSuperblock();
     assertThat(lumeo.run("pool", "repair", "--dry-run").out())
-        .contains("the root is known", "no known loss")
+        .contains("which the catalog saved", "no known loss")
         .doesNotContain("after a discard");
     Files.write(catalog, crashed);
 
@@ -239,11 +239,11 @@ class PoolCheckTest {
     var other = Files.write(directory.resolve("other"), content);
 
     assertThat(lumeo.run("pool", "repair", "--into", other.toString()).err())
-        .contains("this overwrites", "--yes");
+        .contains("will be overwritten", "--yes");
     assertThat(Files.readAllBytes(other)).isEqualTo(content);
 
     ok("pool", "repair", "--into", other.toString(), "--yes");
-    assertThat(ok("pool", "check", other.toString())).startsWith("sound: ");
+    assertThat(ok("pool", "check", other.toString())).startsWith("clean: ");
   }
 
   @Test
@@ -269,7 +269,7 @@ class PoolCheckTest {
             ProcessEnvironment.real(), console, StopSignal.NEVER, Watch.factory("1"));
 
     assertThat(Lumeo.run(console, entries, "pool", "dump", "" + metadata.path())).isEqualTo(1);
-    assertThat(err.toString()).contains("could not be written");
+    assertThat(err.toString()).contains("cannot write the output");
   }
 
   private static Console console(Writer out, Writer err) {

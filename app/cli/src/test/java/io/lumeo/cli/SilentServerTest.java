@@ -131,8 +131,8 @@ class SilentServerTest {
 
       told.join();
       assertThat(outcome.err())
-          .startsWith("lumeo: the server does not answer (")
-          .endsWith("); see whether it still runs\n")
+          .startsWith("lumeo: the server is not responding (")
+          .endsWith("); check whether it is still running\n")
           .hasLineCount(1);
       assertThat(outcome.out()).isEmpty();
       assertThat(outcome.exitCode()).isEqualTo(15);
@@ -164,8 +164,8 @@ class SilentServerTest {
 
       told.join();
       assertThat(outcome.err())
-          .startsWith("lumeo: the server does not answer (silent for ")
-          .endsWith("); see whether it still runs\n")
+          .startsWith("lumeo: the server is not responding (no response for ")
+          .endsWith("); check whether it is still running\n")
           .hasLineCount(1);
       assertThat(outcome.exitCode()).isEqualTo(15);
     }
@@ -192,8 +192,8 @@ class SilentServerTest {
 
       served.join();
       assertThat(outcome.err())
-          .startsWith("lumeo: the server's answer makes no sense (the body is not JSON: ")
-          .endsWith("); see whether it is a Lumeo of this version\n")
+          .startsWith("lumeo: invalid response from the server (the body is not JSON: ")
+          .endsWith("); check that it runs the same Lumeo version\n")
           .hasLineCount(1);
       assertThat(outcome.exitCode()).isEqualTo(15);
     }

@@ -80,8 +80,8 @@ class SizeTest {
     assertThat(convert.convert("+1K").applyTo(1024)).isEqualTo(2048);
     assertThat(convert.convert("-1K").applyTo(4096)).isEqualTo(3072);
     assertThatThrownBy(() -> convert.convert("-1G").applyTo(1024))
-        .hasMessage("-1 GiB from 1 KiB leaves no size there is; choose another");
+        .hasMessage("invalid size change -1 GiB: applied to 1 KiB, the result is out of range");
     assertThatThrownBy(() -> convert.convert("+7E").applyTo(7L << 60))
-        .hasMessageStartingWith("+7 EiB from 7 EiB leaves no size");
+        .hasMessageStartingWith("invalid size change +7 EiB: applied to 7 EiB");
   }
 }

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 public final class AccountBodies {
   private AccountBodies() {}
 
-  /// The body of a log-in: user and password, a one-time link's code, or a provider's callback.
+  /// A login request: a user and password, a one-time link code, or an OIDC callback.
   public record LogInRequest(
       @Nullable String user,
       @Nullable String password,
@@ -22,22 +22,22 @@ public final class AccountBodies {
     public LogInRequest {
       var ways = Stream.of(user != null && password != null, link != null, provider != null);
       if (ways.filter(isGiven -> isGiven).count() != 1) {
-        throw new IllegalArgumentException("give either user and password, or link, or provider");
+        throw new IllegalArgumentException("specify exactly one of: user and password, link, or provider");
       }
     }
 
-    /// Never the password: records end up in logs.
+    /// Omits the password, since records may be logged.
     @Override
     public String toString() {
-      return "LogInRequest[%s]".formatted(user == null ? "without a name" : user);
+      return "LoginRequest[%s]".formatted(user == null ? "no user" : user);
     }
   }
 
-  /// The current session: the caller and the server.
+  /// The current session.
   ///
-  /// @param csrf what changes must show in `X-CSRF-Token`; empty for who shows a token
-  /// @param instance names this run of the server
-  /// @param expiresAt when the session ends, or null for who shows a token
+  /// @param csrf the `X-CSRF-Token` value that changes require; empty for token authentication
+  /// @param instance identifies the server process
+  /// @param expiresAt when the session expires; null for token authentication
   public record SessionView(
       String user,
       Role role,
@@ -46,66 +46,65 @@ public final class AccountBodies {
       String instance,
       @Nullable Instant expiresAt) {}
 
-  /// The response to a log-out: what the client still has to do.
+  /// The response to a logout.
   ///
-  /// @param address where the browser goes on to log out at the provider too; null if it need not
+  /// @param address the OIDC provider's logout URL; null if no redirect is needed
   public record SessionEnd(@Nullable String address) {}
 
   /// The body of a password change; it needs the old password.
   public record PasswordChange(String currentPassword, String password) {
-    /// Never the passwords: records end up in logs.
+    /// Omits the passwords, since records may be logged.
     @Override
     public String toString() {
-      return "PasswordChange[]";
+      return "PasswordChangeRequest[]";
     }
   }
 
-  /// An OpenID provider that users can log in with.
+  /// The OIDC provider that users can log in with.
   ///
-  /// @param name of the provider, as people know it; null when there is none
+  /// @param name its display name; null if none is configured
   public record ProviderView(@Nullable String name) {}
 
-  /// A started OpenID log-in.
+  /// The start of an OIDC login.
   ///
-  /// @param address where the browser goes on
+  /// @param address the URL to redirect the browser to
   public record ProviderStart(String address) {}
 
   /// A new user.
   public record UserRequest(String name, Role role, String password) {
-    /// Never the password: records end up in logs.
+    /// Omits the password, since records may be logged.
     @Override
     public String toString() {
       return "UserRequest[%s, %s]".formatted(name, role);
     }
   }
 
-  /// An update of a user; null fields stay.
+  /// A request to update a user; null fields are unchanged.
   ///
-  /// @param disabled whether it is shut out
+  /// @param disabled whether the account is disabled
   public record UserChange(
       @Nullable Role role, @Nullable String password, @Nullable Boolean disabled) {
-    /// Never the password: records end up in logs.
+    /// Omits the password, since records may be logged.
     @Override
     public String toString() {
-      return "UserChange[%s]".formatted(role);
+      return "UserUpdateRequest[%s]".formatted(role);
     }
   }
 
-  /// A new API token.
+  /// A request to create an API token.
   ///
-  /// @param name which program will have it
-  /// @param scopes the paths that it is for, without `/api/v1/`, each with all that lies below it;
-  ///   all that the role may if there are none
-  /// @param expiresAt when it ends, or null when it shall not
+  /// @param name identifies the client
+  /// @param scopes the permitted path prefixes, without `/api/v1/`; empty for everything that the
+  ///     role allows
+  /// @param expiresAt null for no expiry
   public record TokenRequest(
       String name, Role role, List<String> scopes, @Nullable Instant expiresAt) {}
 
-  /// An API token as REST shows it.
+  /// An API token in responses.
   ///
-  /// @param scopes the paths that it is for, each with all below it; all that the role may if there
-  ///   are none
-  /// @param createdBy who made it: it goes on when they have left. Empty if that is not known
-  /// @param secret what to send after `Bearer`, told once, when it is made; null afterwards
+  /// @param scopes the permitted path prefixes; empty for everything that the role allows
+  /// @param createdBy the creator, or empty if unknown; the token outlives that account
+  /// @param secret the bearer secret, returned only on creation; otherwise null
   public record TokenView(
       String id,
       String name,
@@ -129,7 +128,7 @@ public final class AccountBodies {
           secret);
     }
 
-    /// Never the secret: records end up in logs.
+    /// Omits the secret, since records may be logged.
     @Override
     public String toString() {
       return "TokenView[%s, %s]".formatted(id, name);

@@ -16,14 +16,14 @@ import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/// The credentials of the REST API, bearer tokens and session cookies, and its browser checks.
+/// Authenticates REST requests by bearer token or session cookie, and rejects cross-site requests.
 ///
-/// A foreign page can point any name here (DNS rebinding) and make the browser send a cookie
-/// (CSRF); it cannot put our name into `Host`, nor know the token that a change needs.
+/// A malicious page can point its own name at this server (DNS rebinding) or make the browser send
+/// the cookie (CSRF), but it cannot forge the `Host` header or read the CSRF token.
 ///
-/// @param hosts by which this server may be called, in lower case
-/// @param token of its owner
-/// @param accounts of others, if there can be any
+/// @param hosts the allowed host names, in lower case
+/// @param token the owner's token
+/// @param accounts the user accounts, or null if disabled
 record AccountCredentials(Set<String> hosts, Token token, @Nullable Accounts accounts) {
   static final String CSRF = "X-CSRF-Token";
 
@@ -36,14 +36,14 @@ record AccountCredentials(Set<String> hosts, Token token, @Nullable Accounts acc
     if (!Authenticator.hasKnownHost(request, hosts)) {
       throw new HttpProblem(
           ProblemCode.FOREIGN_HOST,
-          ("the request is for '%s'; ask for localhost or 127.0.0.1, or add the name to the"
-                  + " configuration")
+          ("host '%s' is not allowed; use localhost or 127.0.0.1, or add the name to the"
+              + " configuration")
               .formatted(request.authority()));
     }
     var origin = request.headers().find("Origin").map(text -> text.replaceFirst("^https?://", ""));
     if (request.isChange() && origin.isPresent() && !origin.get().equals(request.authority())) {
       throw new HttpProblem(
-          ProblemCode.DENIED, "a page of '%s' may change nothing here".formatted(origin.get()));
+          ProblemCode.DENIED, "cross-origin changes from '%s' are not allowed".formatted(origin.get()));
     }
   }
 
@@ -75,7 +75,8 @@ record AccountCredentials(Set<String> hosts, Token token, @Nullable Accounts acc
     if (request.isChange() && !isSame(session.csrf(), request.headers().find(CSRF).orElse(""))) {
       throw new HttpProblem(
           ProblemCode.DENIED,
-          "a change needs the header '%s' with what GET /api/v1/session gave; load the page anew"
+          ("missing or invalid '%s' header; send the value from GET /api/v1/session, or"
+              + " reload the page")
               .formatted(CSRF));
     }
     return Optional.of(new Caller(session.user(), session.role(), Via.SESSION, request.address()));
@@ -89,8 +90,8 @@ record AccountCredentials(Set<String> hosts, Token token, @Nullable Accounts acc
   private static HttpProblem unknown() {
     return new HttpProblem(
         ProblemCode.UNAUTHORIZED,
-        "log in, or send 'Authorization: Bearer …' with a token: the content of the file 'token' in"
-            + " the server's directory, or one that an administrator made",
+        "log in, or send 'Authorization: Bearer …' with an API token or the content of the"
+            + " file 'token' in the server's directory",
         "WWW-Authenticate",
         "Bearer realm=\"lumeo\"");
   }

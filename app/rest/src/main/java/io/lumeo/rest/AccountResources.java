@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
 
 /// The REST routes for sessions, users and API tokens.
 ///
-/// @param provider by which people can log in too, or null
+/// @param provider the OIDC login flow, or null
 /// @param all the routes of all groups
 record AccountResources(
     Accounts accounts,
@@ -54,13 +54,13 @@ record AccountResources(
   private static final String USER = USERS + "/{user}";
   private static final String TOKENS = "/api/v1/tokens";
 
-  /// As long as one may take to log in at a provider.
+  /// The time allowed for logging in at the provider.
   private static final Duration ATTEMPT = Duration.ofMinutes(10);
 
   @Override
   public List<Route> routes() {
     return List.of(
-        Route.of("GET", SESSION, "who asks", this::session).giving(one(SessionView.class)),
+        Route.of("GET", SESSION, "returns the current session", this::session).giving(one(SessionView.class)),
         Route.of("POST", SESSION, "logs in", this::logIn)
             .open()
             .taking(one(LogInRequest.class))
@@ -68,43 +68,43 @@ record AccountResources(
         Route.of("DELETE", SESSION, "logs out", this::logOut)
             .needs(Role.VIEWER)
             .giving(one(SessionEnd.class)),
-        Route.of("GET", PROVIDER, "by whom else people can log in", _ -> providerName())
+        Route.of("GET", PROVIDER, "returns the OIDC provider", _ -> providerName())
             .open()
             .giving(one(ProviderView.class)),
-        Route.of("POST", PROVIDER, "begins to log in there", this::beginAtProvider)
+        Route.of("POST", PROVIDER, "starts an OIDC login", this::beginAtProvider)
             .harmless()
             .open()
             .giving(one(ProviderStart.class)),
-        Route.of("PUT", SESSION + "/password", "changes one's own password", this::changeOwn)
+        Route.of("PUT", SESSION + "/password", "changes the caller's password", this::changeOwn)
             .needs(Role.VIEWER)
             .taking(one(PasswordChange.class)),
-        Route.of("POST", "/api/v1/links", "makes a link that logs in once", _ -> link())
+        Route.of("POST", "/api/v1/links", "creates a one-time login link", _ -> link())
             .needs(Role.ADMINISTRATOR)
             .making(one(LinkView.class)),
-        Route.of("GET", USERS, "who can log in", _ -> Answer.ok(accounts.users()))
+        Route.of("GET", USERS, "lists the users", _ -> Answer.ok(accounts.users()))
             .needs(Role.ADMINISTRATOR)
             .giving(many(User.class)),
         Route.of("POST", USERS, "adds a user", this::addUser)
             .needs(Role.ADMINISTRATOR)
             .taking(one(UserRequest.class))
             .making(one(User.class)),
-        Route.of("GET", USER, "one user", call -> Answer.ok(accounts.user(call.segment("user"))))
+        Route.of("GET", USER, "returns a user", call -> Answer.ok(accounts.user(call.segment("user"))))
             .needs(Role.ADMINISTRATOR)
             .giving(one(User.class)),
         Route.of(
-                "PUT", USER, "changes a user's role or password, or shuts it out", this::changeUser)
+                "PUT", USER, "changes a user's role or password, or disables the user", this::changeUser)
             .needs(Role.ADMINISTRATOR)
             .taking(one(UserChange.class))
             .giving(one(User.class)),
         Route.of("DELETE", USER, "removes a user", this::removeUser).needs(Role.ADMINISTRATOR),
-        Route.of("GET", TOKENS, "what programs are let in by", _ -> Answer.ok(tokens()))
+        Route.of("GET", TOKENS, "lists the API tokens", _ -> Answer.ok(tokens()))
             .needs(Role.ADMINISTRATOR)
             .giving(many(TokenView.class)),
-        Route.of("POST", TOKENS, "makes a token; its secret is told once", this::issue)
+        Route.of("POST", TOKENS, "creates an API token and returns its secret once", this::issue)
             .needs(Role.ADMINISTRATOR)
             .taking(one(TokenRequest.class))
             .making(one(TokenView.class)),
-        Route.of("DELETE", TOKENS + "/{token}", "takes a token back", this::revoke)
+        Route.of("DELETE", TOKENS + "/{token}", "revokes an API token", this::revoke)
             .needs(Role.ADMINISTRATOR));
   }
 
@@ -136,13 +136,14 @@ record AccountResources(
           throw new HttpProblem(
               ProblemCode.UNAUTHORIZED,
               request.link() == null
-                  ? "there is no user '%s', or the password is wrong".formatted(request.user())
-                  : "the link was used before or is older than ten minutes; until somebody has a password, the server prints another when it starts");
+                  ? "user '%s' does not exist, or the password is wrong".formatted(request.user())
+                  : "the link was already used or is older than ten minutes; until a"
+                      + " user has a password, the server prints a new link at startup");
       case LogIn.Barred(var why) -> throw new HttpProblem(ProblemCode.UNAUTHORIZED, why);
       case LogIn.TooMany(var pause) ->
           throw new HttpProblem(
               ProblemCode.TOO_MANY,
-              "there were too many attempts; try again in %d s".formatted(pause.toSeconds() + 1),
+              "too many login attempts; try again in %d s".formatted(pause.toSeconds() + 1),
               "Retry-After",
               Long.toString(pause.toSeconds() + 1));
     };
@@ -166,7 +167,7 @@ record AccountResources(
     return Answer.ok(new ProviderView(provider == null ? null : provider.name()));
   }
 
-  /// The cookie holds the secret of the attempt, until it holds that of the session.
+  /// The cookie holds the login attempt's secret until the session's secret replaces it.
   private Answer beginAtProvider(Call call) throws IOException {
     var begun = requireProvider().begin(call);
     return Answer.ok(new ProviderStart(begun.address().toString()))
@@ -176,13 +177,13 @@ record AccountResources(
   private ProviderLogIn requireProvider() throws StorageException {
     if (provider == null) {
       throw new StorageException.Unsupported(
-          "this server knows no provider; log in with a password, or add 'oidc' to its"
+          "no OIDC provider is configured; log in with a password, or add 'oidc' to the"
               + " configuration");
     }
     return provider;
   }
 
-  /// Of a session, all that is no secret.
+  /// The non-secret fields of a session.
   private record Entered(String user, Role role) {}
 
   private Answer logOut(Call call) throws IOException {
@@ -193,7 +194,7 @@ record AccountResources(
         .with("Set-Cookie", cookie(call).keep("", Duration.ZERO));
   }
 
-  /// Otherwise the provider would silently log in whoever sits there next.
+  /// Without a provider logout, the browser's next user would be logged in silently.
   private Optional<URI> elsewhere(String secret, Call call) throws StorageException {
     return provider != null && isVouchedFor(call.caller())
         ? provider.end(secret, call)
@@ -205,7 +206,7 @@ record AccountResources(
     return Answer.created(link.path(), link).keeping(Map.of());
   }
 
-  /// The secret that a browser shows.
+  /// The secret in the request's session cookie.
   private Optional<String> shown(Call call) {
     return call.headers().find("Cookie").flatMap(cookie(call)::in);
   }
@@ -234,16 +235,17 @@ record AccountResources(
         change.disabled() == null ? changed : accounts.disableUser(name, change.disabled()));
   }
 
-  /// Proves that this is no passer-by at an unlocked screen. The user has to log in again.
+  /// Requires the current password, in case the screen was left unlocked. The user must log in
+  /// again.
   private Answer changeOwn(Call call) throws IOException {
     var change = call.body(PasswordChange.class);
     var caller = call.caller();
     if (!hasPassword(caller)) {
       throw new StorageException.Unsupported(
-          "%s has no password; add a user, which has".formatted(caller.name()));
+          "%s has no password; create a user with a password instead".formatted(caller.name()));
     }
     if (!accounts.isPassword(caller.name(), change.currentPassword(), caller.from())) {
-      throw new StorageException.Denied("the current password is another");
+      throw new StorageException.Denied("the current password is incorrect");
     }
     accounts.changeUser(caller.name(), null, change.password());
     return Answer.nothing();
@@ -286,12 +288,12 @@ record AccountResources(
         .keeping(TokenView.of(issued.token(), null));
   }
 
-  /// A slip of the pen would make a token that is for nothing.
+  /// Rejects unknown paths, since a typo would create a useless token.
   private Scope scope(String text) throws StorageException {
     var scope = Scope.of(text);
     if (all.stream().noneMatch(route -> route.liesIn(scope))) {
       throw new StorageException.InvalidArgument(
-          "nothing here has the path '%s'; /api/v1/openapi.json has all there are".formatted(text));
+          "scope '%s' matches no API path; see /api/v1/openapi.json".formatted(text));
     }
     return scope;
   }

@@ -4,15 +4,15 @@ import io.lumeo.http.Caller;
 import java.time.Duration;
 import java.util.Map;
 
-/// An audit event: a request to this server that was carried out or refused.
+/// The audit event of an executed or rejected request.
 ///
-/// @param verb as `volume.create`
-/// @param object what it was done to, as its path names it: `volumes/db`
-/// @param uuid of the same, which it has under whatever name; empty if it has none
-/// @param before the fields that were different before, as text; all when there is nothing now
-/// @param after the same afterwards; all when there was nothing before
-/// @param problem why it was not done, or empty
-/// @param took how long
+/// @param verb such as `volume.create`
+/// @param object the target's path, such as `volumes/db`
+/// @param uuid the target's UUID; empty if it has none
+/// @param before the old values of the changed fields; all fields for a deletion
+/// @param after the new values; all fields for a creation
+/// @param problem the error message, or empty
+/// @param took the request's duration
 public record AuditEvent(
     Caller caller,
     String verb,
@@ -23,16 +23,16 @@ public record AuditEvent(
     Outcome outcome,
     String problem,
     Duration took) {
-  /// The verb of a log-in.
+  /// The verb of a login.
   public static final String LOG_IN = "session.create";
 
-  /// The verb of a log-out.
+  /// The verb of a logout.
   public static final String LOG_OUT = "session.delete";
 
-  /// What came of it.
+  /// The outcome of a request.
   public enum Outcome {
     DONE,
-    /// The caller was not to do it, or asked for something that is not possible.
+    /// The request was unauthorized or invalid.
     REFUSED,
     FAILED
   }

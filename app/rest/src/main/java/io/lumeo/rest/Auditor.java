@@ -4,25 +4,25 @@ import io.lumeo.http.Caller;
 import java.io.IOException;
 import java.util.List;
 
-/// Audits requests: the intent before a change, the outcome after it. Must be safe for use by
-/// several threads.
+/// Audits requests: the intent before a change, the outcome after it. Implementations must be
+/// thread-safe.
 @FunctionalInterface
 public interface Auditor {
-  /// Writes down what has no intent: a log-in, a log-out, or a request that was refused at once.
+  /// Records an event without an intent: a login, a logout, or an immediate rejection.
   ///
-  /// @throws IOException if it cannot be written down
+  /// @throws IOException if the audit log cannot be written
   void saw(AuditEvent event) throws IOException;
 
-  /// Makes room to record a request, before anything is stored for it.
+  /// Reserves audit capacity for a request before anything is stored.
   ///
-  /// @param verb as `volume.create`
-  /// @throws IOException if there is none; the request is refused then
+  /// @param verb such as `volume.create`
+  /// @throws IOException if none is left; the request is then rejected
   default void admit(Caller caller, String verb) throws IOException {}
 
-  /// Writes down that a change is about to be made. By default only its outcome is written down.
+  /// Records the intent of a change. By default only the outcome is recorded.
   ///
-  /// @param targets the paths of what is changed or made, and the uuid if there is one
-  /// @throws IOException if it cannot be written down; the change is not made then
+  /// @param targets the paths of the affected objects, and the UUID if there is one
+  /// @throws IOException if the intent cannot be written; the change is then not applied
   default Ending begin(Caller caller, String verb, List<String> targets) throws IOException {
     return events -> {
       for (var event : events) {
@@ -31,15 +31,15 @@ public interface Auditor {
     };
   }
 
-  /// Counts a change of storage, which has recorded itself, towards the limits of its caller.
+  /// Counts a storage change, which is audited separately, toward the caller's limits.
   default void count(AuditEvent event) {}
 
-  /// Takes the outcome of one change.
+  /// Records the outcome of one change.
   @FunctionalInterface
   interface Ending {
-    /// Records one event for each thing that was changed.
+    /// Records one event per changed object.
     ///
-    /// @throws IOException if they cannot be written down
+    /// @throws IOException if the audit log cannot be written
     void saw(List<AuditEvent> events) throws IOException;
   }
 }

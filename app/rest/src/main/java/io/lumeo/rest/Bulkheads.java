@@ -23,13 +23,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/// Runs requests so that no account can hold up another.
+/// Limits concurrent requests per account, so that no account can starve another.
 ///
-/// An account has a few slots. A request keeps one while a [worker][Workers] computes its response
-/// and until the client has read it, which bounds processors and memory alike; further requests of
-/// the account wait. At its route's deadline a request is answered with a problem and its work is
-/// told to stop, unless it is a [change that has begun][PendingAnswer]. Safe for use by several
-/// threads.
+/// A request holds one of its account's slots while a [worker][Workers] computes the response and
+/// until the client has read it, which bounds both CPU and memory use. Further requests wait. At
+/// the route's deadline a request gets an error and is canceled, unless it is a [change that has
+/// started][PendingAnswer]. Thread-safe.
 final class Bulkheads {
   /// More than the six connections of a browser.
   static final int READS = 8;
@@ -54,9 +53,9 @@ final class Bulkheads {
 
   private record Key(Caller.Via via, String account, Lane lane) {}
 
-  /// Has a worker answer a call that changes nothing.
+  /// Runs a read-only call on a worker.
   ///
-  /// @throws HttpProblem if the deadline passes while it waits for a slot, or while it runs
+  /// @throws HttpProblem if the deadline passes while it waits for a slot or runs
   Answer answer(Route route, Call call, Exchange exchange) throws IOException {
     long endNanos = System.nanoTime() + route.deadline().toNanos();
     var lane = route.method().equals("GET") ? Lane.READ : Lane.COMPUTATION;
@@ -73,7 +72,7 @@ final class Bulkheads {
     } catch (TimeoutException _) {
       throw new HttpProblem(
           ProblemCode.DEADLINE_EXCEEDED,
-          "%s %s was not done within %d s and was given up; ask for less, or try again later"
+          "%s %s timed out after %d s; request less data, or try again later"
               .formatted(route.method(), route.template(), route.deadline().toSeconds()));
     } finally {
       progress.cancel();
@@ -90,7 +89,7 @@ final class Bulkheads {
         });
   }
 
-  /// Has a worker make a change, and waits until `pending` has an answer.
+  /// Runs a change on a worker and waits for its response.
   Answer change(
       Route route, Caller caller, Exchange exchange, PendingAnswer pending, Callable<Answer> change)
       throws IOException {
@@ -106,7 +105,7 @@ final class Bulkheads {
     return pending.await(Workers.start(() -> pending.run(change), ended));
   }
 
-  /// Asks the changes under way to stop, and waits a minute at most: their pool and record are
+  /// Stops the running changes and waits up to a minute, since the pool and the audit log are
   /// closed next.
   void stopChanges() {
     changes.keySet().forEach(PendingAnswer::stop);
@@ -116,7 +115,7 @@ final class Bulkheads {
         if (!over.await(endNanos - System.nanoTime(), TimeUnit.NANOSECONDS)) {
           LOG.log(
               Level.WARNING,
-              "a change has not ended; '%s' names it"
+              "a change is still running at shutdown; identify it with '%s'"
                   .formatted(RemedyAction.VERIFY_AUDIT_LOG.of().command()));
         }
       }
@@ -125,7 +124,8 @@ final class Bulkheads {
     }
   }
 
-  /// Takes a slot. It is free again when the exchange is closed and the worker has run the result.
+  /// Acquires a slot. It is released when the exchange is closed and the worker has run the
+  /// returned callback.
   private Runnable enter(Route route, Caller caller, Lane lane, Exchange exchange)
       throws IOException {
     var key = new Key(caller.via(), caller.name(), lane);
@@ -140,7 +140,8 @@ final class Bulkheads {
       if (!free.tryAcquire(route.deadline().toNanos(), TimeUnit.NANOSECONDS)) {
         throw new HttpProblem(
             ProblemCode.TOO_MANY,
-            "%s has %d such requests under way; read their responses, then ask again"
+            ("%s already has %d requests of this kind in progress; read their responses,"
+                + " then retry")
                 .formatted(caller.name(), most),
             "Retry-After",
             "1");
@@ -159,8 +160,7 @@ final class Bulkheads {
     return leave;
   }
 
-  /// Stops work that was given up, and keeps it from writing to a response that is no longer its
-  /// own.
+  /// Cancels abandoned work and keeps it from writing to the response.
   private static final class Cancellable implements ProgressListener {
     private final ProgressListener watcher;
     private boolean isCancelled;

@@ -36,8 +36,8 @@ final class ChangeRequests {
   private final List<ReentrantLock> locks =
       Stream.generate(ReentrantLock::new).limit(LOCKS).toList();
 
-  /// @param tasks or null when nothing can be remembered
-  /// @param replies the same
+  /// @param tasks null if the server has no state database
+  /// @param replies null in the same case
   ChangeRequests(
       Router router,
       Auditor auditor,
@@ -51,7 +51,7 @@ final class ChangeRequests {
     this.bulkheads = bulkheads;
   }
 
-  /// Asked just before a change is made; it is not made if this throws.
+  /// Called just before a change starts; an exception cancels the change.
   @FunctionalInterface
   private interface Start {
     Start ALWAYS = () -> {};
@@ -59,8 +59,8 @@ final class ChangeRequests {
     void allow() throws IOException;
   }
 
-  /// On a worker, and within the route's deadline. Logging in has limits of its own, and nothing
-  /// may keep somebody from logging out.
+  /// Runs a change on a worker, within the route's deadline. Logins have their own limits, and
+  /// logouts are never blocked.
   Answer make(Route route, Call call, Request request) throws IOException {
     new RequestAudit(auditor, route, request, call.caller()).admit();
     if (route.role() == null || Verb.of(route).equals(AuditEvent.LOG_OUT)) {
@@ -99,8 +99,8 @@ final class ChangeRequests {
     }
     if (replies == null) {
       throw new StorageException.Unsupported(
-          "this server remembers nothing, so it cannot tell a repeated request; leave out"
-              + " Idempotency-Key");
+          "this server has no state database and does not support Idempotency-Key; omit"
+              + " the header");
     }
     var caller = call.caller();
     return replies.once(
@@ -117,7 +117,7 @@ final class ChangeRequests {
     return Sha256.hex(head + new String(request.body().raw(), StandardCharsets.UTF_8));
   }
 
-  /// As a task, if the caller would rather not wait.
+  /// Runs the change as a task if the caller prefers an asynchronous response.
   private Answer asTaskOrNow(Route route, Call call, Request request, Start start)
       throws IOException {
     var isAsked = request.header("Prefer").contains("respond-async") && route.role() != null;
@@ -135,7 +135,7 @@ final class ChangeRequests {
             object,
             progress -> {
               var answer = serialized(route, call.watchedBy(progress), request, Start.ALWAYS);
-              // Everybody sees tasks.
+              // Tasks are visible to all users.
               return route.role() == Role.ADMINISTRATOR ? null : answer.keptTree();
             });
     return Answer.accepted(TaskResources.TASKS + "/" + task.id(), task);
@@ -148,7 +148,7 @@ final class ChangeRequests {
     if (call.headers().find("If-Match").isEmpty() && !route.isUpdate()) {
       return audited(route, call, request, start);
     }
-    request.body().raw(); // or whoever sends slowly would keep the others waiting
+    request.body().raw(); // otherwise a slow client would hold the lock
     var object = identity(route, request, call.caller());
     var lock = locks.get(Math.floorMod(object.hashCode(), LOCKS));
     awaitTurn(lock, route);
@@ -159,7 +159,8 @@ final class ChangeRequests {
     }
   }
 
-  /// The same however the path is written, and whether it has a name or a uuid.
+  /// The object's lock key, independent of path encoding and of whether the path uses a name or a
+  /// UUID.
   private Object identity(Route route, Request request, Caller caller) throws IOException {
     return route.isStorageChange()
             && Json.at(look(route, request, caller).tree(), "uuid") instanceof String uuid
@@ -187,7 +188,7 @@ final class ChangeRequests {
         requireVersion(match.get(), before, request);
       }
       if (before.absence() != null && route.method().equals("DELETE")) {
-        throw before.absence(); // before an intent takes room
+        throw before.absence(); // before an intent uses audit log space
       }
       start.allow();
       if (route.isStorageChange()) {
@@ -209,16 +210,16 @@ final class ChangeRequests {
     if (now.tag().isEmpty() || !EntityTag.isIn(match, now.tag().get())) {
       throw new HttpProblem(
           ProblemCode.CHANGED,
-          "%s is no longer what you have seen; read it again, and then decide"
+          "%s has changed since you read it; reload it and try again"
               .formatted(request.rawPath()));
     }
   }
 
-  /// An object as its own GET shows it.
+  /// An object as returned by its GET route.
   ///
-  /// @param tree null when there is no such object
-  /// @param tag its version
-  /// @param absence what its GET said, if that was that there is none
+  /// @param tree null if it does not exist
+  /// @param tag its ETag
+  /// @param absence the GET route's not-found error, if any
   private record Look(
       @Nullable Object tree, Optional<String> tag, StorageException.@Nullable NotFound absence) {
     static final Look NOTHING = new Look(null, Optional.empty(), null);

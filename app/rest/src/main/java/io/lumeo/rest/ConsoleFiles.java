@@ -37,7 +37,7 @@ final class ConsoleFiles {
           Map.entry("woff2", "font/woff2"),
           Map.entry("txt", "text/plain; charset=utf-8"));
 
-  /// Nothing from elsewhere, nothing inline, and never within another page.
+  /// Forbids external resources, inline code and framing.
   private static final String POLICY =
       "default-src 'self'; img-src 'self' data:; object-src 'none'; base-uri 'none';"
           + " form-action 'self'; frame-ancestors 'none'";
@@ -48,22 +48,22 @@ final class ConsoleFiles {
       <html lang="en">
       <title>Lumeo</title>
       <h1>The console was not built</h1>
-      <p>This Lumeo runs without its web console. To have it, install Node.js and npm and build Lumeo again.
-      <p>Everything can be done without it: see <code>%s</code> and the API at <code>/api/v1/openapi.json</code>.
+      <p>This build does not include the web console. To add it, install Node.js and npm and rebuild Lumeo.
+      <p>All features work without it: see <code>%s</code> and the API at <code>/api/v1/openapi.json</code>.
       </html>
       """
           .formatted(RemedyAction.SHOW_HELP.of().command());
 
   private final ClassLoader files;
 
-  /// Each file once, for all who ask. Names that lead nowhere are not kept.
+  /// File contents, shared by all requests. Missing files are not cached.
   private final Map<String, byte[]> shared = new HashMap<>();
 
   ConsoleFiles(ClassLoader files) {
     this.files = files;
   }
 
-  /// The answer to a GET of `path`, which begins with a slash; empty when there is no such file.
+  /// The response to a GET of the absolute `path`; empty if the file does not exist.
   Optional<Answer> answer(String path) {
     var name = path.substring(1);
     if (!name.contains(".") || name.startsWith("clusters/")) {
@@ -107,7 +107,7 @@ final class ConsoleFiles {
     try (var in = files.getResourceAsStream(ROOT + name)) {
       return in == null ? null : in.readAllBytes();
     } catch (IOException e) {
-      throw new UncheckedIOException("the console's " + name + " cannot be read", e);
+      throw new UncheckedIOException("console file " + name + " cannot be read", e);
     }
   }
 }

@@ -23,7 +23,7 @@ record Dispatcher(
     Bulkheads bulkheads,
     SlowRequests slow)
     implements HttpServer.Handler {
-  /// What is not of the console.
+  /// Matches the paths that do not belong to the console.
   private static final Pattern RESOURCE = Pattern.compile("/(?:api|metrics|health|debug)(?:/.*)?");
 
   @Override
@@ -56,7 +56,7 @@ record Dispatcher(
     return console.answer(request.rawPath()).orElseThrow(() -> Router.notFound(request));
   }
 
-  /// An unauthorized caller learns nothing of what exists.
+  /// An unauthenticated caller cannot learn which resources exist.
   private Answer resource(Request request) throws IOException {
     var found = router.find(request.method(), request.rawPath());
     var isOpen = found.isPresent() && found.get().route().role() == null;

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 final class EntityTag {
   private EntityTag() {}
 
-  /// Answers a call that changes nothing, with an ETag if the response is one object.
+  /// Runs a read-only call, and adds an ETag if the response is a single object.
   static Answer tagged(Route route, Call call) throws IOException {
     var answer = route.answer(call);
     return route.gives() instanceof Shape.One && !route.isChange() && answer.status() == 200

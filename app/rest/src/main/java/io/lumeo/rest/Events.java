@@ -14,12 +14,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
-/// The event bus, sent as server-sent events: each change publishes the new state, and all
-/// subscribers get it in the same order.
+/// The event bus behind the server-sent event stream. Each change publishes the new state, and all
+/// subscribers receive events in the same order.
 ///
-/// The latest events are buffered, so a subscriber can resume after a lost connection. There is no
-/// queue per subscriber: one that has missed events gets `reset`, and must read its state again.
-/// Safe for use by several threads.
+/// Recent events are buffered, so a subscriber can resume after a disconnect. There is no
+/// per-subscriber queue: one that has missed events receives `reset` and must reload its state.
+/// Thread-safe.
 public final class Events implements AutoCloseable {
   static final String MEDIA_TYPE = "text/event-stream";
 
@@ -28,10 +28,10 @@ public final class Events implements AutoCloseable {
   /// An idle stream sends a comment this often, as a keep-alive.
   private static final Duration HEARTBEAT = Duration.ofSeconds(15);
 
-  /// A subscriber reconnects by itself, and is authorized again then.
+  /// Subscribers reconnect automatically and are then authorized again.
   private static final Duration LONGEST_STREAM = Duration.ofMinutes(10);
 
-  /// Names this run: a number of an earlier one means nothing here.
+  /// Identifies this process; event numbers of an earlier one are meaningless.
   private final String run = Long.toString(System.currentTimeMillis(), Character.MAX_RADIX);
 
   private final ArrayDeque<Event> kept = new ArrayDeque<>();
@@ -39,7 +39,7 @@ public final class Events implements AutoCloseable {
   private long published;
   private boolean isClosed;
 
-  /// What an event is about.
+  /// The subject of an event.
   public enum Type {
     POOL,
     VOLUME,
@@ -139,7 +139,7 @@ public final class Events implements AutoCloseable {
     return run + "-" + number;
   }
 
-  /// The number in an id that this run gave.
+  /// Parses an event ID that this process issued.
   private Optional<Long> number(String id) {
     var digits = id.startsWith(run + "-") ? id.substring(run.length() + 1) : "";
     return digits.matches("\\d{1,18}")

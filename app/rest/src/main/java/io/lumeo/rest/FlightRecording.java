@@ -19,7 +19,7 @@ import jdk.jfr.Recording;
 import jdk.jfr.RecordingState;
 import jdk.jfr.consumer.RecordingFile;
 
-/// Records what the Java process does, with the JDK's flight recorder, one recording at a time.
+/// Serves JDK Flight Recorder recordings of this process, one at a time.
 final class FlightRecording {
   static final String MEDIA_TYPE = "application/octet-stream";
 
@@ -44,7 +44,7 @@ final class FlightRecording {
           "jdk.StringFlagChanged",
           "jdk.SystemProcess");
 
-  /// It is sent from memory; of a larger one the beginning is dropped.
+  /// A recording is sent from memory; a larger one loses its oldest events.
   private static final long MOST_BYTES = 16 << 20;
 
   private final Semaphore turn = new Semaphore(1);
@@ -53,7 +53,7 @@ final class FlightRecording {
   Answer answer(Call call) throws IOException {
     var duration = Duration.ofSeconds(call.count("seconds", MOST_SECONDS).orElse(DEFAULT_SECONDS));
     if (!turn.tryAcquire()) {
-      throw new StorageException.Busy("a recording is under way; wait until it is done");
+      throw new StorageException.Busy("a recording is already in progress; wait for it to finish");
     }
     try {
       return Answer.of(200, MEDIA_TYPE, record(duration))
@@ -85,7 +85,7 @@ final class FlightRecording {
       recording.dump(file);
       return scrubbed(file);
     } catch (ParseException e) {
-      throw new IOException("the JDK's settings for recordings cannot be read", e);
+      throw new IOException("cannot read the JDK's flight recorder settings", e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new InterruptedIOException("the recording was interrupted");

@@ -13,12 +13,12 @@ final class GuardedOutput extends FilterOutputStream {
   private final Guard guard;
   private long passedNanos = System.nanoTime();
 
-  /// Knows who may be sent it.
+  /// Authorizes the recipient of the stream.
   @FunctionalInterface
   interface Guard {
-    /// Returns if it may still be sent.
+    /// Checks that the caller still has access.
     ///
-    /// @throws IOException if it may not
+    /// @throws IOException if access was revoked
     void pass() throws IOException;
   }
 

@@ -45,7 +45,7 @@ final class IdempotencyCache {
   private final Database database;
   private final InstantSource clock;
 
-  /// Tells what is under way from what was when the process was killed.
+  /// Distinguishes running requests from those interrupted by a crash.
   private final String run = UUID.randomUUID().toString();
 
   IdempotencyCache(Database database, InstantSource clock) throws StateException {
@@ -59,14 +59,14 @@ final class IdempotencyCache {
     Answer make() throws IOException;
   }
 
-  /// Makes the change, or answers as the first time.
+  /// Applies the change, or replays its first response.
   ///
-  /// @param owner who asks; others may use the same keys
+  /// @param owner the caller; keys are scoped to it
   /// @param request the method, path and body, or a hash of them
   Answer once(String key, String owner, String request, Change change) throws IOException {
     if (key.isBlank() || key.length() > LONGEST_KEY) {
       throw new StorageException.InvalidArgument(
-          "an Idempotency-Key has 1 to %d characters".formatted(LONGEST_KEY));
+          "Idempotency-Key must have 1 to %d characters".formatted(LONGEST_KEY));
     }
     var id = Sha256.hex(owner + "\n" + key);
     var known = begin(id, request);
@@ -86,7 +86,7 @@ final class IdempotencyCache {
     }
   }
 
-  /// Notes that it is being made, unless it was before.
+  /// Marks the key as in progress, or returns its existing entry.
   private Optional<Kept> begin(String id, String request) {
     long now = clock.millis();
     return database.write(handle -> {
@@ -128,9 +128,9 @@ final class IdempotencyCache {
             id));
   }
 
-  /// What is known of a key.
+  /// The stored entry of a key.
   ///
-  /// @param status 0 while it is not answered
+  /// @param status 0 while the request is in progress
   @SuppressWarnings("ArrayRecordComponent") // never compared
   private record Kept(
       String request, String run, int status, String type, String headers, byte[] body) {
@@ -138,14 +138,15 @@ final class IdempotencyCache {
       if (!request.equals(asked)) {
         throw new HttpProblem(
             ProblemCode.KEY_REUSED,
-            "this Idempotency-Key came with another request before; take a new one for each");
+            "this Idempotency-Key was used for a different request; use a new key for each"
+                + " request");
       }
       if (status == 0) {
         throw new StorageException.Busy(
             run.equals(now)
-                ? "this very request is still under way; ask again in a moment"
-                : "the server ended while it did this; see whether it is done, and take a new key if"
-                    + " it is not");
+                ? "a request with this key is still in progress; try again in a moment"
+                : "the server stopped during this request; check whether it took effect,"
+                    + " and if not, retry with a new key");
       }
       var answer = Answer.of(status, type, body);
       if (Json.read(headers.getBytes(StandardCharsets.UTF_8)) instanceof Map<?, ?> map) {

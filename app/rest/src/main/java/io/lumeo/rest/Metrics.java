@@ -25,7 +25,7 @@ import java.util.List;
 import java.util.function.Function;
 import java.util.function.ToDoubleFunction;
 
-/// The pool, its volumes and exports in Prometheus' text format, taken anew at every scrape.
+/// Exports pool, volume and NBD metrics in the Prometheus text format, collected at each scrape.
 record Metrics(OpenPool volumes, String version) {
   private static final PrometheusTextFormatWriter WRITER = PrometheusTextFormatWriter.create();
 
@@ -60,7 +60,7 @@ record Metrics(OpenPool volumes, String version) {
       write(
           out,
           ofVolumes.gauge(
-              "mapped_bytes", "What the volume holds of the pool, shared or not.", mapped));
+              "mapped_bytes", "Pool space mapped by the volume, including shared blocks.", mapped));
       write(out, ofVolumes.gauge("size_bytes", "Size of the volume.", Volume::sizeBytes));
     };
   }
@@ -72,7 +72,7 @@ record Metrics(OpenPool volumes, String version) {
   private InfoSnapshot build() {
     return InfoSnapshot.builder()
         .name("lumeo_build")
-        .help("The version of Lumeo that runs.")
+        .help("The running version of Lumeo.")
         .dataPoint(InfoDataPointSnapshot.builder().labels(Labels.of("version", version)).build())
         .build();
   }
@@ -93,9 +93,9 @@ record Metrics(OpenPool volumes, String version) {
         out,
         used.counter("reads", "Read requests of NBD clients.", one -> one.io().readCount()),
         used.counter("writes", "Write requests of NBD clients.", one -> one.io().writeCount()),
-        used.counter("read_bytes", "What NBD clients have read.", one -> one.io().readBytes()),
+        used.counter("read_bytes", "Bytes read by NBD clients.", one -> one.io().readBytes()),
         used.counter(
-            "written_bytes", "What NBD clients have written.", one -> one.io().writtenBytes()));
+            "written_bytes", "Bytes written by NBD clients.", one -> one.io().writtenBytes()));
   }
 
   private static void writePool(OutputStream out, PoolView pool) throws IOException {
@@ -113,33 +113,33 @@ record Metrics(OpenPool volumes, String version) {
         own.gauge("metadata_used_bytes", "Metadata in use.", PoolView::metadataUsedBytes),
         own.gauge(
             "low_water_bytes",
-            "Free space below which the pool asks to be extended.",
+            "Free space threshold that triggers a request to extend the pool.",
             PoolView::lowWaterBytes),
         own.gauge(
             "virtual_size_bytes",
-            "Sum of the sizes of all volumes and snapshots.",
+            "Total size of all volumes and snapshots.",
             PoolView::virtualSizeBytes),
         own.gauge(
             "needs_check",
-            "1 when the pool takes no writes until it has been checked.",
+            "1 if the pool rejects writes until its metadata is checked.",
             view -> view.needsCheck() ? 1 : 0),
         own.gauge(
             "transaction_id",
-            "The volume manager's number.",
+            "Transaction ID set by the volume manager.",
             view -> view.transactionId().doubleValue()),
         own.gauge(
             "snapshot_ticks_left",
-            "How many more ticks the snapshot clock has.",
+            "Remaining ticks of the snapshot clock.",
             PoolView::snapshotTicksLeft),
         own.gauge("volumes", "Volumes and clones in the pool.", PoolView::volumeCount),
         own.gauge("snapshots", "Snapshots in the pool.", PoolView::snapshotCount),
         modes.gauge(
             "mode",
-            "What the pool can still do: 1 for the mode it is in, 0 for the others.",
+            "Pool mode: 1 for the current mode, 0 for the others.",
             mode -> mode == pool.mode() ? 1 : 0));
   }
 
-  /// Makes metrics `lumeo_SUBJECT_NAME` that have one series for each item.
+  /// Builds `lumeo_SUBJECT_NAME` metrics with one series per item.
   private record Series<T>(String subject, List<T> items, Function<T, Labels> labels) {
     GaugeSnapshot gauge(String name, String help, ToDoubleFunction<T> value) {
       var gauge = GaugeSnapshot.builder().name("lumeo_" + subject + "_" + name).help(help);

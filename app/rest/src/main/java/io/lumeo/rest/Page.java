@@ -17,7 +17,8 @@ import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
-/// A page of a list: `limit` items after the one that `after` names, with the next page in `Link`.
+/// Paginates lists: returns `limit` items after the key `after`, with the next page in the `Link`
+/// header.
 ///
 /// The cursor is a key, not an offset, so no item is repeated or skipped when the list changes
 /// between pages.
@@ -26,10 +27,11 @@ public final class Page {
 
   private Page() {}
 
-  /// The piece that a call asks for: all when it names no limit.
+  /// Returns the requested page, or all items if the call has no limit.
   ///
-  /// @param key by which items are told apart
-  /// @param order of the keys, and so of the list
+  /// @param key a unique key per item
+  /// @param order the order of the keys
+  /// @throws IOException if the limit is invalid
   public static <T> Answer of(
       Call call, List<T> items, Function<T, String> key, Comparator<String> order)
       throws IOException {
@@ -42,14 +44,21 @@ public final class Page {
     return of(call, rest, key, limit(call));
   }
 
-  /// Reads so many items that come after a place, or after the beginning if that is empty.
+  /// A source of pages.
   @FunctionalInterface
   public interface Reader<T> {
+    /// Reads up to `limit` items after a key, or from the start.
+    ///
+    /// @throws IOException if the key is invalid
+    /// @throws StorageFailure if the items cannot be read
     List<T> read(Optional<String> after, int limit) throws IOException, StorageFailure;
   }
 
-  /// The requested page of a list that is never whole in memory; without a limit, the largest page
+  /// Returns a page of a list that is never fully in memory; without a limit, the largest page
   /// allowed.
+  ///
+  /// @throws IOException if the limit or key is invalid
+  /// @throws StorageFailure if the items cannot be read
   public static <T> Answer read(Call call, Function<T, String> key, Reader<T> reader)
       throws IOException, StorageFailure {
     int limit = Math.min(limit(call), LARGEST);
@@ -64,8 +73,8 @@ public final class Page {
     return Answer.ok(page).with("Link", next(call, "", key.apply(page.getLast())));
   }
 
-  /// The items that have what the query wants in these fields: `state=running,failed` either of
-  /// two, `origin=` none; and in a field that is a list, such as `tags`, among others.
+  /// Filters items by query parameters: `state=running,failed` matches either value, and `origin=`
+  /// a missing one. A list field such as `tags` matches if any element does.
   public static <T extends Record> List<T> narrowed(Call call, List<T> items, String... fields) {
     var wanted = new TreeMap<String, List<String>>();
     for (var field : fields) {
@@ -83,7 +92,9 @@ public final class Page {
                     : field.getValue().contains(Objects.toString(fields.get(field.getKey()), "")));
   }
 
-  /// The most items that a call asks for.
+  /// The requested page size.
+  ///
+  /// @throws StorageException if it is invalid
   public static int limit(Call call) throws StorageException {
     return call.count("limit", LARGEST).orElse(Integer.MAX_VALUE);
   }

@@ -15,11 +15,11 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/// Hands a change's response from its worker to the waiting caller.
+/// Passes a change's response from its worker to the waiting caller.
 ///
-/// At the route's deadline the caller is answered. A change that has not begun by then never
-/// begins; one that has is finished and recorded. It is never interrupted, which would close the
-/// files it writes. Safe for use by several threads.
+/// The caller gets a response by the route's deadline. A change that has not started by then never
+/// starts; one that has is completed and audited. It is never interrupted, which would close the
+/// files that it writes. Thread-safe.
 final class PendingAnswer implements ProgressListener {
   private static final Logger LOG = System.getLogger(PendingAnswer.class.getName());
 
@@ -30,7 +30,7 @@ final class PendingAnswer implements ProgressListener {
   private boolean hasBegun;
   private boolean isAnswered;
 
-  /// @param watcher of the caller; each report to it starts the deadline anew
+  /// @param watcher the caller's listener; each report resets the deadline
   PendingAnswer(Route route, ProgressListener watcher) {
     this.route = route;
     this.watcher = watcher;
@@ -41,17 +41,17 @@ final class PendingAnswer implements ProgressListener {
   static HttpProblem notBegun(Route route) {
     return new HttpProblem(
         ProblemCode.DEADLINE_EXCEEDED,
-        "%s %s could not begin within %d s, and nothing was done; try again later"
+        "%s %s could not start within %d s, and nothing was changed; try again later"
             .formatted(route.method(), route.template(), route.deadline().toSeconds()));
   }
 
-  /// Runs the change, on the worker. A fault that no caller is left to hear of is logged.
+  /// Runs the change on the worker. Logs unexpected errors that occur after the response was sent.
   Answer run(Callable<Answer> change) throws Exception {
     try {
       return change.call();
     } catch (RuntimeException e) {
       if (isAnswered()) {
-        LOG.log(Level.ERROR, "a change failed after its caller was answered", e);
+        LOG.log(Level.ERROR, "a change failed after its response was sent", e);
       }
       throw e;
     }
@@ -61,9 +61,9 @@ final class PendingAnswer implements ProgressListener {
     return isAnswered;
   }
 
-  /// The change is about to be made.
+  /// Marks the change as started.
   ///
-  /// @throws HttpProblem if the caller was told that it is not
+  /// @throws HttpProblem if the caller already received a timeout
   synchronized void begin() throws HttpProblem {
     if (isAnswered) {
       throw notBegun(route);
@@ -116,7 +116,8 @@ final class PendingAnswer implements ProgressListener {
   private HttpProblem stillRunning() {
     return new HttpProblem(
         ProblemCode.STILL_RUNNING,
-        "%s %s is not done after %d s and goes on; see its outcome in the audit record, or repeat it with the same Idempotency-Key"
+        ("%s %s is still running after %d s; check the audit log for its outcome, or repeat"
+            + " it with the same Idempotency-Key")
             .formatted(route.method(), route.template(), route.deadline().toSeconds()));
   }
 }

@@ -25,26 +25,26 @@ import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.regex.Pattern;
 
-/// Logs users in through an OpenID provider.
+/// Logs users in through an OIDC provider.
 ///
-/// The provider redirects to a console page, which posts the result as it would a password. So the
-/// request always comes from our own page, the cookie is never needed cross-site, and the usual
-/// log-in protections apply.
+/// The provider redirects to a console page, which posts the result like a password. The request is
+/// therefore same-origin, the cookie is never needed cross-site, and the normal login protections
+/// apply.
 ///
-/// Safe for use by several threads.
+/// Thread-safe.
 final class ProviderLogIn {
-  /// The page of the console to which the provider sends people back.
+  /// The console page that the provider redirects to.
   static final String PAGE = "/log-in";
 
-  /// How a browser calls us. What comes by http from beyond this machine could be read on the way.
+  /// The allowed origins. Plain HTTP from another machine could be intercepted.
   private static final Pattern ORIGIN =
       Pattern.compile("https://[^/]+|http://(?:localhost|127\\.0\\.0\\.1|\\[::1])(?::\\d+)?");
 
   private static final SecureRandom RANDOM = new SecureRandom();
   private static final Logger LOG = System.getLogger(ProviderLogIn.class.getName());
 
-  /// Of how many sessions the provider's token is kept. Without it the provider asks people whether
-  /// they mean it.
+  /// The maximum number of stored provider tokens. Without one, the provider asks the user to
+  /// confirm a logout.
   private static final int MOST_KEPT = 1000;
 
   private final String name;
@@ -59,8 +59,8 @@ final class ProviderLogIn {
             }
           });
 
-  /// @param name of the provider, as people know it
-  /// @param roles that its groups have here
+  /// @param name the provider's display name
+  /// @param roles maps its groups to roles
   ProviderLogIn(String name, Provider provider, GroupRoles roles) {
     this.name = name;
     this.provider = provider;
@@ -71,9 +71,9 @@ final class ProviderLogIn {
     return name;
   }
 
-  /// What a browser needs to go there.
+  /// The redirect to the provider.
   ///
-  /// @param secret that it keeps until it is back
+  /// @param secret stored in the browser until the callback
   record Begun(URI address, String secret) {}
 
   Begun begin(Call call) throws HttpProblem, StorageException {
@@ -85,9 +85,9 @@ final class ProviderLogIn {
     }
   }
 
-  /// Logs in who has come back.
+  /// Completes a login after the callback.
   ///
-  /// @param secret that the browser has kept, if it has one
+  /// @param secret the secret from the browser's cookie, if any
   LogIn logIn(Accounts accounts, ProviderReply reply, Optional<String> secret, Call call)
       throws IOException {
     var token = new AtomicReference<String>();
@@ -113,12 +113,11 @@ final class ProviderLogIn {
             .orElseThrow(() ->
                 new HttpProblem(
                     ProblemCode.UNAUTHORIZED,
-                    "this browser has begun no log-in, or has forgotten it; begin again, and let it"
-                        + " keep cookies"));
+                    "no login is in progress in this browser; enable cookies and start again"));
     try {
       return provider.identify(attempt, reply, back(call));
     } catch (ProviderException e) {
-      LOG.log(Level.WARNING, "Somebody could not log in by " + name, e);
+      LOG.log(Level.WARNING, "OIDC login failed with provider " + name, e);
       throw problem(e);
     }
   }
@@ -131,21 +130,21 @@ final class ProviderLogIn {
         roles.of(person.groups()).orElse(null));
   }
 
-  /// The provider's log-out URL, if it is available now.
+  /// The provider's logout URL, if it is available.
   ///
-  /// @param session the secret of the session that has ended
+  /// @param session the secret of the ended session
   Optional<URI> end(String session, Call call) {
     var token = tokens.remove(session);
     try {
       return provider.end(token, origin(call).resolve("/"));
     } catch (ProviderException | StorageException e) {
-      LOG.log(Level.WARNING, "Somebody has logged out here, and not at " + name, e);
+      LOG.log(Level.WARNING, "A user was logged out locally but not at provider " + name, e);
       return Optional.empty();
     }
   }
 
-  /// The redirect URI, on the host name of the request, which was already checked to be ours. The
-  /// provider has its own allowlist of these.
+  /// The redirect URI on the request's host name, which has already been validated. The provider
+  /// has its own allowlist.
   private static URI back(Call call) throws StorageException {
     return origin(call).resolve(PAGE);
   }
@@ -154,7 +153,7 @@ final class ProviderLogIn {
     var origin = call.headers().find("Origin").orElse("");
     if (!ORIGIN.matcher(origin).matches()) {
       throw new StorageException.Unsupported(
-          "a provider sends nobody back to '%s'; open the console by https".formatted(origin));
+          "OIDC login cannot redirect to '%s'; open the console over HTTPS".formatted(origin));
     }
     return URI.create(origin);
   }

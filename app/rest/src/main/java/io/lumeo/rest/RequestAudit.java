@@ -32,7 +32,7 @@ final class RequestAudit {
   private final Caller caller;
   private final long begunNanos = System.nanoTime();
 
-  /// Takes the outcome, once the intent is recorded.
+  /// Set once the intent is recorded.
   private Auditor.@Nullable Ending ending;
 
   RequestAudit(Auditor auditor, Route route, Request request, Caller caller) {
@@ -42,14 +42,14 @@ final class RequestAudit {
     this.caller = caller;
   }
 
-  /// What a request is about, as its path names it: `volumes/db`.
+  /// The path of a request's target, such as `volumes/db`.
   static String object(Route route, Request request) {
     var path = Verb.isAct(route) ? route.pathOfObject(request.rawPath()) : request.rawPath();
     var name = path.substring(path.startsWith(API) ? API.length() : 1);
     return URLDecoder.decode(name.replace("+", "%2B"), StandardCharsets.UTF_8);
   }
 
-  /// Refuses a change that is unauthorized, or whose record has no room.
+  /// Rejects a change that is unauthorized or exceeds the audit capacity.
   void admit() throws IOException {
     try {
       route.admit(caller, request.rawPath());
@@ -60,11 +60,11 @@ final class RequestAudit {
     }
   }
 
-  /// Records the intent. Sessions have none: strangers must not be able to write one, and nothing
-  /// may block a log-out.
+  /// Records the intent. Sessions have none: unauthenticated clients must not be able to write one,
+  /// and nothing may block a logout.
   ///
-  /// @param before the object as it is, or null
-  /// @throws IOException if that cannot be recorded; the change must not be made then
+  /// @param before the current object, or null
+  /// @throws IOException if the intent cannot be recorded; the change must not be applied
   void intend(@Nullable Object before) throws IOException {
     var verb = Verb.of(route);
     if (!verb.equals(AuditEvent.LOG_IN) && !verb.equals(AuditEvent.LOG_OUT)) {
@@ -102,10 +102,10 @@ final class RequestAudit {
     auditor.count(event(AuditEvent.Outcome.DONE, ""));
   }
 
-  /// Records a refusal or failure. To spare the disk it skips those of a caller over the rate
-  /// limit, and anonymous requests other than log-ins.
+  /// Records a rejection or failure. To save disk space, skips rate-limited requests and anonymous
+  /// requests other than logins.
   ///
-  /// @param isRecorded whether a change of storage has recorded it; then it is only counted
+  /// @param isRecorded whether a storage change has already audited it; it is then only counted
   void failed(Exception failure, boolean isRecorded) {
     var problem = ErrorResponse.of(failure);
     int status = problem.status();
@@ -128,7 +128,7 @@ final class RequestAudit {
     return route.method().equals("POST") && !Verb.isAct(route);
   }
 
-  /// The name of what the request is to make; empty if it makes nothing that has one.
+  /// The name of the object to create; empty if there is none.
   private String wantedName() throws IOException {
     var hasBody = isCreation() && !(route.takes() instanceof Shape.Nothing);
     return hasBody && Json.at(Json.read(request.body().bytes()), "name") instanceof String name
@@ -145,7 +145,7 @@ final class RequestAudit {
     return Json.at(tree, "uuid") instanceof String uuid ? Optional.of(uuid) : Optional.empty();
   }
 
-  /// Who logs in was nobody until then.
+  /// Attributes a login to the user, who was anonymous until then.
   private Caller actor(@Nullable String user) {
     return caller.via() == Caller.Via.NOBODY && user != null
         ? new Caller(user, caller.role(), caller.via(), caller.from())
@@ -166,7 +166,7 @@ final class RequestAudit {
         ending.saw(List.of(event));
       }
     } catch (IOException e) {
-      LOG.log(Level.ERROR, "this could not be written down: " + event, e);
+      LOG.log(Level.ERROR, "cannot write audit event: " + event, e);
     }
   }
 }

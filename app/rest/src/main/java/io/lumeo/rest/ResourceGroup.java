@@ -5,6 +5,6 @@ import java.util.List;
 
 /// A group of related REST routes.
 public interface ResourceGroup {
-  /// Which there are; the same at every call.
+  /// The routes; the same on every call.
   List<Route> routes();
 }

@@ -31,11 +31,11 @@ import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/// Serves resources and the console over HTTP.
+/// Serves the REST API and the console over HTTP.
 ///
-/// A request goes from the [HttpServer] to the [Dispatcher]. There the
-/// [io.lumeo.http.Authenticator] says who asks and the [Router] what is asked; and what changes
-/// something goes through [ChangeRequests], the rest through [Bulkheads].
+/// The [HttpServer] passes each request to the [Dispatcher], where the
+/// [io.lumeo.http.Authenticator] identifies the caller and the [Router] selects the route. Changes
+/// run through [ChangeRequests], and other requests through [Bulkheads].
 public final class RestServer implements AutoCloseable {
 
   private final Events events;
@@ -80,7 +80,7 @@ public final class RestServer implements AutoCloseable {
       return server.listen(wanted, certificates, dispatcher);
     } catch (SocketException e) {
       throw new StorageException.Busy(
-          "REST cannot listen on %s:%d: %s; stop what listens there or choose another address"
+          "REST cannot listen on %s:%d: %s; free the port or choose another address"
               .formatted(wanted.getAddress().getHostAddress(), wanted.getPort(), e.getMessage()));
     }
   }
@@ -88,11 +88,11 @@ public final class RestServer implements AutoCloseable {
   /// The listener for other machines.
   private record Open(InetSocketAddress address, Certificates certificates) {}
 
-  /// Begins to describe a server.
+  /// Creates a builder.
   ///
-  /// @param address where it listens; port 0 takes a free one
-  /// @param token that its owner shows
-  /// @param instance names this run of the server
+  /// @param address the listen address; port 0 selects a free port
+  /// @param token the owner's token
+  /// @param instance identifies the server process
   public static Builder builder(
       InetSocketAddress address, Token token, String instance, String version) {
     return new Builder(address, token, instance, version);
@@ -139,9 +139,9 @@ public final class RestServer implements AutoCloseable {
       return this;
     }
 
-    /// Adds to `/metrics`.
+    /// Adds metrics to `/metrics`.
     ///
-    /// @param page writes text in Prometheus' format, of metrics that nobody else tells
+    /// @param page writes the Prometheus text format; its metric names must be unique
     public Builder metrics(Answer.Source page) {
       metrics.add(page);
       return this;
@@ -159,10 +159,10 @@ public final class RestServer implements AutoCloseable {
       return this;
     }
 
-    /// Enables OpenID log-in. The provider is first contacted at a log-in.
+    /// Enables OIDC login. The provider is first contacted at a login.
     ///
-    /// @param called by people
-    /// @param roles that its groups have here
+    /// @param called its display name
+    /// @param roles maps its groups to roles
     public Builder provider(String called, Provider vouching, GroupRoles roles) {
       provider = new ProviderLogIn(called, vouching, roles);
       return this;
@@ -171,6 +171,7 @@ public final class RestServer implements AutoCloseable {
     /// Enables idempotency keys.
     ///
     /// @param state open for writing, for as long as this serves
+    /// @throws StateException if the table cannot be created
     public Builder state(Database state, InstantSource clock) throws StateException {
       replies = new IdempotencyCache(state, clock);
       return this;
@@ -188,7 +189,7 @@ public final class RestServer implements AutoCloseable {
       return this;
     }
 
-    /// Names besides `localhost` by which this server may be called, without ports.
+    /// The allowed host names in addition to `localhost`, without ports.
     public Builder names(Collection<String> more) {
       more.forEach(name -> names.add(name.toLowerCase(Locale.ROOT)));
       return this;
@@ -209,7 +210,7 @@ public final class RestServer implements AutoCloseable {
       return this;
     }
 
-    /// Sets other limits than the usual ones.
+    /// Overrides the default limits.
     Builder limits(HttpLimits other) {
       limits = other;
       return this;
@@ -239,25 +240,25 @@ public final class RestServer implements AutoCloseable {
     }
   }
 
-  /// Every route that it answers.
+  /// All routes.
   public List<Route> routes() {
     return routes;
   }
 
-  /// Where it listens.
+  /// The local listen address.
   public InetSocketAddress address() {
     return address;
   }
 
-  /// Where other machines find it, if they may.
+  /// The address of the TLS listener, if enabled.
   public Optional<InetSocketAddress> openAddress() {
     return openAddress;
   }
 
-  /// Takes no new requests, lets those under way end, and stops.
+  /// Stops accepting requests, waits for running ones, and shuts down.
   @Override
   public void close() {
-    events.close(); // or those who watch would never end
+    events.close(); // otherwise event streams would never end
     if (tasks != null) {
       tasks.close();
     }

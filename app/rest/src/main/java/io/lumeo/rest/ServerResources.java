@@ -25,12 +25,7 @@ import org.jspecify.annotations.Nullable;
 final class ServerResources implements ResourceGroup {
   private static final String DESCRIPTION =
       """
-      Storage as this process sees it. What takes long (deleting, trimming, rolling back, counting) \
-      tells how far it is, a line of JSON each, when it is asked for application/x-ndjson; or is done \
-      as a task when the request says 'Prefer: respond-async'. A change that carries an \
-      Idempotency-Key is made once however often it is sent, and one with If-Match only to the \
-      version that it names. A change that outlasts its deadline is answered with 504 and goes on.\
-      """;
+      The Lumeo storage management API. Long operations (delete, trim, rollback, space usage) stream their progress as JSON lines if the request accepts application/x-ndjson, or run as a task with 'Prefer: respond-async'. A change with an Idempotency-Key is applied at most once, and one with If-Match only if the ETag matches. A change that exceeds its deadline returns 504 and keeps running.""";
 
   private static final Map<String, String> TOKEN =
       Map.of(
@@ -39,7 +34,8 @@ final class ServerResources implements ResourceGroup {
           "scheme",
           "bearer",
           "description",
-          "the content of the file 'token' in the server's directory, or one that was made; that one may have scopes, which are paths without /api/v1/: it is for these and what lies below them");
+          "an API token, or the content of the file 'token' in the server's directory; an"
+              + " API token can be limited to scopes, which are path prefixes without /api/v1/");
   private static final Map<String, String> SESSION =
       Map.of(
           "type",
@@ -49,7 +45,7 @@ final class ServerResources implements ResourceGroup {
           "name",
           "lumeo-session",
           "description",
-          "what POST /api/v1/session sets; a change shows X-CSRF-Token besides");
+          "the cookie set by POST /api/v1/session; changes also require X-CSRF-Token");
 
   private final String instance;
   private final String version;
@@ -83,34 +79,34 @@ final class ServerResources implements ResourceGroup {
   @Override
   public List<Route> routes() {
     return List.of(
-        Route.of("GET", "/health", "whether the pool takes writes", _ -> Answer.ok(health()))
+        Route.of("GET", "/health", "reports whether the pool accepts writes", _ -> Answer.ok(health()))
             .open()
             .giving(one(HealthView.class)),
-        Route.of("GET", "/health/live", "whether the process answers", _ -> live())
+        Route.of("GET", "/health/live", "checks liveness", _ -> live())
             .open()
             .giving(one(LiveView.class)),
-        Route.of("GET", "/health/ready", "whether it can do its work", _ -> ready())
+        Route.of("GET", "/health/ready", "checks readiness", _ -> ready())
             .open()
             .giving(one(HealthView.class)),
         Route.of(
                 "GET",
                 "/debug/jfr",
-                "a recording of the Java process",
+                "returns a JDK Flight Recorder recording",
                 new FlightRecording()::answer)
             .needs(Role.ADMINISTRATOR)
             .asking("seconds", "integer")
             .within(Route.LONG_DEADLINE)
             .giving(other(FlightRecording.MEDIA_TYPE)),
-        Route.of("GET", "/metrics", "figures in Prometheus' format", _ -> metrics())
+        Route.of("GET", "/metrics", "returns Prometheus metrics", _ -> metrics())
             .giving(other("text/plain")),
-        Route.of("GET", "/api/v1/openapi.json", "this description", _ -> description())
+        Route.of("GET", "/api/v1/openapi.json", "returns this OpenAPI document", _ -> description())
             .giving(other("application/json")),
-        Route.of("GET", "/api/v1/events", "what changes, as it does", this::events)
+        Route.of("GET", "/api/v1/events", "streams changes as server-sent events", this::events)
             .giving(other(Events.MEDIA_TYPE)),
         Route.of(
                 "GET",
                 "/api/v1/stats/slow-requests",
-                "the latest requests that took long",
+                "lists recent slow requests",
                 _ -> Answer.ok(slow.list()))
             .giving(many(SlowRequests.SlowRequest.class)));
   }
@@ -137,7 +133,7 @@ final class ServerResources implements ResourceGroup {
     if (view.mode() == PoolMode.FAIL) {
       throw new StorageException.Failed(
           "the pool has failed",
-          RemedyAction.CHECK_POOL.of().withInstruction("'{command}' says why"));
+          RemedyAction.CHECK_POOL.of().withInstruction("run '{command}' for details"));
     }
     return Answer.ok(view);
   }
@@ -154,7 +150,7 @@ final class ServerResources implements ResourceGroup {
         });
   }
 
-  /// Made once, and shared by all who ask.
+  /// Built once and cached.
   private synchronized Answer description() {
     if (description == null) {
       description = Answer.ok(OpenApi.describe(all, info(version)));

@@ -29,7 +29,7 @@ record SessionCookie(String name, boolean isSecure) {
     return Optional.empty();
   }
 
-  /// The header that has a browser keep a secret for `age`; with zero, forget it.
+  /// The `Set-Cookie` value that stores a secret for `age`; zero deletes the cookie.
   String keep(String secret, Duration age) {
     return "%s=%s; Path=/; Max-Age=%d; HttpOnly; SameSite=Strict%s"
         .formatted(name, secret, age.toSeconds(), isSecure ? "; Secure" : "");

@@ -18,11 +18,11 @@ record TaskResources(Tasks tasks) implements ResourceGroup {
   @Override
   public List<Route> routes() {
     return List.of(
-        Route.of("GET", TASKS, "what is and was done, the latest first", this::list)
+        Route.of("GET", TASKS, "lists the tasks, newest first", this::list)
             .paged()
             .narrowedBy(NARROWED)
             .giving(many(TaskView.class)),
-        Route.of("GET", TASKS + "/{task}", "one task", this::task).giving(one(TaskView.class)),
+        Route.of("GET", TASKS + "/{task}", "returns a task", this::task).giving(one(TaskView.class)),
         Route.of("DELETE", TASKS + "/{task}", "stops a task at its next safe point", this::cancel));
   }
 

@@ -9,7 +9,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Optional;
 
-/// The tasks in the state file, each as the JSON that shows it.
+/// Stores tasks as JSON in the state database.
 final class TaskStore {
   private static final int MOST_KEPT = 1000;
 
@@ -29,7 +29,7 @@ final class TaskStore {
     this.database = database;
   }
 
-  /// Keeps a task as it is now, and forgets the oldest of very many.
+  /// Saves a task and deletes the oldest finished tasks beyond the limit.
   void save(TaskView task) {
     database.write(handle -> {
       handle.execute(
@@ -67,7 +67,7 @@ final class TaskStore {
     try {
       return Records.fromTree(Json.read(json.getBytes(StandardCharsets.UTF_8)), TaskView.class);
     } catch (InvalidJson e) {
-      throw new IllegalStateException("the state file holds a task that cannot be read", e);
+      throw new IllegalStateException("the state database contains an unreadable task", e);
     }
   }
 }

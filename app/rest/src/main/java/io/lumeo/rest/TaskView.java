@@ -4,17 +4,16 @@ import io.lumeo.http.ErrorResponse;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
-/// A background task as REST shows it.
+/// A background task in responses.
 ///
-/// @param title what is done, to what
-/// @param verb the same as the audit calls it, `volume.delete`
-/// @param object what it is done to, `volumes/db`
-/// @param done how much of `total` is, in whatever fits the work; both 0 when that is not known
-/// @param by who wanted it
-/// @param plan by which it is done on a system: after a crash that is finished or taken back, and
-///   the task ends with it; null for what is done in one go
-/// @param problem why it was not done, or null
-/// @param result what the request would have been answered, or null
+/// @param title the action and its target
+/// @param verb the audit verb, such as `volume.delete`
+/// @param object the target, such as `volumes/db`
+/// @param done progress toward `total`, in task-specific units; both are 0 if unknown
+/// @param by the user who started the task
+/// @param plan the ID of its plan, which is resumed or rolled back after a crash; or null
+/// @param problem the error, or null
+/// @param result the response body of the request, or null
 public record TaskView(
     String id,
     String title,
@@ -29,7 +28,7 @@ public record TaskView(
     @Nullable String plan,
     @Nullable ErrorResponse problem,
     @Nullable Object result) {
-  /// Where it is.
+  /// The state of a task.
   public enum State {
     RUNNING,
     DONE,

@@ -29,12 +29,11 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.MDC;
 
-/// Runs background tasks. Whoever started one can see its progress, stop it, and read its result
-/// later.
+/// Runs background tasks. Callers can monitor a task, cancel it, and read its result later.
 ///
-/// Tasks are kept in the state file. One that was running when the process was killed shows as
-/// failed after the restart; its work stays and is not resumed. Only plans are resumed or rolled
-/// back, and such a task runs until its plan [ends][#follow]. Safe for use by several threads.
+/// Tasks are stored in the state database. One that was running at a crash is marked failed on
+/// restart; its work is kept but not resumed. Only plans are resumed or rolled back, and such a
+/// task runs until its plan [ends][#follow]. Thread-safe.
 public final class Tasks implements AutoCloseable {
   private static final int MOST_RUNNING = 100;
 
@@ -51,7 +50,7 @@ public final class Tasks implements AutoCloseable {
   private final InstantSource clock;
   private final Map<String, Running> running = new ConcurrentHashMap<>();
 
-  /// Those that were under way when the process was killed, and whose plans have not ended.
+  /// Tasks interrupted by a crash whose plans have not ended.
   private final Map<String, TaskView> left = new ConcurrentHashMap<>();
 
   private final AtomicLong lastNumber = new AtomicLong();
@@ -62,10 +61,10 @@ public final class Tasks implements AutoCloseable {
     this.clock = clock;
   }
 
-  /// The tasks in a state file that is open for writing. Those that were under way when it was last
-  /// open have failed.
+  /// Opens the tasks in a writable state database and recovers interrupted ones.
   ///
-  /// @param events where their progress is told
+  /// @param events receives their progress
+  /// @throws StateException if the table cannot be created
   public static Tasks open(Database database, Events events, InstantSource clock)
       throws StateException {
     var tasks = new Tasks(new TaskStore(database), events, clock);
@@ -75,7 +74,8 @@ public final class Tasks implements AutoCloseable {
 
   private void settle() {
     var reason =
-        "the server ended while this was under way; what was done so far stays, look at it and begin again";
+        "the server stopped during this task; completed work is kept, so check the result"
+            + " and start again";
     for (var task : store.running()) {
       if (task.plan() == null) {
         store.save(failed(task, reason));
@@ -92,8 +92,8 @@ public final class Tasks implements AutoCloseable {
 
   /// The outcome of a plan.
   ///
-  /// @param isDone whether what it was for is so now
-  /// @param words what was done, or why not
+  /// @param isDone whether it succeeded
+  /// @param words the result or error message
   public record Ending(boolean isDone, String words) {}
 
   /// Ends the tasks of an earlier process whose plans have ended meanwhile.
@@ -109,30 +109,32 @@ public final class Tasks implements AutoCloseable {
     var ended =
         ending.isDone()
             ? task.ended(TaskView.State.DONE, now(), null, ending.words())
-            : failed(task, "the server ended while this was under way: " + ending.words());
+            : failed(task, "the server stopped during this task: " + ending.words());
     store.save(ended);
     left.remove(task.id());
     events.publish(Events.Type.TASK, ended);
   }
 
-  /// What a task does.
+  /// The work of a task.
   @FunctionalInterface
   public interface Work {
-    /// Does it, and returns what came of it: a record, a tree, or null.
+    /// Runs the task and returns a record, a JSON tree, or null.
+    ///
+    /// @throws IOException if it fails or is canceled
     @Nullable Object run(ProgressListener progress) throws IOException;
   }
 
-  /// Begins to do something.
+  /// Starts a task.
   ///
-  /// @param title what is done, to what
-  /// @param verb the same as the audit calls it
-  /// @param object what it is done to
-  /// @throws StorageException.Busy if very much is being done already
+  /// @param title the action and its target
+  /// @param verb the audit verb
+  /// @param object the target
+  /// @throws StorageException.Busy if too many tasks are running
   public TaskView start(Caller by, String title, String verb, String object, Work work)
       throws StorageException {
     if (running.size() >= MOST_RUNNING) {
       throw new StorageException.Busy(
-          "%d tasks are under way; wait until some have ended".formatted(MOST_RUNNING));
+          "%d tasks are already running; wait for some to finish".formatted(MOST_RUNNING));
     }
     var view =
         new TaskView(
@@ -157,7 +159,7 @@ public final class Tasks implements AutoCloseable {
     return view;
   }
 
-  /// Later ones have greater ids.
+  /// IDs increase monotonically.
   private String nextId() {
     var number = lastNumber.updateAndGet(last -> Math.max(last + 1, clock.millis()));
     return Long.toString(number, Character.MAX_RADIX);
@@ -167,7 +169,7 @@ public final class Tasks implements AutoCloseable {
     return Instant.ofEpochMilli(clock.millis());
   }
 
-  /// All that are kept, the latest first.
+  /// All stored tasks, newest first.
   public List<TaskView> list() {
     return store.list().stream().map(this::asItIs).toList();
   }
@@ -179,7 +181,7 @@ public final class Tasks implements AutoCloseable {
     return store
         .find(id)
         .map(this::asItIs)
-        .orElseThrow(() -> new StorageException.NotFound("there is no task '%s'".formatted(id)));
+        .orElseThrow(() -> new StorageException.NotFound("task '%s' does not exist".formatted(id)));
   }
 
   private TaskView asItIs(TaskView kept) {
@@ -194,12 +196,12 @@ public final class Tasks implements AutoCloseable {
     var task = running.get(id);
     if (left.containsKey(id)) {
       throw new StorageException.Unsupported(
-          "'%s' was under way when the server ended; its plan is being brought to an end"
+          "cannot cancel task '%s': its plan is being recovered after a server restart"
               .formatted(id));
     }
     if (task == null || task.view.state() != TaskView.State.RUNNING) {
       throw new StorageException.Unsupported(
-          "'%s' has ended already: %s".formatted(id, Records.word(task(id).state())));
+          "task '%s' has already ended: %s".formatted(id, Records.word(task(id).state())));
     }
     task.isStopped = true;
   }
@@ -219,8 +221,8 @@ public final class Tasks implements AutoCloseable {
       this.view = view;
     }
 
-    /// Not on a virtual thread: it computes and waits in native code, where connections would wait
-    /// for it.
+    /// Uses a platform thread: CPU-bound and native work on a virtual thread would stall
+    /// connections.
     void begin(Work work) {
       thread = Thread.ofPlatform().daemon().name("task " + view.id()).start(() -> run(work));
     }
@@ -232,7 +234,7 @@ public final class Tasks implements AutoCloseable {
       }
     }
 
-    /// Whatever is logged meanwhile names the task.
+    /// Adds the task ID to the logging context.
     private void run(Work work) {
       MDC.put("task", view.id());
       try {
@@ -280,8 +282,8 @@ public final class Tasks implements AutoCloseable {
     }
   }
 
-  /// Stops what is under way, and waits for it: first for safe points, then for those that have
-  /// none, which are interrupted.
+  /// Stops the running tasks and waits for them. Tasks that do not reach a safe point in time are
+  /// interrupted.
   @Override
   public void close() {
     var left = List.copyOf(running.values());
@@ -290,7 +292,7 @@ public final class Tasks implements AutoCloseable {
       var slow = stillRunning(left, GRACE);
       slow.forEach(Running::interrupt);
       for (var task : stillRunning(slow, LAST_GRACE)) {
-        LOG.log(Level.WARNING, "{0} does not stop", task.view.title());
+        LOG.log(Level.WARNING, "{0} did not stop", task.view.title());
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

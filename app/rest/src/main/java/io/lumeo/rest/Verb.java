@@ -15,7 +15,7 @@ final class Verb {
         : nouns.getLast() + "." + of(route.method());
   }
 
-  /// Whether the path goes on after its object with what is to be done to that.
+  /// Whether the path ends with an action on its object.
   static boolean isAct(Route route) {
     return nouns(route).size() > 1 && !route.template().endsWith("}");
   }

@@ -10,11 +10,11 @@ import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import org.slf4j.MDC;
 
-/// Platform threads for what requests compute.
+/// The platform threads that run request handlers.
 ///
-/// Connections run on virtual threads, which are never preempted: as many computations as there are
-/// processors would stop every other request, and the agent. Whoever hands work over bounds how
-/// much. Safe for use by several threads.
+/// Connections run on virtual threads, which are never preempted: one computation per CPU would
+/// stall all other requests and the agent. The pool is unbounded, so callers must limit
+/// concurrency. Thread-safe.
 public final class Workers {
   private static final ExecutorService THREADS =
       Executors.newCachedThreadPool(Thread.ofPlatform().daemon().name("rest-worker-", 1).factory());
@@ -54,7 +54,7 @@ public final class Workers {
     return task;
   }
 
-  /// What the work threw; an unchecked one is thrown from here.
+  /// Returns the cause of a failure, or throws it if it is unchecked.
   static IOException unwrap(ExecutionException failure) {
     return switch (failure.getCause()) {
       case IOException e -> e;
@@ -63,7 +63,7 @@ public final class Workers {
     };
   }
 
-  /// What an interrupt means to a request; the thread stays interrupted.
+  /// Creates the exception for an interrupted request and restores the interrupt flag.
   public static InterruptedIOException stopping() {
     Thread.currentThread().interrupt();
     return new InterruptedIOException("the server is stopping");

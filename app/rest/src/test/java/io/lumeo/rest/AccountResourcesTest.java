@@ -19,7 +19,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Logging in, as a browser and as a program do it.
+/// Tests authentication of browsers and API clients.
 class AccountResourcesTest {
   private static final String PASSWORD = "correct horse battery";
 
@@ -37,7 +37,7 @@ class AccountResourcesTest {
     api.close();
   }
 
-  /// What a browser has after it logged in.
+  /// A browser's state after login.
   private record Browser(String cookie, String csrf) {
     String[] reading() {
       return new String[] {"Cookie", cookie};
@@ -205,18 +205,18 @@ class AccountResourcesTest {
         .isEqualTo(200);
     var refused = api.send("DELETE", "/api/v1/systems/local/volumes/v", "", shown);
     assertThat(refused.statusCode()).isEqualTo(403);
-    assertThat(refused.body()).contains("the token of backup is for systems/local/snapshots only");
+    assertThat(refused.body()).contains("the token of backup is limited to systems/local/snapshots");
     assertThat(api.deeds.getLast().outcome()).isEqualTo(AuditEvent.Outcome.REFUSED);
     assertThat(api.send("GET", "/api/v1/systems/local/volumes", "", shown).statusCode())
         .isEqualTo(403);
 
     assertThat(api.own("POST", "/api/v1/tokens", wanted.formatted("viewer", "snapshot")).body())
-        .contains("nothing here has the path 'snapshot'");
+        .contains("scope 'snapshot' matches no API path");
     assertThat(api.own("POST", "/api/v1/tokens", wanted.formatted("administrator", "users")).body())
-        .contains("leave out the scopes");
+        .contains("omit the scopes");
   }
 
-  /// Events are sent for minutes, in which somebody may be shut out.
+  /// An account may be disabled while its event stream is open.
   @Test
   void whoIsShutOutHearsNoMore() throws Exception {
     var ada = user("ada", "viewer");
@@ -259,7 +259,7 @@ class AccountResourcesTest {
         .containsExactly(
             tuple("user.create", "owner", AuditEvent.Outcome.DONE),
             tuple("session.create", "ada", AuditEvent.Outcome.DONE),
-            tuple("session.create", "nobody", AuditEvent.Outcome.REFUSED),
+            tuple("session.create", "anonymous", AuditEvent.Outcome.REFUSED),
             tuple("user.delete", "ada", AuditEvent.Outcome.REFUSED));
     assertThat(api.deeds.get(1).after()).isEqualTo(Map.of("user", "ada", "role", "viewer"));
     assertThat(api.deeds.get(2).problem()).contains("'ada'");

@@ -56,8 +56,8 @@ final class Api implements AutoCloseable {
     this(directory, UnaryOperator.identity(), UnaryOperator.identity());
   }
 
-  /// @param pool what is served instead of the pool as it is
-  /// @param more what else the server is to have
+  /// @param pool replaces the served pool
+  /// @param more additional server settings
   Api(Path directory, UnaryOperator<OpenPool> pool, UnaryOperator<RestServer.Builder> more)
       throws IOException {
     var files = PoolFiles.in(directory);
@@ -117,13 +117,13 @@ final class Api implements AutoCloseable {
     return "http://127.0.0.1:" + server.address().getPort() + path;
   }
 
-  /// Sends a request that shows what `headers` say, name after name and value.
+  /// Sends a request; `headers` alternates names and values.
   HttpResponse<String> send(String method, String path, String body, String... headers)
       throws IOException, InterruptedException {
     return http.send(request(method, path, body, headers), HttpResponse.BodyHandlers.ofString());
   }
 
-  /// Only how it is answered: the rest is not waited for.
+  /// Returns the status without waiting for the body.
   int status(String method, String path, String body, String... headers)
       throws IOException, InterruptedException {
     var response =
@@ -146,7 +146,7 @@ final class Api implements AutoCloseable {
     return request.build();
   }
 
-  /// The same as the owner.
+  /// Sends a request with the owner's token.
   HttpResponse<String> own(String method, String path, String body, String... headers)
       throws IOException, InterruptedException {
     var all = new String[headers.length + 2];

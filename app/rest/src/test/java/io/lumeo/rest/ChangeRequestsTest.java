@@ -18,7 +18,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// What makes a change safe to send: keys, versions, and a witness.
+/// Tests idempotency keys, preconditions and auditing of changes.
 class ChangeRequestsTest {
   private static final String VOLUME = "{\"name\":\"v\",\"sizeBytes\":1048576}";
 
@@ -53,7 +53,7 @@ class ChangeRequestsTest {
     assertThat(api.volumes.list()).extracting(Volume::name).containsExactly("v");
   }
 
-  /// What was refused may be possible later.
+  /// A rejected request may succeed later.
   @Test
   void aRefusalIsNotKept() throws Exception {
     api.volumes.volumes().createVolume("v", Api.MIB, Set.of(), null, null);
@@ -69,7 +69,7 @@ class ChangeRequestsTest {
         .isEqualTo(200);
   }
 
-  /// Another may have the same idea of a key.
+  /// Two callers may choose the same key.
   @Test
   void aKeyBelongsToWhoeverSentIt() throws Exception {
     var token = api.accounts.issue("ci", Role.OPERATOR, List.of(), null, "bob");
@@ -114,7 +114,7 @@ class ChangeRequestsTest {
 
     assertThat(mine.statusCode()).isEqualTo(200);
     assertThat(late.statusCode()).isEqualTo(412);
-    assertThat(late.body()).contains("urn:lumeo:problem:changed", "read it again");
+    assertThat(late.body()).contains("urn:lumeo:problem:changed", "reload it");
     assertThat(api.volumes.volumes().get("v").tags()).containsExactly("mine");
     assertThat(api.own("DELETE", path, "", "If-Match", seen).statusCode()).isEqualTo(412);
     var now = api.own("GET", path + "?usage=true", "").headers().firstValue("ETag").orElseThrow();

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Watchers of a real server, without a pool.
+/// Tests event subscribers against a real server without a pool.
 class EventsTest {
   @TempDir Path directory;
 
@@ -65,7 +65,7 @@ class EventsTest {
       assertThat(next("retry: ")).isEqualTo("2000");
     }
 
-    /// What follows on the next line that begins so; null at the end.
+    /// The rest of the next line with this prefix; null at the end of the stream.
     String next(String beginning) throws IOException {
       for (var line = lines.readLine(); line != null; line = lines.readLine()) {
         if (line.startsWith(beginning)) {

@@ -24,7 +24,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// Requests that no honest client sends, byte by byte.
+/// Tests malformed and malicious raw requests.
 class HostileRequestTest {
   @TempDir Path directory;
 
@@ -108,7 +108,7 @@ class HostileRequestTest {
         .matches("(?s)HTTP/1\\.1 4\\d\\d .*");
   }
 
-  /// Bodies of which a careless reader makes something: each character is a byte.
+  /// Bodies that a lenient parser would accept; each character is a byte.
   static List<String> bodies() {
     var volume = "{\"name\":\"v\",\"sizeBytes\":1048576}";
     return List.of(
@@ -137,7 +137,7 @@ class HostileRequestTest {
         "{\"name\":\"\\ud800\",\"sizeBytes\":1048576}",
         "{\"name\":\"\\x41\",\"sizeBytes\":1048576}",
         "{\"name\":\"v\n\",\"sizeBytes\":1048576}",
-        "{\"name\":\"\u00c0\u00af\",\"sizeBytes\":1048576}", // a slash, longer than it is
+        "{\"name\":\"\u00c0\u00af\",\"sizeBytes\":1048576}", // an overlong encoding of a slash
         "{\"name\":\"\u00e4\",\"sizeBytes\":1048576}", // Latin-1
         "{\"name\":\"\u00ed\u00a0\u0080\",\"sizeBytes\":1048576}", // half a character
         new String(volume.getBytes(StandardCharsets.UTF_16), StandardCharsets.ISO_8859_1),
@@ -163,8 +163,7 @@ class HostileRequestTest {
     assertThat(api.volumes.list()).isEmpty();
   }
 
-  /// Headers by which two programs would see the end of a body in two places: what one of them
-  /// takes for a body, the other takes for the next request, and lets in whoever sent it.
+  /// Request smuggling: two parsers would disagree on where the body ends.
   @ParameterizedTest
   @ValueSource(
       strings = {
@@ -208,7 +207,7 @@ class HostileRequestTest {
     assertThat(api.deeds).isEmpty();
   }
 
-  /// What is announced is refused before it comes, and what is not is cut off.
+  /// A declared length is rejected up front; an undeclared one is cut off.
   @ParameterizedTest
   @ValueSource(
       strings = {
@@ -228,7 +227,7 @@ class HostileRequestTest {
     assertThat(answer).matches("(?s)HTTP/1\\.1 4(00|13) .*").doesNotContain("Exception");
   }
 
-  /// Memory is taken by whoever sends, and anybody may send here.
+  /// Request bodies use memory, and this route needs no authentication.
   @Test
   void whoHasShownNothingSendsLittle() throws Exception {
     var longest = " ".repeat(ReceivedBody.LONGEST_OF_STRANGERS_BYTES);
@@ -240,7 +239,7 @@ class HostileRequestTest {
         .startsWith("HTTP/1.1 413 ");
   }
 
-  /// One connection after the other takes the memory of the process that serves the volumes.
+  /// Idle connections use the memory of the process that serves the volumes.
   @Test
   void whoSaysNothingMakesRoomForTheNext() throws Exception {
     api.close();
@@ -301,11 +300,11 @@ class HostileRequestTest {
 
     assertThat(answer)
         .matches("(?s)HTTP/1\\.1 4\\d\\d .*")
-        .contains("headers of 16 KiB at most")
+        .contains("at most 16 KiB of headers")
         .doesNotContain("Exception");
   }
 
-  /// It is shown as it is, and is no HTML to whoever reads it.
+  /// The text is returned verbatim and never as HTML.
   @Test
   void whatLooksLikeAScriptStaysJson() throws Exception {
     var answer = send("GET /api/v1/%3Cscript%3Ealert(1)%3C/script%3E", "Host: localhost\r\n", "");

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Clients that take all they can get, and what is left for the others.
+/// Tests that greedy clients cannot starve others.
 class HttpLimitsTest {
   /// More than the kernel buffers for a client that does not read.
   private static final int LARGE_BYTES = 32 << 20;
@@ -176,7 +176,7 @@ class HttpLimitsTest {
     assertThat(first.call()).as("under way").isIn(409, 503);
     var second = api.own("PUT", "/api/v1/things/a", "");
     assertThat(second.statusCode()).isEqualTo(503);
-    assertThat(second.body()).contains("deadline-exceeded", "nothing was done");
+    assertThat(second.body()).contains("deadline-exceeded", "nothing was changed");
 
     end.release(2);
     await().until(first, status -> status == 204);

@@ -19,7 +19,7 @@ import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/// That a server answers as its document says is shown where all of it is served, in `server`.
+/// Tests OpenAPI generation. The `server` module checks responses against the document.
 class OpenApiTest {
   record SnapshotRequest(String name, String origin, List<String> tags) {}
 
@@ -45,7 +45,7 @@ class OpenApiTest {
         .isEqualTo(List.of("name", "origin"));
     assertThat(at(document, "paths", "/open", "get").get("security")).isEqualTo(List.of());
     assertThat(at(document, "paths", "/snapshots", "post").get("description"))
-        .isEqualTo("Needs the role administrator.");
+        .isEqualTo("Requires the role administrator.");
   }
 
   @Test

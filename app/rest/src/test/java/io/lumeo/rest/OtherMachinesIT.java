@@ -29,7 +29,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// The door for other machines: TLS, with the certificate of the moment.
+/// Tests the TLS listener and certificate reloading.
 class OtherMachinesIT {
   private static final InetSocketAddress FREE =
       new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
@@ -47,7 +47,7 @@ class OtherMachinesIT {
     use("first");
   }
 
-  /// As an authority would: certificate and key in PEM.
+  /// Writes a certificate and key in PEM format.
   private void make(String name, String algorithm) throws Exception {
     var openssl =
         new ProcessBuilder(
@@ -78,7 +78,7 @@ class OtherMachinesIT {
         http -> http.openToOthers(FREE, chain, key));
   }
 
-  /// The status of `/health/live`, asked by somebody who trusts just this certificate.
+  /// The status of `/health/live` for a client that trusts only this certificate.
   private int ask(Api api, String trusted)
       throws IOException, GeneralSecurityException, InterruptedException {
     try (var client = client(trusted)) {
@@ -119,7 +119,7 @@ class OtherMachinesIT {
     }
   }
 
-  /// Its name, which is `localhost` here, is whatever its owner wants to be called.
+  /// A client controls its own reverse DNS name, here `localhost`.
   @Test
   void whoComesIsKnownByTheAddress() throws Exception {
     try (var api = open();

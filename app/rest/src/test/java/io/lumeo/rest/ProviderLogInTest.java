@@ -26,14 +26,14 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Logging in by a provider, as a browser does it: from the console's page there and back.
+/// Tests the OIDC login flow as a browser performs it.
 class ProviderLogInTest {
   private static final String SESSION = "/api/v1/session";
   private static final String PROVIDER = SESSION + "/provider";
 
   @TempDir Path directory;
 
-  /// As the provider's answers are kept by it.
+  /// The clock for cached provider responses.
   private final AtomicReference<Instant> time = new AtomicReference<>(Instant.now());
 
   private OpenIdProvider other;
@@ -65,7 +65,7 @@ class ProviderLogInTest {
     other.close();
   }
 
-  /// As the console's own page asks.
+  /// Sends a same-origin request.
   private HttpResponse<String> send(String method, String path, String body, String cookie)
       throws Exception {
     return api.send(method, path, body, "Origin", api.uri(""), "Cookie", cookie);
@@ -75,7 +75,7 @@ class ProviderLogInTest {
     return response.headers().firstValue("Set-Cookie").orElseThrow().split(";", 2)[0];
   }
 
-  /// What a browser has when the provider has sent it back.
+  /// A browser's state after the provider's redirect.
   private record Visit(String cookie, String body) {}
 
   private Visit visit() throws Exception {
@@ -175,7 +175,7 @@ class ProviderLogInTest {
     var refused = logIn();
 
     assertThat(refused.statusCode()).isEqualTo(401);
-    assertThat(refused.body()).contains("none of the groups of 'ada' has a role here");
+    assertThat(refused.body()).contains("none of the groups of 'ada' has a role");
     assertThat(refused.headers().firstValue("Set-Cookie")).isEmpty();
     assertThat(api.deeds)
         .extracting(AuditEvent::verb, AuditEvent::outcome)
@@ -183,7 +183,7 @@ class ProviderLogInTest {
     assertThat(api.own("GET", "/api/v1/users", "").body()).isEqualTo("[]");
   }
 
-  /// Else somebody could have others work in an account of his own, and watch.
+  /// Otherwise an attacker could log victims in to the attacker's account.
   @Test
   void nobodyIsLoggedInAsSomebodyElse() throws Exception {
     var attackers = visit();
@@ -193,7 +193,7 @@ class ProviderLogInTest {
     for (var cookie : List.of("none=0", "lumeo-session-%d=".formatted(port), begunByVictim)) {
       var response = send("POST", SESSION, attackers.body(), cookie);
       assertThat(response.statusCode()).as(cookie).isEqualTo(401);
-      assertThat(response.body()).contains("begin again");
+      assertThat(response.body()).contains(" again");
     }
     assertThat(
             api.send(
@@ -217,7 +217,7 @@ class ProviderLogInTest {
     var again = send("POST", SESSION, visit.body(), visit.cookie());
 
     assertThat(again.statusCode()).isEqualTo(401);
-    assertThat(again.body()).contains("does not know this code");
+    assertThat(again.body()).contains("rejected the authorization code");
   }
 
   @Test
@@ -238,7 +238,7 @@ class ProviderLogInTest {
 
     assertThat(Api.json(changed).get("disabled")).isEqualTo(true);
     assertThat(api.send("GET", SESSION, "", "Cookie", cookie).statusCode()).isEqualTo(401);
-    assertThat(logIn().body()).contains("ada is shut out of here");
+    assertThat(logIn().body()).contains("ada is disabled");
     api.own("PUT", "/api/v1/users/ada", "{\"disabled\":false}");
     assertThat(logIn().statusCode()).isEqualTo(200);
   }
@@ -269,7 +269,7 @@ class ProviderLogInTest {
     assertThat(begun.statusCode()).isEqualTo(502);
     assertThat(begun.headers().firstValue("Content-Type")).contains(ErrorResponse.MEDIA_TYPE);
     assertThat(begun.body())
-        .contains("something else than JSON", "try again later, or log in with a password");
+        .contains("invalid JSON", "try again later, or log in with a password");
     assertThat(
             send(
                     "POST",

@@ -226,12 +226,12 @@ class RestServerTest extends RestServerTestBase {
     assertProblem(
         send("PATCH", pool, "{\"autoExtendMaximumBytes\":%d}".formatted(2 * GIB - 1)),
         400,
-        "cannot grow by itself up to 2 GiB; give a larger maximum");
-    assertProblem(send("PATCH", pool, "{\"dataSizeBytes\":1,\"readOnly\":true}"), 400, "one thing");
+        "exceeds the auto-extend maximum of 2 GiB; use a larger maximum");
+    assertProblem(send("PATCH", pool, "{\"dataSizeBytes\":1,\"readOnly\":true}"), 400, "exactly one of");
     assertProblem(
         send("GET", "/api/v1/systems/local/pools/other/details", ""),
         404,
-        "the pool here is 'pool'");
+        "the served pool is 'pool'");
   }
 
   @Test
@@ -295,7 +295,7 @@ class RestServerTest extends RestServerTestBase {
     assertThat(OwnTags.isArriving(local.volumes().get("copy").tags())).isFalse();
   }
 
-  /// Or nobody would record it.
+  /// Otherwise the change would not be audited.
   @Test
   void whatAServerWasToMakeIsNotMadeWithoutIt() throws Exception {
     var dir =
@@ -319,17 +319,17 @@ class RestServerTest extends RestServerTestBase {
       textBlock =
           """
           POST   | /api/v1/systems/local/volumes        | {"name":              | 400 | not JSON: line 1
-          POST   | /api/v1/systems/local/volumes        | {"name":"v","size":1} | 400 | field 'size' is not known
+          POST   | /api/v1/systems/local/volumes        | {"name":"v","size":1} | 400 | unknown field 'size'
           POST   | /api/v1/systems/local/volumes        | ^^                    | 400 | the body is empty
-          POST   | /api/v1/systems/local/volumes        | {"name":"-","sizeBytes":512} | 400 | '-' is not a volume name
+          POST   | /api/v1/systems/local/volumes        | {"name":"-","sizeBytes":512} | 400 | invalid volume name '-'
           POST   | /api/v1/systems/local/volumes        | {"name":"v","sizeBytes":0}   | 400 | 0 bytes
-          DELETE | /api/v1/systems/local/volumes        | ^^                    | 405 | it takes GET, POST
-          PUT    | /api/v1/systems/local/volumes/v      | {}                    | 405 | it takes DELETE, GET, PATCH
-          GET    | /api/v1/nothing        | ^^                    | 404 | there is no resource
-          GET    | /nothing.js            | ^^                    | 404 | there is no resource
-          POST   | /                      | ^^                    | 405 | it takes GET
-          GET    | /api/v1/systems/local/volumes?x=1    | ^^                    | 400 | 'x' is not known
-          GET    | /api/v1/systems/local/volumes/..%2Fv | ^^                    | 404 | there is no
+          DELETE | /api/v1/systems/local/volumes        | ^^                    | 405 | allowed methods: GET, POST
+          PUT    | /api/v1/systems/local/volumes/v      | {}                    | 405 | allowed methods: DELETE, GET, PATCH
+          GET    | /api/v1/nothing        | ^^                    | 404 | does not exist
+          GET    | /nothing.js            | ^^                    | 404 | does not exist
+          POST   | /                      | ^^                    | 405 | allowed methods: GET
+          GET    | /api/v1/systems/local/volumes?x=1    | ^^                    | 400 | unknown query parameter 'x'
+          GET    | /api/v1/systems/local/volumes/..%2Fv | ^^                    | 404 | does not exist
           POST   | /api/v1/systems/local/pools/pool/messages | {"message":"format"} | 400 | format
           """)
   void whatIsNotUnderstoodIsAProblem(
@@ -580,7 +580,7 @@ class RestServerTest extends RestServerTestBase {
     assertProblem(
         send("POST", "/api/v1/systems/local/volumes/a/rollback", "{\"snapshot\":\"b1\"}"),
         422,
-        "'b1' is no snapshot of 'a'");
+        "'b1' is not a snapshot of 'a'");
   }
 
   /// A deletion holds off everything else until it is done.
@@ -627,7 +627,7 @@ class RestServerTest extends RestServerTestBase {
     assertProblem(
         send("GET", "/api/v1/systems/local/exports/w", ""),
         404,
-        "there is no export 'w'; there are v");
+        "export 'w' does not exist; available exports: v");
   }
 
   @Test
@@ -655,7 +655,7 @@ class RestServerTest extends RestServerTestBase {
         assertThatThrownBy(() -> Clients.find(directory, Duration.ofMillis(50)))
             .isInstanceOf(StorageException.Busy.class)
             .hasMessageContaining(
-                "process %d, runs and does not answer", ProcessHandle.current().pid());
+                "(process %d) is running but not responding", ProcessHandle.current().pid());
       }
     }
     assertThat(RunningServer.find(directory)).isEmpty();

@@ -68,7 +68,7 @@ class TasksTest {
     var task = awaitEnd((String) Api.json(accepted).get("id"));
 
     assertThat(task.state()).isEqualTo(TaskView.State.FAILED);
-    assertThat(task.problem().detail()).contains("no volume none");
+    assertThat(task.problem().detail()).contains("volume none does not exist");
   }
 
   @Test
@@ -94,7 +94,7 @@ class TasksTest {
     assertThat(awaitEnd(task.id()).state()).isEqualTo(TaskView.State.CANCELLED);
     var again = api.own("DELETE", "/api/v1/tasks/" + task.id(), "");
     assertThat(again.statusCode()).isEqualTo(422);
-    assertThat(again.body()).contains("ended already: cancelled");
+    assertThat(again.body()).contains("already ended: cancelled");
   }
 
   @Test
@@ -118,7 +118,7 @@ class TasksTest {
     try (var afterwards = Tasks.open(api.database, api.events, Clock.systemUTC())) {
       var found = afterwards.task(task.id());
       assertThat(found.state()).isEqualTo(TaskView.State.FAILED);
-      assertThat(found.problem().detail()).contains("the server ended", "begin again");
+      assertThat(found.problem().detail()).contains("the server stopped", "start again");
     }
     end.countDown();
   }

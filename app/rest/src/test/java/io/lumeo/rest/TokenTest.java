@@ -39,7 +39,7 @@ class TokenTest {
 
     assertThatThrownBy(() -> Token.in(directory))
         .isInstanceOf(StorageException.InvalidArgument.class)
-        .hasMessageContaining("can be read by others (rw-r--r--)");
+        .hasMessageContaining("is readable by other users (rw-r--r--)");
   }
 
   @Test
@@ -51,6 +51,6 @@ class TokenTest {
   void anEmptyFileIsNotAToken() throws Exception {
     Files.writeString(directory.resolve("token"), "");
 
-    assertThatThrownBy(() -> Token.read(directory)).hasMessageContaining("does not hold a token");
+    assertThatThrownBy(() -> Token.read(directory)).hasMessageContaining("does not contain a valid token");
   }
 }

@@ -18,18 +18,18 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 
-/// Writes HTTP requests to the audit record: who, from where, what, and the values before.
+/// Writes HTTP requests to the audit log: the caller, source address, action and previous values.
 ///
-/// Refused requests cannot crowd out changes. On a full disk, and beyond a rate, they are only
-/// counted; a caller whose changes fail too often must wait, and does not get the second half of
+/// Rejected requests cannot crowd out changes. On a full disk, and above a rate limit, they are
+/// only counted. A caller whose changes fail too often must wait, and cannot use the second half of
 /// the reserve. The owner is never limited.
 ///
-/// Safe for use by several threads.
+/// Thread-safe.
 final class AuditLogWriter implements Auditor {
-  /// What has a history of its own, where secrets are masked.
+  /// Configuration text is omitted: it has its own history, with secrets masked.
   private static final String TEXT = "text";
 
-  /// Of a path or a name that a caller has chosen.
+  /// Limits a path or name that the caller supplies.
   private static final int LONGEST_TARGET = 300;
 
   private static final int LONGEST_PROBLEM = 2000;
@@ -37,7 +37,7 @@ final class AuditLogWriter implements Auditor {
   private final AuditLog audit;
   private final InstantSource clock;
 
-  /// By actor: all strangers are one, so there are no more than accounts.
+  /// By actor. All unauthenticated clients share one entry, so the map is bounded.
   private final Map<String, RefusalRateLimit> refusals = new ConcurrentHashMap<>();
 
   /// An auditor that writes to the record of the agent in the same process.
@@ -51,13 +51,14 @@ final class AuditLogWriter implements Auditor {
     var reserve = audit.reserve();
     if (verb.equals(AuditEvent.LOG_IN) || verb.equals(AuditEvent.LOG_OUT)) {
       if (!reserve.isHalfSpent()) {
-        reserve.release(); // who is to delete something must be able to log in
+        reserve.release(); // a user must be able to log in to free space
       }
       return;
     }
     if (isLimited(caller) && refusalsOf(caller).keepsFailing() && reserve.isHalfSpent()) {
       throw new StorageException.OutOfSpace(
-          "%s, and the rest of the reserve is not for %s, whose last requests failed; free some space there, or ask as the owner, with 'lumeo' on that machine"
+          ("%s, and %s cannot use the remaining reserve after repeated failures; free some"
+              + " space there, or run 'lumeo' on that machine as the owner")
               .formatted(reserve.shortage().orElse("the disk was full"), caller.name()));
     }
     requireUnderRate(caller);
@@ -156,7 +157,7 @@ final class AuditLogWriter implements Auditor {
         .toList();
   }
 
-  /// At a blank: half a secret would not be recognized and masked.
+  /// Truncates at a space, because a partial secret would not be masked.
   private static String cut(String text, int longest) {
     if (text.length() <= longest) {
       return text;

@@ -41,10 +41,11 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/// Publishes events, so that a change is told the same way whoever has made it. Each poll of the
-/// agent tells of its system and of the volumes that differ; every change is followed by a poll.
-/// Once a second it tells what is new in the record, among the alerts and in the served pool, and
-/// ends the tasks whose plans an earlier process had begun.
+/// Publishes server-sent events for all changes, regardless of their source.
+///
+/// Each poll of the agent publishes its system and the changed volumes; every change is followed by
+/// a poll. Once a second, a scan publishes new audit records, alerts and pool state, and completes
+/// the tasks that an earlier process started.
 final class EventPublisher implements Monitoring {
   private final Watch watch;
   private final Events events;
@@ -60,9 +61,9 @@ final class EventPublisher implements Monitoring {
   /// A volume that was deleted or went to the trash.
   private record Gone(String system, String uuid, String name, boolean gone) {}
 
-  /// @param pool that this process has open
+  /// @param pool the pool that this process has open
   /// @param isServed whether a host is that pool
-  /// @throws IOException if that does not say how it is
+  /// @throws IOException if the pool's state cannot be read
   EventPublisher(
       Watch watch,
       AgentState state,
@@ -229,7 +230,7 @@ final class EventPublisher implements Monitoring {
                   new Tasks.Ending(
                       line.entry().result() == AuditResult.DONE || isDelayed(line),
                       line.entry().message()))
-              .orElseGet(() -> new Tasks.Ending(false, "nothing of it had been done")));
+              .orElseGet(() -> new Tasks.Ending(false, "no step had been applied")));
     }
 
     private static boolean isDelayed(AuditRecord line) {

@@ -24,7 +24,7 @@ final class FirstStart {
     this.files = options.files();
   }
 
-  /// Whether there is a pool to be made, or one that was begun to be.
+  /// Whether the pool is missing or only partly created.
   boolean isDue() throws IOException {
     return isBegun() || isNothingThere();
   }
@@ -41,11 +41,11 @@ final class FirstStart {
     return Files.notExists(files.metadata()) && Files.notExists(files.data());
   }
 
-  /// Makes the pool and its first volume, or what is missing of them.
+  /// Creates the pool and its first volume, or whichever is missing.
   Volumes make() throws IOException {
     if (options.format().isReadOnly()) {
       throw new StorageException.NotFound(
-          "there is no pool in %s to be read; leave out --read-only to make one"
+          "no pool in %s; omit --read-only to create one"
               .formatted(files.metadata().toAbsolutePath().getParent()));
     }
     try (var directory = TrustedDirectory.make(options.directory())) {
@@ -76,7 +76,7 @@ final class FirstStart {
     try {
       return Volumes.create(files, options.format().spec().format(files));
     } catch (StorageException.AlreadyExists _) {
-      return Volumes.open(files, null); // all of it but the volume was made
+      return Volumes.open(files, null); // only the volume is missing
     } catch (IOException | RuntimeException e) {
       if (isNothingThere()) {
         directory.delete(MARK);

@@ -25,7 +25,7 @@ record FullDisk(String reason) implements Auditor {
         || (cause != null && isCauseOf(cause));
   }
 
-  /// What is missing, why, and what to do.
+  /// Describes the degraded mode and its fix.
   String warning() {
     return "%s; volumes are served, but without changes, policies, alerts and accounts; free some space there and start the server again"
         .formatted(reason);
@@ -34,7 +34,7 @@ record FullDisk(String reason) implements Auditor {
   @Override
   public void admit(Caller caller, String verb) throws IOException {
     throw new StorageException.OutOfSpace(
-        "nothing was done, as it could not be recorded: " + warning());
+        "the change was rejected because it cannot be audited: " + warning());
   }
 
   @Override

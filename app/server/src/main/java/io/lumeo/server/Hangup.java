@@ -12,7 +12,7 @@ final class Hangup implements BooleanSupplier {
 
   private final boolean hadTerminal = hasTerminal();
 
-  /// Whether the configuration is meant.
+  /// Whether to reload the configuration.
   @Override
   public boolean getAsBoolean() {
     if (hadTerminal && !hasTerminal()) {

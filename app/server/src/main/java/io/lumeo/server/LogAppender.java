@@ -10,7 +10,7 @@ import java.io.IOException;
 /// only warnings and errors reach the console too. A [NodeLog] takes everything. `logback.xml`
 /// names it.
 public final class LogAppender extends ConsoleAppender<ILoggingEvent> {
-  /// Made by Logback.
+  /// Called by Logback.
   public LogAppender() {}
 
   @Override

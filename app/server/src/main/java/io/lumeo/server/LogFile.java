@@ -29,7 +29,7 @@ public final class LogFile implements Closeable {
     this.directory = directory;
   }
 
-  /// Takes the log of this process until it is closed.
+  /// Captures the log of this process until it is closed.
   public static LogFile begin(Path directory) {
     var log = new LogFile(directory);
     CURRENT.set(Optional.of(log));
@@ -40,7 +40,9 @@ public final class LogFile implements Closeable {
     return CURRENT.get();
   }
 
-  /// Opens the file and writes what has waited.
+  /// Opens the file and writes the buffered lines.
+  ///
+  /// @throws IOException if the file cannot be written or belongs to another user
   public synchronized void open() throws IOException {
     var waiting = out;
     open(false);

@@ -27,7 +27,7 @@ public final class LogLine extends EncoderBase<ILoggingEvent> {
 
   private static final byte[] NOTHING = {};
 
-  /// As Logback makes it.
+  /// Called by Logback.
   public LogLine() {}
 
   @Override
@@ -57,7 +57,7 @@ public final class LogLine extends EncoderBase<ILoggingEvent> {
     return NOTHING;
   }
 
-  /// In the words of other logs.
+  /// The conventional lower-case name of a level.
   public static String level(Level level) {
     return level.equals(Level.WARN) ? "warning" : level.toString().toLowerCase(Locale.ROOT);
   }

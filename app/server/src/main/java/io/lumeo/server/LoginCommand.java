@@ -23,8 +23,8 @@ import picocli.CommandLine.Parameters;
     name = "login",
     footer = {
       "",
-      "The link works once, within ten minutes. To use it from another machine, replace its"
-          + " beginning with the address at which you reach the console."
+      "The link is valid once, for ten minutes. On another machine, replace its host and"
+          + " port with those of the console."
     })
 final class LoginCommand implements Callable<Integer> {
   private final ProcessEnvironment environment;
@@ -34,8 +34,8 @@ final class LoginCommand implements Callable<Integer> {
       paramLabel = "DIR",
       arity = "0..1",
       description =
-          "The server's directory (default: $LUMEO_DIR, else the pool of this directory, else the one"
-              + " that the configuration names).")
+          "Server directory (default: $LUMEO_DIR, then the current directory's pool, then"
+              + " the configured one).")
   private @Nullable Path directory;
 
   LoginCommand(ProcessEnvironment environment, Console console) {
@@ -50,7 +50,7 @@ final class LoginCommand implements Callable<Integer> {
         ServerClient.find(dir)
             .orElseThrow(() ->
                 new StorageException.NotFound(
-                    "no server runs in %s; name its directory, or %s"
+                    "no server is running in %s; specify its directory, or %s"
                         .formatted(dir, howToStart(dir))));
     console.out().println(server.signInLink());
     return ExitCode.OK.code();
@@ -61,7 +61,7 @@ final class LoginCommand implements Callable<Integer> {
     if (PoolDirectories.holdsPool(dir)) {
       return "start one with 'lumeo up %s'".formatted(Words.quoted(dir.toString()));
     }
-    return Files.exists(dir) ? "start its server" : "make a pool with 'lumeo up'";
+    return Files.exists(dir) ? "start its server" : "create a pool with 'lumeo up'";
   }
 
   /// `lumeo serve` keeps its token with its pool, or with its state if it serves no pool.

@@ -31,7 +31,7 @@ public final class Main {
     run(ProcessEnvironment.real(), arguments);
   }
 
-  /// Does what the words say, as the last thing that the process does.
+  /// Runs the command line and exits the process.
   static void run(ProcessEnvironment environment, String[] typed) {
     var arguments = Lumeo.words(typed);
     var console = Console.system();
@@ -52,17 +52,17 @@ public final class Main {
     var up =
         new Entry(
             "up",
-            "Serves the pool in DIR over NBD and REST; makes one if there is none.",
+            "Serve a pool over NBD and REST, creating it if needed.",
             () -> new UpCommand(environment, console, stop));
     var serve =
         new Entry(
             "serve",
-            "Serves and looks after everything that a configuration names.",
+            "Run the server: agent, REST API, web console and NBD.",
             () -> new ServeCommand(environment, console, stop));
     var login =
         new Entry(
             "login",
-            "Prints a link that signs you in to the web console.",
+            "Print a one-time login link for the web console.",
             () -> new LoginCommand(environment, console));
     return Stream.of(
             List.of(up, serve, login),
@@ -77,51 +77,51 @@ public final class Main {
     return List.of(
         new Entry(
             "cluster up",
-            "Runs a whole cluster on this machine, in DIR; makes one if there is none.",
+            "Run a test cluster on this machine, creating it if needed.",
             () -> new ClusterUpCommand(environment, console, stop)),
         new Entry(
             "cluster init",
-            "Founds a cluster for real machines: its authority, first master and administrator.",
+            "Initialize a cluster: its CA, first master and administrator.",
             () -> new ClusterInitCommand(console)),
         new Entry(
             "cluster join",
-            "Gets the credentials of a further administrator, for a token.",
+            "Obtain administrator credentials with a join token.",
             () -> new ClusterJoinCommand(console)),
         new Entry(
             "cluster export-master",
-            "Makes a backup from one stopped master, to recover without a leader.",
+            "Back up a stopped master, to recover without a quorum.",
             () -> new ClusterExportMasterCommand(environment, console)),
         new Entry(
             "cluster restore-master",
-            "Unpacks a backup for a stopped master, which begins with it at its next start.",
+            "Restore a stopped master from a backup.",
             () -> new ClusterRestoreMasterCommand(environment, console)),
         new Entry(
             "cluster restore-data",
-            "Fills the disks of a stopped datanode from a backup of the data.",
+            "Restore a stopped datanode's disks from a data backup.",
             () -> new ClusterRestoreDataCommand(environment, console)),
         new Entry(
             "cluster resolve-disks",
-            "Accepts or sets aside a stopped datanode's disks that were put back in time.",
+            "Accept or set aside the rolled-back disks of a stopped datanode.",
             () -> new ClusterResolveDisksCommand(console)),
         new Entry(
             "cluster drill",
-            "Restores a backup into a second cluster, verifies it, and reports the time.",
+            "Test a backup by restoring it into a temporary cluster.",
             () -> new ClusterDrillCommand(environment, console)),
         new Entry(
             "cluster master",
-            "Runs a master, which keeps the cluster's decisions.",
+            "Run a master, which stores the cluster's metadata.",
             () -> new NodeCommand(Peer.Role.MASTER, stop)),
         new Entry(
             "cluster datanode",
-            "Runs a datanode, which keeps replicas on its disks.",
+            "Run a datanode, which stores replicas.",
             () -> new NodeCommand(Peer.Role.DATANODE, stop)),
         new Entry(
             "cluster verify",
-            "Checks the datanodes of this machine for damage.",
+            "Check the datanodes on this machine for damage.",
             () -> new VerifyCommand(console)),
         new Entry(
             "cluster gateway",
-            "Runs a gateway, which serves the cluster's volumes over NBD.",
+            "Run a gateway, which serves NBD and S3 clients.",
             () -> new NodeCommand(Peer.Role.GATEWAY, stop)));
   }
 }

@@ -41,8 +41,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
 
-/// What looks after storage in this process: an agent over the hosts of a configuration, the pool
-/// that the process has open among them.
+/// The management components of a server: its embedded agent, monitoring, tasks and accounts.
 public final class Operations implements Closeable {
   private static final Logger LOG = System.getLogger(Operations.class.getName());
 
@@ -67,24 +66,25 @@ public final class Operations implements Closeable {
     this.accounts = Accounts.open(agent.state().database(), agent.state().time());
   }
 
-  /// Opens them for a server, once it has its pool.
+  /// Opens the components once the server has its pool.
   @FunctionalInterface
   public interface Opening {
-    /// Opens them; empty if nothing is managed here.
+    /// Opens the components; empty if the server manages nothing.
+    ///
+    /// @throws IOException if the configuration or the state database cannot be opened
     Optional<Operations> open(Optional<ServedPool> pool) throws IOException;
 
-    /// Those of a server that only serves.
+    /// A factory for a server that only serves its pool.
     static Opening none() {
       return _ -> Optional.empty();
     }
   }
 
-  /// Opens them. Nothing is asked of any host before [#begin].
+  /// Opens the components. No host is contacted before [#begin].
   ///
-  /// @param file the configuration's main file
-  /// @param configuration what it says
-  /// @throws StorageException.Busy if another process looks after the same
-  /// @throws StorageException.OutOfSpace if the disk of the state is full and has no reserve
+  /// @param file the main configuration file
+  /// @throws StorageException.Busy if another process uses the same state database
+  /// @throws StorageException.OutOfSpace if the state's disk is full and has no reserve
   public static Operations open(
       Path file, Configuration configuration, ProcessEnvironment around, Optional<ServedPool> pool)
       throws IOException {
@@ -113,7 +113,7 @@ public final class Operations implements Closeable {
     var other = Database.writerOf(configuration.statePlace(secrets));
     if (other.isPresent()) {
       throw new StorageException.Busy(
-          "the hosts of %s are looked after already, by process %d; stop that one first"
+          "the hosts of %s are already managed by process %d; stop it first"
               .formatted(file, other.getAsLong()));
     }
     var events = new Events();
@@ -171,8 +171,8 @@ public final class Operations implements Closeable {
         .open(ConfiguredHosts.inDirectory(name, dir), dir.resolve(PoolConfiguration.STATE));
   }
 
-  /// The pool of this process, without the way through its own doors: these open later and close
-  /// earlier.
+  /// Accesses this process's pool directly, because the listeners start later and stop earlier than
+  /// the agent.
   private record Lent(ServedPool pool, Path dir) implements PoolAccess {
     @Override
     public OpenPool connect() {
@@ -190,7 +190,7 @@ public final class Operations implements Closeable {
     }
   }
 
-  /// The same, whom other machines may ask too, if the configuration has a certificate.
+  /// Enables the TLS listener, if a certificate is configured.
   Operations openToOthers() {
     isOpen = true;
     return this;
@@ -247,8 +247,8 @@ public final class Operations implements Closeable {
     http.provider(told.name(), new Provider(client, agent.state().time()), roles);
   }
 
-  /// Where in the console its owner is logged in, once and within ten minutes; nothing when others
-  /// have passwords, who can log in as they are used to, whatever becomes of a provider.
+  /// A one-time login link for the owner, valid for ten minutes; empty if an enabled user has a
+  /// password.
   Optional<String> firstLink() {
     return accounts.users().stream().allMatch(user -> user.disabled() || user.provider() != null)
         ? Optional.of("/?link=" + accounts.link())
@@ -265,24 +265,23 @@ public final class Operations implements Closeable {
         .map(full -> full + "; free some space there, until then only deleting and extending work");
   }
 
-  /// Looks after the hosts from now on.
+  /// Starts managing the hosts.
   void begin() {
     agent.begin();
   }
 
-  /// Lets what is under way end.
+  /// Waits for running operations to finish.
   void end() {
     agent.end();
   }
 
-  /// What was measured in the last minute is written now. On a disk that is full it cannot be: that
-  /// is no reason not to end well.
+  /// Flushes the last minute of samples. A full disk does not fail the shutdown.
   @Override
   public void close() {
     try {
       agent.close();
     } catch (IOException | RuntimeException e) {
-      LOG.log(Level.WARNING, "the last of what was measured is not kept", e);
+      LOG.log(Level.WARNING, "cannot save the most recent samples", e);
     }
   }
 }

@@ -24,10 +24,10 @@ final class OwnConfiguration {
     return directory.resolve(NAME);
   }
 
-  /// Its contents. It is written if missing, and updated if its directory was moved or copied.
+  /// Reads the file. It is created if missing, and updated if its directory was moved or copied.
   ///
-  /// @throws StorageException.InvalidArgument if it has mistakes, or is not about this directory
-  /// @throws StorageException.Denied if another user could have written it, or the state
+  /// @throws StorageException.InvalidArgument if it is invalid, or does not list this directory
+  /// @throws StorageException.Denied if another user could have written it or the state
   Configuration read() throws IOException {
     PoolConfiguration.prepare(directory);
     try (var trusted = TrustedDirectory.open(directory)) {
@@ -42,7 +42,8 @@ final class OwnConfiguration {
     }
     if (!PoolConfiguration.pools(configuration).contains(directory)) {
       throw new StorageException.InvalidArgument(
-          "%s does not name this directory among its hosts, as if it had come from elsewhere; mend it, or move it away and a new one is written"
+          ("%s does not list this directory under 'hosts'; fix the file, or remove it to"
+              + " get a new one")
               .formatted(file()));
     }
     return configuration;

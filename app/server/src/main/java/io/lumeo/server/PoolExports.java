@@ -26,14 +26,13 @@ import java.util.Set;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/// The volumes of a pool as NBD exports, by their [ExportNames]. What is made while the server runs
-/// is exported from that moment.
+/// Exports a pool's volumes over NBD, by their [ExportNames]. New volumes are exported immediately.
+/// Thread-safe.
 ///
-/// Snapshots are served, read-only, to those who ask for them by name, and are not in the list: a
-/// pool has many, and a client that takes the first export must get a volume. What is in the trash
-/// is not served at all.
+/// Snapshots are served read-only by name, but are not listed: a pool has many, and a client that
+/// takes the first export must get a volume. The trash is not served.
 public final class PoolExports implements Exports {
-  /// A client that hung up is gone for us a moment later.
+  /// A disconnect takes a moment to be noticed.
   private static final Duration FAREWELL = Duration.ofSeconds(2);
 
   /// For a connection that has no client any more: closing it may have to wait for the disk.
@@ -137,9 +136,9 @@ public final class PoolExports implements Exports {
     notifyAll();
   }
 
-  /// Does `change` while nobody has the volume open, and lets nobody open it meanwhile.
+  /// Applies `change` while the volume has no clients and accepts none.
   ///
-  /// @param clients who has it open, for the message that refuses
+  /// @param clients lists the clients, for the error message
   <T> T undisturbed(Volume volume, Function<ThinId, List<String>> clients, Serving.Change<T> change)
       throws IOException {
     reserve(volume, clients);
@@ -175,7 +174,7 @@ public final class PoolExports implements Exports {
   /// Connections not listed as clients are opening or closing.
   private static List<String> named(List<String> clients) {
     return clients.isEmpty()
-        ? List.of("a client that connects or another change")
+        ? List.of("a connecting client or another change")
         : clients.stream().distinct().toList();
   }
 

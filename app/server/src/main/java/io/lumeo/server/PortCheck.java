@@ -22,9 +22,9 @@ final class PortCheck {
     this.isConfigured = isConfigured;
   }
 
-  /// Looks at both ports at once, as they may be one and the same.
+  /// Binds both ports together, because they may be the same.
   ///
-  /// @throws StorageException.Busy naming the place and what chooses another
+  /// @throws StorageException.Busy if an address is in use
   static void require(ServerOptions options) throws IOException {
     var vacancy = new PortCheck(options.isConfigured());
     vacancy.requireNobodyAt(options.nbd().socket());
@@ -47,14 +47,14 @@ final class PortCheck {
     } catch (IOException e) {
       socket.close();
       throw new StorageException.Busy(
-          "%s cannot listen on %s: %s; stop what listens there, or choose another port, %s"
+          "%s cannot listen on %s: %s; stop the process that uses it, or choose another port %s"
               .formatted(
                   what,
                   SocketAddresses.toText(address),
                   e.getMessage(),
                   isConfigured
-                      ? "which is '%s' in the configuration".formatted(key)
-                      : "as with %s %d".formatted(option, next(address.getPort()))));
+                      ? "with '%s' in the configuration".formatted(key)
+                      : "(for example %s %d)".formatted(option, next(address.getPort()))));
     }
   }
 
@@ -66,12 +66,12 @@ final class PortCheck {
   private void requireNobodyAt(@Nullable Path socket) throws IOException {
     if (socket != null && isThere(socket) && isAnsweredAt(socket)) {
       throw new StorageException.Busy(
-          "the socket %s is another server's; stop that one, or choose another place, %s"
+          "socket %s is in use by another server; stop it, or choose another path %s"
               .formatted(
                   socket,
                   isConfigured
-                      ? "which is 'server.pool.socket' in the configuration"
-                      : "as with --socket " + socket.resolveSibling("other.sock")));
+                      ? "with 'server.pool.socket' in the configuration"
+                      : "such as --socket " + socket.resolveSibling("other.sock")));
     }
   }
 

@@ -16,8 +16,8 @@ final class RefusalRateLimit {
   private long inARow;
   private long omitted;
 
-  /// Only what may use the reserve counts for [#keepsFailing]: a full disk refuses all else, and
-  /// that must not keep the caller from making room.
+  /// Only actions that may use the reserve count for [#keepsFailing]. A full disk rejects all
+  /// others, and that must not stop the caller from freeing space.
   synchronized void count(AuditEvent event, Instant now) {
     if (event.outcome() == AuditEvent.Outcome.DONE) {
       inARow = 0;

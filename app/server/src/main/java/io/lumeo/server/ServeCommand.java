@@ -22,14 +22,14 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/// `lumeo serve`: everything that a configuration says, in one process, until it is told to stop.
+/// `lumeo serve`: runs the configured server in the foreground.
 @Command(
     name = "serve",
     footer = {
       "",
-      "SIGHUP has it read its configuration again; a bad one is refused and the old one goes on."
-          + " What stands under 'server' holds from the next start on. SIGTERM and Ctrl-C stop it"
-          + " after what is under way."
+      "SIGHUP reloads the configuration; an invalid one is rejected. Changes under"
+          + " 'server' require a restart. SIGTERM and Ctrl-C stop the server after its running"
+          + " operations."
     })
 final class ServeCommand implements Callable<Integer> {
   private final ProcessEnvironment environment;
@@ -56,7 +56,7 @@ final class ServeCommand implements Callable<Integer> {
         pool -> Optional.of(Operations.open(file.path(), read, environment, pool).openToOthers());
     try (var server = start(read.server(), read.state(), operations);
         var _ = HeapWatch.begin(Server.HEAP_WATCHED_EVERY)) {
-      stop.arm(); // who is told that it serves may stop it at once
+      stop.arm(); // a signal may follow the first output immediately
       server.warnings().forEach(console::warn);
       say("the console and the API: " + address(server, read.server()));
       server
@@ -69,7 +69,7 @@ final class ServeCommand implements Callable<Integer> {
       server.nbdAddress().ifPresent(address -> say("volumes over NBD: " + text(address)));
       server.begin();
       stop.await();
-      say("stopping: finishing what is in flight");
+      say("stopping: finishing requests in flight");
     }
     say("stopped");
     return ExitCode.OK.code();
@@ -77,7 +77,7 @@ final class ServeCommand implements Callable<Integer> {
 
   private static Server start(ServerSettings settings, Path state, Operations.Opening operations)
       throws IOException {
-    // The commands of this machine need no certificate: they have a door of their own.
+    // Local commands use a separate loopback listener without TLS.
     var rest =
         settings.tls().isPresent()
             ? ServerOptions.address("127.0.0.1:0")
@@ -104,7 +104,7 @@ final class ServeCommand implements Callable<Integer> {
         true);
   }
 
-  /// Where people find it; an address that means all of this machine's leads nowhere.
+  /// The console's URL. A wildcard address is replaced by the first configured name.
   private static String address(Server server, ServerSettings settings) {
     return server
         .openAddress()

@@ -85,11 +85,11 @@ public final class ServedPool implements Closeable {
     var volumes = isNew ? first.make() : openThere(options);
     try {
       if (!isNew) {
-        PortCheck.require(options); // who has the pool was more to the point
+        PortCheck.require(options); // after opening, because a busy pool is the more useful error
       }
       try (var directory = TrustedDirectory.make(options.directory())) {
         directory
-            .requireOwn(); // who can choose its token or its configuration commands this process
+            .requireOwn(); // control of the token or the configuration is control of this process
       }
       return new ServedPool(options, volumes, isNew);
     } catch (IOException | RuntimeException e) {
@@ -102,7 +102,7 @@ public final class ServedPool implements Closeable {
     var first = RunningServer.find(options.directory());
     if (first.isPresent()) {
       throw new StorageException.Busy(
-          "%s is served by process %d already; use that server, or stop it with 'kill %2$d'"
+          "%s is already served by process %d; use that server, or stop it with 'kill %2$d'"
               .formatted(options.directory(), first.get().pid()));
     }
     return Turn.await(() ->
@@ -126,7 +126,8 @@ public final class ServedPool implements Closeable {
         throw e;
       }
       throw new StorageException.Busy(
-          "NBD: %s; stop what listens there or choose another place with --nbd or --socket"
+          ("NBD: %s; stop the process that uses the address, or choose another with --nbd"
+              + " or --socket")
               .formatted(e.getMessage()));
     }
   }
@@ -161,7 +162,7 @@ public final class ServedPool implements Closeable {
     }
   }
 
-  /// What is served to whom, as the resources and commands see it.
+  /// Exposes the exports and their clients to the service layer.
   private final class NbdClients implements Serving {
     @Override
     public List<ExportView> exports() {
@@ -194,7 +195,7 @@ public final class ServedPool implements Closeable {
     }
   }
 
-  /// Who has which device open.
+  /// The client addresses of each open device.
   private Map<ThinId, List<String>> clients() {
     return nbd.clients().stream()
         .collect(
@@ -230,14 +231,14 @@ public final class ServedPool implements Closeable {
         io);
   }
 
-  /// Where a volume can be reached over the Unix socket, if there is one.
+  /// A volume's URI on the Unix socket, if enabled.
   Optional<String> socketUri(String volume) {
     return nbdSocket()
         .map(socket -> encode(socket.toString()).replace("%2F", "/"))
         .map(socket -> "nbd+unix:///%s?socket=%s".formatted(encode(volume), socket));
   }
 
-  /// Where a volume can be reached over TCP, if it can.
+  /// A volume's URI on TCP, if enabled.
   Optional<String> tcpUri(String volume) {
     return nbdAddress()
         .map(address -> "nbd://%s/%s".formatted(SocketAddresses.toText(address), encode(volume)));
@@ -247,12 +248,12 @@ public final class ServedPool implements Closeable {
     return URLEncoder.encode(name, StandardCharsets.UTF_8).replace("+", "%20");
   }
 
-  /// Where NBD listens on a Unix socket, if it does.
+  /// The NBD Unix socket, if enabled.
   Optional<Path> nbdSocket() {
     return Optional.ofNullable(options.nbd().socket()).map(Path::toAbsolutePath);
   }
 
-  /// Where NBD listens on TCP, if it does.
+  /// The NBD TCP address, if enabled.
   Optional<InetSocketAddress> nbdAddress() {
     return nbdAddress;
   }
@@ -268,7 +269,6 @@ public final class ServedPool implements Closeable {
     return options.directory().toAbsolutePath().normalize().equals(directory.normalize());
   }
 
-  /// Where its files lie.
   PoolFiles files() {
     return options.files();
   }
@@ -283,7 +283,7 @@ public final class ServedPool implements Closeable {
     volumes.refuseWaiting();
   }
 
-  /// Finishes what clients have begun, commits, and gives up the pool.
+  /// Finishes requests in flight, commits, and closes the pool.
   @Override
   public void close() throws IOException {
     closing = true;

@@ -29,15 +29,13 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 
-/// The server process: it serves a pool over NBD, if it has one, and the API and the console over
-/// HTTP.
+/// The server process: it serves the API and the console over HTTP, and optionally a pool over NBD.
 ///
-/// Started in the order in which one part needs another, and closed in the opposite one: HTTP
-/// first, so that nothing new is asked for; then what looks after storage ends what is under way;
-/// then NBD does; then the pool, which commits and gives up its locks.
+/// Components close in reverse order of their start: HTTP, so that no new request arrives; then the
+/// agent; then NBD; then the pool, which commits and releases its locks.
 public final class Server implements AutoCloseable {
-  /// How often a serving process holds its heap to what is in use: under load, blocks of metadata
-  /// come and go by megabytes a second.
+  /// The interval at which the heap is trimmed: under load, metadata blocks are allocated at
+  /// megabytes per second.
   public static final Duration HEAP_WATCHED_EVERY = Duration.ofSeconds(1);
 
   private static final Logger LOG = System.getLogger(Server.class.getName());
@@ -99,13 +97,13 @@ public final class Server implements AutoCloseable {
     }
   }
 
-  /// Starts one that has no pool itself.
+  /// Starts a server without a pool.
   ///
-  /// @param directory where it keeps its token, and what it says of itself; made if there is none
+  /// @param directory holds the token and `server.json`; created if missing
+  /// @throws IOException if the state cannot be opened or the address is in use
   public static Server start(Path directory, InetSocketAddress rest, Operations.Opening opening)
       throws IOException {
-    // Private, since whoever could open a file that is locked here could lock it too, and keep
-    // everybody waiting.
+    // Private, because any user who can open a lock file can also hold its lock.
     Files.createDirectories(
         directory,
         PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
@@ -167,7 +165,7 @@ public final class Server implements AutoCloseable {
       if (!FullDisk.isCauseOf(e)) {
         throw e;
       }
-      warnings.add("its owner cannot use the API: there is no room for a token in " + directory);
+      warnings.add("the owner cannot use the API: no space for a token in " + directory);
       return Token.unwritten(directory);
     }
   }
@@ -181,7 +179,7 @@ public final class Server implements AutoCloseable {
         throw e;
       }
       warnings.add(
-          "commands will not find this server: there is no room for server.json in %s"
+          "commands will not find this server: no space for server.json in %s"
               .formatted(directory));
     }
   }
@@ -215,7 +213,7 @@ public final class Server implements AutoCloseable {
     try {
       ServedFrom.write(files.get(), directory, self);
     } catch (IOException e) {
-      LOG.log(Level.WARNING, "no note can be left beside the pool''s files: {0}", e.toString());
+      LOG.log(Level.WARNING, "cannot write the server marker next to the pool files: {0}", e.toString());
     }
   }
 
@@ -232,7 +230,7 @@ public final class Server implements AutoCloseable {
     standby = full.map(disk -> Standby.begin(disk.warning()));
   }
 
-  /// What it lacks since its start, where, and what to do: one line each.
+  /// Start-up warnings, one line each.
   public List<String> warnings() {
     return List.copyOf(warnings);
   }
@@ -242,17 +240,17 @@ public final class Server implements AutoCloseable {
     return operations.flatMap(Operations::firstLink);
   }
 
-  /// Where other machines find it, if they may.
+  /// The TLS address for remote clients, if enabled.
   Optional<InetSocketAddress> openAddress() {
     return rest.openAddress();
   }
 
-  /// Where a volume can be reached over the Unix socket, if there is one.
+  /// A volume's URI on the Unix socket, if enabled.
   public Optional<String> socketUri(String volume) {
     return pool.flatMap(served -> served.socketUri(volume));
   }
 
-  /// Where a volume can be reached over TCP, if it can.
+  /// A volume's URI on TCP, if enabled.
   public Optional<String> tcpUri(String volume) {
     return pool.flatMap(served -> served.tcpUri(volume));
   }
@@ -269,35 +267,34 @@ public final class Server implements AutoCloseable {
     return pool.orElseThrow().volumes();
   }
 
-  /// Where its pool lies.
+  /// The pool's files.
   ///
-  /// @throws java.util.NoSuchElementException if it has none
+  /// @throws java.util.NoSuchElementException if there is no pool
   public PoolFiles files() {
     return pool.orElseThrow().files();
   }
 
-  /// Where NBD listens on a Unix socket, if it does.
+  /// The NBD Unix socket, if enabled.
   public Optional<Path> nbdSocket() {
     return pool.flatMap(ServedPool::nbdSocket);
   }
 
-  /// Where NBD listens on TCP, if it does.
+  /// The NBD TCP address, if enabled.
   public Optional<InetSocketAddress> nbdAddress() {
     return pool.flatMap(ServedPool::nbdAddress);
   }
 
-  /// What REST answers.
   List<Route> routes() {
     return rest.routes();
   }
 
-  /// Where REST listens.
+  /// The REST listen address.
   public InetSocketAddress restAddress() {
     return rest.address();
   }
 
-  /// Finishes what is under way, commits, and gives up the pool. What comes later is done even if
-  /// something before it fails.
+  /// Finishes running operations, commits, and closes the pool. Every component is closed even if
+  /// an earlier one fails.
   @Override
   public void close() throws IOException {
     try (var _ = operations.orElse(null);

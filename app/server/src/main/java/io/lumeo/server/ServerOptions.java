@@ -15,16 +15,13 @@ import java.nio.file.Path;
 
 /// The options of a server.
 ///
-/// @param directory where the server keeps its socket, its token, and what it says of itself; made
-///   if there is none
-/// @param files the pool, in that directory or elsewhere
-/// @param format how the pool is made if there is none; and whether it is only read
-/// @param firstVolume the name of the volume that a new pool begins with
-/// @param firstVolumeBytes its size
-/// @param nbd where NBD is let in
-/// @param rest where REST listens; port 0 takes a free one
-/// @param isConfigured whether a file says all this, and no command line: so that whoever has to
-///   change something is told where
+/// @param directory holds the socket, the token and `server.json`; created if missing
+/// @param files the pool's files, in that directory or elsewhere
+/// @param format the format of a new pool, and whether the pool is read-only
+/// @param firstVolume the name of a new pool's first volume
+/// @param rest the REST listen address; port 0 selects a free port
+/// @param isConfigured whether errors should name configuration keys instead of command-line
+///     options
 public record ServerOptions(
     Path directory,
     PoolFiles files,
@@ -67,7 +64,7 @@ public record ServerOptions(
         free);
   }
 
-  /// Refuses what cannot work, before anything is made.
+  /// Validates the options before anything is created.
   void check() throws IOException {
     if (nbd.address() != null) {
       requireLoopback("NBD", nbd.address());
@@ -79,7 +76,8 @@ public record ServerOptions(
     Volumes.checkName(firstVolume);
     if (firstVolumeBytes <= 0 || firstVolumeBytes % Units.SECTOR_BYTES != 0) {
       throw new StorageException.InvalidArgument(
-          "a volume of %d bytes is not possible; give --volume-size a positive multiple of 512 bytes"
+          ("invalid volume size of %d bytes; --volume-size must be a positive multiple of"
+              + " 512 bytes")
               .formatted(firstVolumeBytes));
     }
   }
@@ -92,24 +90,29 @@ public record ServerOptions(
     }
   }
 
+  /// Rejects addresses that other machines can reach.
+  ///
+  /// @throws StorageException.Unsupported if the address is not a loopback address
   public static void requireLoopback(String what, InetSocketAddress address)
       throws StorageException {
     if (!address.getAddress().isLoopbackAddress()) {
       throw new StorageException.Unsupported(
-          "%s is not served on %s: beyond this machine it would be open to all; listen on 127.0.0.1,"
+          "cannot serve %s on %s without TLS; listen on 127.0.0.1,"
                   .formatted(what, address.getAddress().getHostAddress())
               + " or give 'lumeo serve' a certificate");
     }
   }
 
-  /// As [#address(String, String)], of REST.
+  /// Parses a REST listen address.
+  ///
+  /// @throws StorageException.InvalidArgument if it is malformed or its host is unknown
   public static InetSocketAddress address(String text) throws StorageException {
     return address(text, REST_ADDRESS + " or 9000");
   }
 
-  /// Reads `host:port`, `[host]:port`, or `port` on 127.0.0.1.
+  /// Parses `host:port`, `[host]:port`, or `port` on 127.0.0.1.
   ///
-  /// @param examples what could stand there instead, for whoever wrote something else
+  /// @param examples valid values, for the error message
   static InetSocketAddress address(String text, String examples) throws StorageException {
     var colon = text.lastIndexOf(':');
     var host = colon < 0 ? "127.0.0.1" : text.substring(0, colon);

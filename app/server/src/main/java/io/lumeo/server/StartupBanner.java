@@ -11,8 +11,7 @@ import java.util.ArrayList;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/// What `lumeo up` says when it serves: what it did, where things are, and what to try next, in
-/// commands that can be copied.
+/// The start-up output of `lumeo up`: the pool, its addresses, and commands to try.
 final class StartupBanner {
   private final Server server;
   private final Path directory;
@@ -48,7 +47,7 @@ final class StartupBanner {
     var size = Size.human(pool.dataSizeBytes());
     var made =
         server.madePool()
-            ? "Made a pool of %s (sparse) in blocks of %s in %s.\n"
+            ? "Created a pool of %s (sparse) with %s blocks in %s.\n"
                 .formatted(size, Size.human(pool.dataBlockSizeBytes()), place())
             : "Opened the pool in %s: %s of %s used, %d volumes, %d snapshots.\n"
                 .formatted(
@@ -57,7 +56,7 @@ final class StartupBanner {
                     size,
                     pool.volumeCount(),
                     pool.snapshotCount());
-    return pool.readOnly() ? made + "It is served read-only, and nothing looks after it.\n" : made;
+    return pool.readOnly() ? made + "It is served read-only, without policies or monitoring.\n" : made;
   }
 
   private String place() {
@@ -82,7 +81,7 @@ final class StartupBanner {
     return server
         .firstLink()
         .map(link ->
-            "WEB    http://%s%s  (lets you in once, within ten minutes)\n".formatted(rest(), link))
+            "WEB    http://%s%s  (one-time login link, valid for ten minutes)\n".formatted(rest(), link))
         .orElse("");
   }
 
@@ -90,7 +89,7 @@ final class StartupBanner {
   private String shortage(PoolView pool) {
     long free = server.files().data().toFile().getUsableSpace();
     return server.madePool() && free < pool.dataSizeBytes()
-        ? "\nThe disk has only %s free: when that is used up writes fail, whatever the pool promises.\n"
+        ? "\nThe disk has only %s free. Writes fail when it is full, even if the pool is not.\n"
             .formatted(Size.human(free))
         : "";
   }
@@ -102,8 +101,8 @@ final class StartupBanner {
         .map(address ->
             """
 
-            NBD on port %d asks for no password: every user of this machine can use it. To let in
-            only those who can open the socket, leave out --nbd.
+            NBD on port %d has no authentication: every user of this machine can use it.
+            Omit --nbd to serve only the Unix socket.
             """
                 .formatted(address.getPort()))
         .orElse("");

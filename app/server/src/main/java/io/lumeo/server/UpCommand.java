@@ -41,12 +41,11 @@ final class UpCommand implements Callable<Integer> {
       names = "--nbd",
       paramLabel = "WHERE",
       description = {
-        "Where NBD is let in: none, unix (the default: only the socket, which is the owner's), or"
-            + " besides the socket an address such as "
+        "NBD listeners: none, unix (default; an owner-only socket), or an additional TCP"
+            + " address such as "
             + ServerOptions.NBD_ADDRESS
             + ".",
-        "NBD on TCP asks for no password: every user of this machine can read and write the"
-            + " volumes there."
+        "NBD on TCP has no authentication: every local user can read and write the volumes."
       },
       defaultValue = NbdListeners.UNIX)
   private String nbd = NbdListeners.UNIX;
@@ -54,7 +53,7 @@ final class UpCommand implements Callable<Integer> {
   @Option(
       names = "--rest",
       paramLabel = "ADDRESS",
-      description = "Where REST listens (default: " + ServerOptions.REST_ADDRESS + ").",
+      description = "REST listen address (default: " + ServerOptions.REST_ADDRESS + ").",
       defaultValue = ServerOptions.REST_ADDRESS)
   private String rest = ServerOptions.REST_ADDRESS;
 
@@ -67,14 +66,14 @@ final class UpCommand implements Callable<Integer> {
   @Option(
       names = "--volume",
       paramLabel = "NAME",
-      description = "The volume a new pool begins with (default: vol0).",
+      description = "Name of a new pool's first volume (default: vol0).",
       defaultValue = ServerOptions.FIRST_VOLUME)
   private String firstVolume = ServerOptions.FIRST_VOLUME;
 
   @Option(
       names = "--volume-size",
       paramLabel = "SIZE",
-      description = "Its size (default: 10G).",
+      description = "Size of that volume (default: 10G).",
       defaultValue = "10G")
   private Size firstVolumeSize = new Size(ServerOptions.FIRST_VOLUME_BYTES);
 
@@ -103,7 +102,7 @@ final class UpCommand implements Callable<Integer> {
     try (var log = verbose ? null : LogFile.begin(directory);
         var server = Server.start(options(), this::openOperations);
         var _ = HeapWatch.begin(Server.HEAP_WATCHED_EVERY)) {
-      stop.arm(); // who is told that it serves may stop it at once
+      stop.arm(); // a signal may follow the first output immediately
       if (log != null) {
         open(log);
       }
@@ -112,7 +111,7 @@ final class UpCommand implements Callable<Integer> {
       console.out().flush();
       server.begin();
       stop.await();
-      say("stopping: finishing what is in flight");
+      say("stopping: finishing requests in flight");
     }
     say("stopped: the pool is committed and closed");
     return ExitCode.OK.code();
@@ -125,7 +124,7 @@ final class UpCommand implements Callable<Integer> {
     } catch (IOException e) {
       log.close();
       console.warn(
-          "the log goes to standard error, as its file cannot be written: " + e.getMessage());
+          "logging to standard error, because the log file cannot be written: " + e.getMessage());
     }
   }
 
@@ -155,7 +154,7 @@ final class UpCommand implements Callable<Integer> {
         throw new StorageException.OutOfSpace(
             "cannot write %s: its disk is full".formatted(own.file()));
       }
-      console.warn("nothing looks after the pool or records its changes: " + e.getMessage());
+      console.warn("policies, monitoring and auditing are disabled for this pool: " + e.getMessage());
       return Optional.empty();
     }
   }

@@ -63,7 +63,7 @@ class AddingDisksTest {
     assertThatThrownBy(() -> notAnAdministrator.post("/api/v1/disks"))
         .hasMessageContaining("administrator");
     assertThat(cluster.run(ADD).output())
-        .contains("the disk broken cannot be opened", "added so far: disk-2;");
+        .contains("cannot open disk broken", "added so far: disk-2;");
     Files.delete(obstacle);
     var small = Map.of("name", "broken", "path", broken.toString(), "capacity", "1G");
     configure(List.of(FIRST, disk("disk-2", empty), small));
@@ -79,7 +79,7 @@ class AddingDisksTest {
             disks().stream().anyMatch(it -> it.name().equals("disk-2") && it.usedBytes() > 0));
 
     configure(List.of(Map.of("name", "disk-1", "capacity", "600G"), disk("disk-2", empty), small));
-    assertThat(cluster.lumeo(ADD)).contains("has grown disk-1").doesNotContain("next start");
+    assertThat(cluster.lumeo(ADD)).contains("has grown disk-1").doesNotContain("restarts");
     await().atMost(Timeouts.HANG).until(() -> disks().getFirst().capacityBytes() == 600L << 30);
 
     cluster.nodes().stop(NODE);
@@ -89,7 +89,7 @@ class AddingDisksTest {
     cluster.nodes().start(NodeConfiguration.read(datanode.file(), Peer.Role.DATANODE));
     await().atMost(Timeouts.HANG).until(() -> disks().getLast().name().equals("disk-3"));
     assertThat(disks().getLast().failure())
-        .contains("is a disk of the datanode datanode-9", "owner.datanode-9@elsewhere");
+        .contains("belongs to datanode datanode-9", "owner.datanode-9@elsewhere");
     assertThat(cluster.read("v", 0)).isEqualTo(7);
   }
 
@@ -100,7 +100,7 @@ class AddingDisksTest {
     var wrong =
         Map.of(
             directory.resolve("missing"),
-            "no such directory",
+            "the directory does not exist",
             used.resolve("inner"),
             "overlaps the directory of disk disk-1",
             datanode.dataDirectory(),
@@ -110,13 +110,13 @@ class AddingDisksTest {
             empty.resolve("lost+found"),
             "overlaps the directory of disk good",
             used,
-            "is that of another disk",
+            "must be unique for each disk",
             foreign,
             "holds the replicas",
             datanode.certificates(),
             "holds other files",
             datanode.file(),
-            "no directory");
+            "not a writable directory");
     for (var each : wrong.entrySet()) {
       configure(List.of(FIRST, disk("good", empty), disk("bad", each.getKey())));
       assertThat(cluster.refused(ExitCode.USAGE, ADD)).contains(each.getValue());

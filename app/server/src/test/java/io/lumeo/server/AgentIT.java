@@ -50,7 +50,7 @@ class AgentIT {
 
       write("20s");
       var applied = LumeoProcess.run("config", "apply", "--config", file.toString());
-      assertThat(applied.output()).as(agent.log()).isEqualTo("version 2 is in force\n");
+      assertThat(applied.output()).as(agent.log()).isEqualTo("version 2 is active\n");
 
       Files.writeString(file, "pollInterval: wrong\n");
       new ProcessBuilder("kill", "-HUP", Long.toString(agent.pid())).start().waitFor();
@@ -61,7 +61,7 @@ class AgentIT {
     assertThat(Files.readString(directory.resolve("audit.jsonl"))).contains("agent.stop");
     write("20s");
     var verified = LumeoProcess.run("audit", "verify", "--config", file.toString());
-    assertThat(verified.output()).contains("are as they were written");
+    assertThat(verified.output()).contains("are intact");
   }
 
   /// A socket such as systemd's: it says which process each message is from, and what it holds.
@@ -96,7 +96,7 @@ class AgentIT {
       try (var agent =
           LumeoProcess.agent(write("15s"), directory.resolve("agent.log"), variables)) {
         var from = agent.pid() + " ";
-        assertThat(next(heard)).isEqualTo(from + "READY=1 STATUS=looking after 0 hosts");
+        assertThat(next(heard)).isEqualTo(from + "READY=1 STATUS=managing 0 hosts");
         assertThat(next(heard)).isEqualTo(from + "WATCHDOG=1");
         assertThat(next(heard)).as("again in time").isEqualTo(from + "WATCHDOG=1");
         assertThat(agent.signal("TERM")).as(agent.log()).isZero();

@@ -74,7 +74,7 @@ class ClientCommandsTest {
     assertThat(cluster.lumeo("client list")).containsPattern("directory .* docs/\n");
     assertThat(cluster.lumeo("client list docs/ -o wide"))
         .containsPattern(id + " +file +3 B .* docs/one .*owner=ann");
-    assertThat(cluster.lumeo("client delete " + id)).contains("the trash keeps it 1d");
+    assertThat(cluster.lumeo("client delete " + id)).contains("trash retention: 1d");
     assertThat(cluster.refused(ExitCode.NOT_FOUND, "client download docs/one -")).contains("trash");
     assertThat(cluster.lumeo("client list docs/ --trash")).containsPattern(id + " +deleted");
     cluster.lumeo("client restore docs/one");
@@ -118,9 +118,9 @@ class ClientCommandsTest {
       }
     }
     assertThat(cluster.refused(ExitCode.USAGE, "client download reports/two DIR/missing/"))
-        .contains("there is no directory");
+        .contains("does not exist; create it first");
     assertThat(cluster.refused(ExitCode.USAGE, "client rule reports --keep-trash 2d"))
-        .contains("write reports/, or say --prefix");
+        .contains("use reports/, or add --prefix");
     cluster.lumeo("client rule reports/2026- --prefix --keep-trash 1d");
     cluster.lumeo("client rule reports/2026- --remove");
   }
@@ -137,7 +137,7 @@ class ClientCommandsTest {
           .contains("the root");
     }
     assertThat(cluster.refused(ExitCode.USAGE, "client delete -r tree"))
-        .contains("3 files of /tree/ (9 B)", "1 for good", "say --yes");
+        .contains("3 files in /tree/ (9 B)", "1 of them permanently", "use --yes");
     assertThat(cluster.lumeo("client delete -r tree --yes")).contains("deleted 3 files");
     assertThat(cluster.lumeo("client list -r tree")).contains("tree-2/d").doesNotContain("tree/");
     assertThat(cluster.refused(ExitCode.USAGE, "client restore tree/"))
@@ -181,7 +181,7 @@ class ClientCommandsTest {
     try {
       var outcome = cluster.run("client verify verified");
       assertThat(outcome.exitCode()).isEqualTo(ExitCode.UNREACHABLE.code());
-      assertThat(outcome.output()).containsPattern("datanode-2 +no answer|only 1 of 2");
+      assertThat(outcome.output()).containsPattern("datanode-2 +no response|only 1 of 2");
       assertThat(cluster.lumeo("client download verified -")).isEqualTo("one");
     } finally {
       cluster.nodes().start("datanode-2");
@@ -196,7 +196,7 @@ class ClientCommandsTest {
     try {
       var outcome = cluster.run("client verify wrong/f");
 
-      assertThat(outcome.output()).contains("datanode-1", "is not mended", "all is full");
+      assertThat(outcome.output()).contains("datanode-1", "was not repaired", "all is full");
       assertThat(outcome.exitCode()).isEqualTo(ExitCode.DAMAGED.code());
     } finally {
       beyondMending = false;
@@ -205,8 +205,8 @@ class ClientCommandsTest {
 
   @Test
   void whoChoosesACodeIsToldWhatTheClusterLacksForIt() {
-    assertThat(cluster.lumeo("client rule coded/ --coding 6+3"))
-        .contains("6+3 needs 9 machines, and the cluster has 2");
+    assertThat(cluster.lumeo("client rule coded/ --erasure-coding 6+3"))
+        .contains("6+3 needs 9 machines, but the cluster has 2");
     assertThat(cluster.lumeo("client rule coded/ --remove")).doesNotContain("machines");
   }
 
@@ -234,9 +234,9 @@ class ClientCommandsTest {
     cluster.lumeo("client upload DIR/two planted");
 
     assertThat(cluster.refused(ExitCode.USAGE, "client download planted DIR/shared --yes"))
-        .contains("no plain file");
+        .contains("not a regular file");
     assertThat(cluster.refused(ExitCode.USAGE, "client download planted DIR/shared/link --yes"))
-        .contains("is a link");
+        .contains("is a symbolic link");
     cluster.lumeo("client download planted /dev/null");
     cluster.lumeo("client download planted DIR/shared/secret --yes");
 
@@ -245,6 +245,6 @@ class ClientCommandsTest {
   }
 
   private static void asks(String command) {
-    assertThat(cluster.refused(ExitCode.USAGE, command)).contains("say --yes");
+    assertThat(cluster.refused(ExitCode.USAGE, command)).contains("use --yes");
   }
 }

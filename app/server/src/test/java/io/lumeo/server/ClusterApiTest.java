@@ -115,8 +115,8 @@ class ClusterApiTest {
     assertThat(ask("GET", "/snapshots/{snapshot}/explanation", "monday", ""))
         .contains("thick-clone");
     api.refused(
-        400, "no option 'copies'", "POST", SYSTEM + "/volumes", body.replace("replicas", "copies"));
-    api.refused(400, "no option", "POST", "/systems/served/volumes", body);
+        400, "unknown option 'copies'", "POST", SYSTEM + "/volumes", body.replace("replicas", "copies"));
+    api.refused(400, "unknown option", "POST", "/systems/served/volumes", body);
   }
 
   @Test
@@ -135,10 +135,10 @@ class ClusterApiTest {
         .contains("decommissioning");
     ask("POST", "/nodes/{node}/resume", "datanode-1", "");
     assertThat(ask("GET", "/nodes/{node}", "datanode-1", "")).contains("in-service");
-    api.refused(404, "no node", "DELETE", SYSTEM + "/nodes/none", "");
+    api.refused(404, "does not exist; known nodes", "DELETE", SYSTEM + "/nodes/none", "");
     assertThat(api.send("DELETE", SYSTEM + "/nodes/master-1", "").body())
         .contains("the only master");
-    api.refused(422, "no cluster", "GET", "/systems/served/cluster", "");
+    api.refused(422, "not a cluster", "GET", "/systems/served/cluster", "");
 
     assertThat(api.list("/audit?result=done"))
         .extracting(line -> line.get("verb"))
@@ -237,8 +237,8 @@ class ClusterApiTest {
     eventually(() -> firing().containsAll(List.of("NodeDown", "ReplicasMissing")));
 
     assertThat(firing()).doesNotContain("VolumeDegraded", "PoolNeedsCheck");
-    assertThat(api.list("/alerts?state=firing").toString()).contains("Start datanode-2 again");
-    assertThat(cluster.volume("web").health().message()).contains("2 of its 3 replicas");
+    assertThat(api.list("/alerts?state=firing").toString()).contains("Restart datanode-2");
+    assertThat(cluster.volume("web").health().message()).contains("2 of 3 replicas");
     cluster.nodes().start("datanode-2");
     cluster.awaitHealthy();
     eventually(() -> !firing().contains("NodeDown") && !firing().contains("ReplicasMissing"));
@@ -305,7 +305,7 @@ class ClusterApiTest {
         .containsPattern("cluster +pool +data +[\\d.]+ GiB +96 GiB");
     assertThat(cluster.lumeo("report"))
         .containsPattern("\\| pool \\| cluster \\| [\\d\\\\.]+ GiB of 96 GiB")
-        .contains("| pool/ledger | thick | 1 GiB |", "it takes 3 GiB of the cluster");
+        .contains("| pool/ledger | thick | 1 GiB |", "uses 3 GiB of cluster space");
     cluster.lumeo("volume delete ledger --now --yes");
   }
 

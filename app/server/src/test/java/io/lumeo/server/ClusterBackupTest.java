@@ -78,15 +78,15 @@ class ClusterBackupTest {
       var master = cluster.nodes().layout().node("master-1").dataDirectory();
       run(master, "tar", "-xzf", archive.toString());
       assertThatThrownBy(() -> cluster.nodes().start("master-1"))
-          .hasMessageContaining("a state of its own");
+          .hasMessageContaining("existing state");
       Directories.delete(master.resolve("raft"));
       Directories.delete(master.resolve("restore"));
       var unpack = "cluster restore-master DIR/metadata -config DIR/c/configs/master-1.json";
-      assertThat(LumeoInProcess.run(unpack, directory).output()).contains("will begin with");
+      assertThat(LumeoInProcess.run(unpack, directory).output()).contains("to the state of");
       Files.deleteIfExists(revocations(cluster, "master-1"));
       cluster.nodes().start("master-1");
 
-      assertThat(cluster.lumeo("cluster restore --no-wait")).contains("datanode-2 has not told");
+      assertThat(cluster.lumeo("cluster restore --no-wait")).contains("datanode-2 has not reported");
       assertThat(cluster.refused(ExitCode.USAGE, "cluster restore --without datanode-2"))
           .contains("--yes");
       cluster.lumeo("cluster restore --without datanode-9 --yes --no-wait");
@@ -94,14 +94,14 @@ class ClusterBackupTest {
       cluster.nodes().start("datanode-2");
       assertThat(cluster.lumeo("cluster restore"))
           .containsPattern("db +1 +0")
-          .contains("may have got files since the backup, and are kept as they are: ~segment-")
+          .contains("may contain files newer than the backup: ~segment-")
           .containsPattern(made + " +1 GiB +256 KiB +a volume");
       assertThat(cluster.lumeo("cluster status")).contains("has found 2 extents");
       assertThat(cluster.read("db", 0)).isEqualTo(2);
       assertThat(cluster.read("monday", 0)).isEqualTo(1);
       assertThat(download(cluster, "notes")).isEqualTo(TEXT);
       assertThat(cluster.lumeo("cluster recover-files --discard --yes"))
-          .contains("empty files and copies")
+          .contains("empty files and server-side copies")
           .hasLineCount(3);
       assertThat(download(cluster, "lost+found/later")).isEqualTo(TEXT);
       revokeAndAwait(cluster, "bob"); // the masters count one again, as the datanode does
@@ -109,7 +109,7 @@ class ClusterBackupTest {
       assertThat(cluster.read("again", EXTENT)).isEqualTo(3);
       assertThat(cluster.refused(ExitCode.USAGE, "cluster discard " + junk)).contains("--yes");
       cluster.lumeo("cluster discard --yes " + junk);
-      assertThat(cluster.lumeo("cluster restore")).doesNotContain("FOUND", "~segment-");
+      assertThat(cluster.lumeo("cluster restore")).doesNotContain("ORPHAN", "~segment-");
 
       await().until(() -> Files.notExists(master.resolve("restore/state.begun")));
       cluster.nodes().stop("master-1");
@@ -185,11 +185,11 @@ class ClusterBackupTest {
       var disk = cluster.nodes().layout().node("datanode-1").dataDirectory().resolve("disk-1");
       Files.createFile(disk.resolve("owner.datanode-2@elsewhere"));
       assertThat(LumeoInProcess.run(restore, directory).output())
-          .contains("is a disk of the datanode datanode-2");
+          .contains("belongs to datanode datanode-2");
       Directories.delete(disk);
       assertThat(LumeoInProcess.run(restore, directory).output())
-          .startsWith("4 replicas are restored");
-      assertThat(LumeoInProcess.run(restore, directory).output()).contains("and 4 were there");
+          .startsWith("restored 4 replicas");
+      assertThat(LumeoInProcess.run(restore, directory).output()).contains("(4 already present)");
       cluster.nodes().start("datanode-1");
       assertThat(cluster.read("single", 0)).isEqualTo(7);
       var db = cluster.volume("db").uuid();
@@ -219,7 +219,7 @@ class ClusterBackupTest {
     try (var cluster = ClusterFixture.start(directory, 1, 3);
         var admin = AdminClient.open(cluster.nodes().credentials())) {
       Files.writeString(directory.resolve("notes"), "coded ".repeat(BLOCK / 3));
-      cluster.lumeo("client rule archive/ --coding 2+1");
+      cluster.lumeo("client rule archive/ --erasure-coding 2+1");
       cluster.lumeo("client upload DIR/notes archive/");
       var master = admin.masters().getFirst();
       long id;
@@ -245,7 +245,7 @@ class ClusterBackupTest {
 
       cluster.nodes().stop(fragments.getLast().current().getFirst().node());
       assertThat(cluster.run("cluster backup --data DIR/other").output())
-          .contains("no backup was taken");
+          .contains("backup failed");
     }
   }
 
@@ -282,7 +282,7 @@ class ClusterBackupTest {
           .hasMessageContaining("lumeo cluster resolve-disks");
       assertThat(resolve("datanode-1", "")).contains("--accept", "--set-aside");
       assertThat(resolve("datanode-1", "--set-aside")).contains("disk-1 is empty now");
-      assertThat(resolve("datanode-1", "--set-aside")).contains("nothing is changed");
+      assertThat(resolve("datanode-1", "--set-aside")).contains("nothing was changed");
       cluster.nodes().start("datanode-1");
 
       assertThat(disk.resolve("damaged-1/store.data")).exists();
@@ -322,7 +322,7 @@ class ClusterBackupTest {
       var fatal = new ConcurrentLinkedQueue<Throwable>();
       try (var _ = RestartingNode.start(node, fatal::add)) {
         assertThatThrownBy(() -> firstByte(cluster, node.endpoint(), pid))
-            .hasMessageContaining("when the masters have confirmed");
+            .hasMessageContaining("waiting for the masters to confirm");
         cluster.nodes().start("master-1");
         await().until(() -> !fatal.isEmpty());
       }
@@ -372,7 +372,7 @@ class ClusterBackupTest {
       Files.move(directory.resolve("image"), node.dataDirectory());
       Directories.delete(cluster.nodes().layout().node("master-1").dataDirectory().resolve("raft"));
       var unpack = "cluster restore-master DIR/metadata -config DIR/c/configs/master-1.json";
-      assertThat(LumeoInProcess.run(unpack, directory).output()).contains("will begin with");
+      assertThat(LumeoInProcess.run(unpack, directory).output()).contains("to the state of");
       cluster.nodes().start("master-1");
       cluster.nodes().start("datanode-1");
       cluster.lumeo("cluster restore");

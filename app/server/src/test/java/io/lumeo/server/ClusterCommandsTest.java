@@ -135,7 +135,7 @@ class ClusterCommandsTest {
     cluster.lumeo("cluster maintenance %s --stop".formatted(spare));
     assertThat(cluster.lumeo("cluster decommission datanode-4"))
         .contains(
-            "holds nothing any more",
+            "is empty; stop it",
             "cluster remove datanode-4 --dir " + cluster.nodes().directory());
 
     assertThat(cluster.refused(ExitCode.USAGE, "cluster remove datanode-4")).contains("--yes");
@@ -165,7 +165,7 @@ class ClusterCommandsTest {
         .contains("admin, alice");
     assertThat(cluster.run("cluster revoke admin admin --yes").output()).contains("its own");
     assertThat(cluster.run("cluster revoke master master-1 --yes").output())
-        .contains("is a member");
+        .contains("is still a member");
     cluster.lumeo("cluster revoke admin alice --yes");
 
     awaitRefusedByAll(directory.credentials(), "");
@@ -216,17 +216,17 @@ class ClusterCommandsTest {
   void aVolumeIsSalvagedWithoutItsLostExtentAfterAsking() throws Exception {
     cluster.lumeo("volume create frail 256M -O replicas=1,prefer-local=datanode-4");
     cluster.write("frail", 0, 1);
-    assertThat(cluster.lumeo("cluster salvage frail")).contains("nothing is changed");
+    assertThat(cluster.lumeo("cluster salvage frail")).contains("nothing was changed");
     cluster.nodes().stop("datanode-4");
     await()
         .untilAsserted(() ->
             assertThat(cluster.lumeo("cluster status"))
-                .contains("1 extent cannot be read, in frail"));
+                .contains("1 extent cannot be read in frail"));
 
     assertThat(cluster.refused(ExitCode.USAGE, "cluster salvage frail --discard"))
-        .contains("lost for good", "datanode-4", "--yes");
+        .contains("permanently lost", "datanode-4", "--yes");
     assertThat(cluster.lumeo("cluster salvage frail --discard --yes"))
-        .contains("1 extents of frail are lost for good");
+        .contains("1 extents of frail will be permanently lost");
 
     assertThat(cluster.read("frail", 0)).isZero();
     cluster.nodes().start("datanode-4");
@@ -244,9 +244,9 @@ class ClusterCommandsTest {
             "cluster salvage DIR/c:whole --credentials " + cluster.nodes().credentials(), around);
 
     assertThat(named.exitCode()).as(named.output()).isZero();
-    assertThat(named.output()).contains("c:whole has a replica; nothing is changed");
+    assertThat(named.output()).contains("c:whole has a replica; nothing was changed");
     assertThat(twice.exitCode()).isEqualTo(ExitCode.USAGE.code());
-    assertThat(twice.output()).contains("each name a cluster");
+    assertThat(twice.output()).contains("both specify a cluster");
   }
 
   @Test
@@ -256,9 +256,9 @@ class ClusterCommandsTest {
 
     cluster.lumeo("cluster repair --limit 10M");
     assertThat(cluster.lumeo("cluster status")).contains("limited to 10 MiB a second");
-    assertThat(cluster.lumeo("cluster repair --limit 0")).contains("no limit");
+    assertThat(cluster.lumeo("cluster repair --limit 0")).contains("unlimited");
     assertThat(cluster.lumeo("cluster repair")).contains("every extent has all its replicas");
-    assertThat(cluster.lumeo("cluster rebalance")).contains("evenly full");
+    assertThat(cluster.lumeo("cluster rebalance")).contains("are balanced");
     assertThat(cluster.lumeo("cluster rebalance --stop")).contains("stopped");
     assertThat(cluster.lumeo("cluster scrub")).containsPattern("datanode-\\d +idle +\\d+ KiB +0");
     assertThat(cluster.lumeo("cluster scrub datanode-1 --stop")).contains("idle");
@@ -280,9 +280,9 @@ class ClusterCommandsTest {
     }
     try {
       assertThat(cluster.lumeo("volume list")).contains("may be old").containsPattern("db +volume");
-      assertThat(cluster.lumeo("client list")).contains("may be old", "empty");
+      assertThat(cluster.lumeo("client list")).contains("may be stale", "empty");
       assertThat(cluster.run("doctor").output())
-          .contains("CRITICAL", "no master has a majority", "Start any masters that are stopped");
+          .contains("CRITICAL", "no quorum of masters", "Start any masters that are stopped");
     } finally {
       for (var master : others) {
         cluster.nodes().start(master);

@@ -102,7 +102,7 @@ class ClusterVolumesTest {
     assertThat(
             LumeoInProcess.run("cluster adopt 1 new --over DIR/c:web@monday", directory).output())
         .contains("web@monday")
-        .doesNotContain("no cluster here");
+        .doesNotContain("no cluster found");
     assertThat(cluster.refused(ExitCode.USAGE, "cluster adopt 1 east:new --over west:db@monday"))
         .contains("name different systems");
     var gateway = cluster.nodes().nbdSocket(1).getParent();
@@ -112,7 +112,7 @@ class ClusterVolumesTest {
         .contains("mount 'db@monday'");
     var blind = LumeoInProcess.run("volume mount elsewhere/db DIR -n --dir " + gateway, directory);
     assertThat(blind.exitCode()).isEqualTo(ExitCode.USAGE.code());
-    assertThat(blind.output()).contains("cannot be looked up");
+    assertThat(blind.output()).contains("cannot resolve");
     var extents = LumeoInProcess.run("cluster extents DIR/c:db@latest", directory);
     assertThat(extents.exitCode()).as(extents.output()).isZero();
   }
@@ -166,7 +166,7 @@ class ClusterVolumesTest {
     assertThat(cluster.refused(ExitCode.USAGE, "volume create a 1G -O replicas=4"))
         .contains("1, 2, 3");
     assertThat(cluster.refused(ExitCode.USAGE, "volume create a,b 1G"))
-        .contains("not a volume name");
+        .contains("invalid volume name");
     assertThat(cluster.refused(ExitCode.USAGE, "volume create a 100000001"))
         .contains("multiple of 512");
     cluster.refused(ExitCode.EXISTS, "volume create db 1G --dry-run");
@@ -259,7 +259,7 @@ class ClusterVolumesTest {
             cluster.submit(
                 List.of(new VolumeChange.RequireTags(uuid, tags), new VolumeChange.Delete(uuid))))
         .as("the masters' own check, for a hold in the last moment")
-        .hasMessageContaining("have changed meanwhile");
+        .hasMessageContaining("were modified concurrently");
   }
 
   @Test
@@ -282,11 +282,11 @@ class ClusterVolumesTest {
     assertThat(clone.settledBytes()).isEqualTo(3 * (EXTENT - BLOCK));
     assertThat(cluster.lumeo("volume explain db"))
         .contains(
-            "costs 1.5 GiB: 768 MiB alone and 768 MiB shared",
-            "count every replica",
+            "costs 1.5 GiB: 768 MiB unique and 768 MiB shared",
+            "include every replica",
             "take a snapshot",
-            "A thick clone shares what is reserved already",
-            "Deleting it frees 768 MiB of what it shares",
+            "A thick clone shares the existing reservation",
+            "Deleting it frees 768 MiB of shared space",
             "datanode-1/disk-1");
     cluster.lumeo("volume clone db@monday test -O thick");
     awaitAllocated(6 * EXTENT + 3 * BLOCK + clone.settledBytes());

@@ -21,8 +21,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// What a server says of itself in its OpenAPI document, beside what it does and what the manual
-/// says.
+/// Compares the server's OpenAPI document with its behavior and with the reference.
 class EveryOperationTest {
   /// What a pool of Lumeo's own, which is asked here, says that it has not. `HostChangesApiTest`
   /// asks a host. There is no second pool or file system either: `ThirdSystemTest` has them.

@@ -46,7 +46,7 @@ class FileRecoveryTest {
     try (var cluster = ClusterFixture.start(directory, 1, 3);
         var admin = AdminClient.open(cluster.nodes().credentials())) {
       cluster.lumeo("client rule single/ --replicas 1");
-      cluster.lumeo("client rule coded/ --coding 2+1");
+      cluster.lumeo("client rule coded/ --erasure-coding 2+1");
       long upload;
       try (var files = ClusterFiles.open(admin)) {
         put(files, "replaced", 10);
@@ -71,11 +71,11 @@ class FileRecoveryTest {
 
       restoreMaster(cluster);
       assertThat(cluster.lumeo("cluster restore"))
-          .contains("missing file: single/moved", "kept as they are: ~segment-", "fragments of");
+          .contains("missing file: single/moved", "newer than the backup: ~segment-", "fragments of");
       try (var files = ClusterFiles.open(admin)) {
-        assertThatThrownBy(() -> read(files, "single/junk")).hasMessageContaining("they are gone");
+        assertThatThrownBy(() -> read(files, "single/junk")).hasMessageContaining("the data is gone");
         assertThat(cluster.run("cluster recover-files -n --discard --yes").output())
-            .contains("no note names its bytes", "the segments are kept");
+            .contains("no span header refers to its data", "the segments are kept");
         files.delete("single/junk", Precondition.NONE);
         assertThat(cluster.lumeo("cluster recover-files -n")).contains("to be recovered as lost+");
         assertThat(files.head("lost+found/replaced")).isEmpty();
@@ -99,7 +99,7 @@ class FileRecoveryTest {
         }
         assertThat(files.head("coded/file").orElseThrow().metadata()).containsEntry("of", "test");
       }
-      assertThat(cluster.lumeo("cluster restore")).doesNotContain("FOUND", "kept as they are");
+      assertThat(cluster.lumeo("cluster restore")).doesNotContain("ORPHAN", "newer than the backup");
     }
   }
 
@@ -160,7 +160,7 @@ class FileRecoveryTest {
     cluster.nodes().stop("master-1");
     Directories.delete(cluster.nodes().layout().node("master-1").dataDirectory().resolve("raft"));
     var command = "cluster restore-master DIR/metadata -config DIR/c/configs/master-1.json";
-    assertThat(LumeoInProcess.run(command, directory).output()).contains("will begin");
+    assertThat(LumeoInProcess.run(command, directory).output()).contains("to the state of");
     cluster.nodes().start("master-1");
   }
 

@@ -210,8 +210,8 @@ class FullStateDiskIT {
                   "up DIR/disk --rest 0 --meta DIR/pool/pool.meta --data DIR/pool/pool.data --catalog DIR/pool/pool.catalog"))
           .contains(
               "disk/lumeo.yaml: its disk is full",
-              "no room for a token",
-              "no room for server.json");
+              "no space for a token",
+              "no space for server.json");
 
       Files.writeString(
           directory.resolve("serve.yaml"),
@@ -242,7 +242,7 @@ class FullStateDiskIT {
         assertThat(lumeo(command)).doesNotContain("outcome");
       }
       assertThat(lumeo("volume create new 1M --dir DIR", 12))
-          .contains("nothing was done", "state is full");
+          .contains("cannot be audited", "state is full");
     }
   }
 

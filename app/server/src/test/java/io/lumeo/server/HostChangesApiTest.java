@@ -116,7 +116,7 @@ class HostChangesApiTest {
     var before = host.shape();
     var lines = api.list("/audit?actor=owner");
     var question = api.ask(method, path + "?dryRun=true", body);
-    assertThat(question).containsEntry("result", "would");
+    assertThat(question).containsEntry("result", "dry-run");
     assertThat(host.shape()).isEqualTo(before);
     assertThat(api.list("/audit?actor=owner")).isEqualTo(lines);
 
@@ -154,7 +154,7 @@ class HostChangesApiTest {
     assertThat(strings(api.ask("GET", HOST + "/volumes/post", "").get("tags")))
         .containsExactly("old");
     api.refused(
-        400, "own records", "PATCH", HOST + "/volumes/post", "{\"tags\": [\"lumeo.policy=p\"]}");
+        400, "is reserved", "PATCH", HOST + "/volumes/post", "{\"tags\": [\"lumeo.policy=p\"]}");
 
     rehearsedAndDone("PATCH", HOST + "/volumes/data", "{\"sizeBytes\": %d}".formatted(240 * MIB));
     assertThat(host.named("data").extents()).isEqualTo(60);
@@ -195,14 +195,14 @@ class HostChangesApiTest {
   void whatIsRemovedComesBackAndIsGoneOnlyAfterItsTime() throws Exception {
     var removal = api.ask("DELETE", HOST + "/snapshots/home-monday?dryRun=true", "");
     assertThat(object(removal.get("plan")).get("loss"))
-        .isEqualTo("vg/home-monday goes into the trash and nobody can use it there");
+        .isEqualTo("vg/home-monday will be moved to the trash and become unavailable");
     rehearsedAndDone("DELETE", HOST + "/snapshots/home-monday", "");
 
     assertThat(host.shape()).contains("lumeo-trash-");
     assertThat(api.list(HOST + "/trash"))
         .singleElement()
         .satisfies(item ->
-            assertThat(item).containsEntry("was", "home-monday").containsKeys("until", "uuid"));
+            assertThat(item).containsEntry("originalName", "home-monday").containsKeys("until", "uuid"));
     api.refused(
         422, "stays in the trash until", "DELETE", HOST + "/trash/home-monday?dryRun=true", "");
     rehearsedAndDone("POST", HOST + "/trash/home-monday/restore", "");
@@ -246,7 +246,7 @@ class HostChangesApiTest {
     api.ask("PATCH", HOST + "/volumes/moved", "{\"name\": \"home\"}");
 
     var path = HOST + "/volumes/data?sequence=" + seen.get("sequence");
-    api.refused(409, "look at the plan again", "PATCH", path, rename);
+    api.refused(409, "review the plan again", "PATCH", path, rename);
     assertThat(host.find("data")).isPresent();
   }
 
@@ -368,7 +368,7 @@ class HostChangesApiTest {
     api.ask("POST", own + "/volumes/web/rollback", "{\"snapshot\": \"web-1\"}");
     api.ask("DELETE", own + "/snapshots/web-1", "");
     assertThat(api.list(own + "/trash"))
-        .anySatisfy(item -> assertThat(item).containsEntry("was", "web-1"));
+        .anySatisfy(item -> assertThat(item).containsEntry("originalName", "web-1"));
     api.ask("POST", own + "/trash/web-1/restore", "");
     assertThat(api.ask("GET", own + "/snapshots/web-1", "")).containsEntry("origin", "web");
 
@@ -403,7 +403,7 @@ class HostChangesApiTest {
             "{\"name\": \"web\", \"sizeBytes\": 8388608, \"quotaBytes\": 1048576}");
     var uuid = strings(made.get("created")).getFirst();
     var web = own + "/volumes/" + uuid;
-    api.refused(400, "is not made smaller", "PATCH", web, "{\"sizeBytes\": 4194304}");
+    api.refused(400, "cannot shrink", "PATCH", web, "{\"sizeBytes\": 4194304}");
     api.ask("PATCH", web, "{\"sizeBytes\": 4194304, \"shrink\": true}");
     api.ask("PATCH", web, "{\"quotaBytes\": 2097152}");
     assertThat(api.ask("GET", web, "")).containsEntry("exclusiveBytes", null);
@@ -434,6 +434,6 @@ class HostChangesApiTest {
         "PATCH", own + "/pools/pool", "{\"commitPeriodSeconds\": 30, \"zeroNewBlocks\": false}");
     assertThat(object(api.ask("GET", own + "/pools/pool", "").get("options")))
         .containsEntry("commitPeriodSeconds", 30L);
-    api.refused(404, "only the pool that this server serves", "GET", HOST + "/exports", "");
+    api.refused(404, "exists only for the served pool", "GET", HOST + "/exports", "");
   }
 }

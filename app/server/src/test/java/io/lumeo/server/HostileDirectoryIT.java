@@ -150,7 +150,7 @@ class HostileDirectoryIT {
     try (var volumes = DirectoryPool.files(pool).connect()) {
       assertThatThrownBy(() -> volumes.volumes().open("window"))
           .isInstanceOf(StorageException.Denied.class)
-          .hasMessageContaining("external origin %s is not opened", secret);
+          .hasMessageContaining("cannot open external origin %s", secret);
     }
   }
 
@@ -189,7 +189,7 @@ class HostileDirectoryIT {
       assertThat(run(MOUNT).output()).startsWith("would mount 'vol0' of user " + STRANGER);
       assertThat(run(MOUNT.replace("--dry-run ", "")).output())
           .startsWith(named)
-          .endsWith("say --yes to do it\n");
+          .endsWith("use --yes to proceed\n");
       assertThat(run(MOUNT.replace("--dry-run", "--yes")).output())
           .startsWith(named)
           .contains("its NBD socket is served by user root");

@@ -96,11 +96,11 @@ class HostileLogTest {
     var messages = records.stream().map(record -> String.valueOf(record.get("message"))).toList();
     assertThat(messages)
         .anyMatch(
-            message -> message.contains("written down") && message.contains("users/" + FORGED))
-        .anyMatch(message -> message.contains("there is no user '" + FORGED))
+            message -> message.contains("cannot write audit event") && message.contains("users/" + FORGED))
+        .anyMatch(message -> message.contains("user '" + FORGED))
         .anyMatch(message -> message.contains("X-Said"));
     assertThat(records)
-        .filteredOn(record -> String.valueOf(record.get("message")).contains("written down"))
+        .filteredOn(record -> String.valueOf(record.get("message")).contains("cannot write audit event"))
         .extracting(record -> (Object) record.get("request"))
         .hasSize(2)
         .doesNotContainNull()

@@ -210,7 +210,7 @@ class KilledTasksIT {
         var seen = "%s%n%s%n%s".formatted(blow, task, host.shape());
         assertThat(task.get("state")).as(seen).isEqualTo(blow.state());
         if (blow.state().equals("failed")) {
-          assertThat(reason(task)).contains("the server ended while this was under way: ");
+          assertThat(reason(task)).contains("the server stopped during this task: ");
         }
         assertThat(blow.isSo().test(host)).as(seen).isTrue();
         assertThat(host.shape())
@@ -292,7 +292,7 @@ class KilledTasksIT {
       POST /systems/local/snapshots {"name": "before-N", "origin": "db"}
       POST /systems/local/volumes {"name": "clone-N", "origin": "monday"}
       PATCH /systems/local/volumes/old-N {"sizeBytes": 67108864}
-      POST /systems/local/volumes/db/rollback {"snapshot": "monday", "keepContent": false}
+      POST /systems/local/volumes/db/rollback {"snapshot": "monday", "safetySnapshot": false}
       POST /systems/local/volumes/db/trim
       DELETE /systems/local/volumes/old-N?now=true
       POST /policies/nightly/run

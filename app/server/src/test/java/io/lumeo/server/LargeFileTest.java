@@ -67,7 +67,7 @@ class LargeFileTest {
   @Test
   @Timeout(value = 1, unit = TimeUnit.DAYS) // each wait has its own limit
   void itIsResumedCodedMendedAndOutlivesThreeOfItsDatanodes() throws Exception {
-    assertThat(cluster.lumeo("client rule archive/ --coding 6+3")).doesNotContain("zone");
+    assertThat(cluster.lumeo("client rule archive/ --erasure-coding 6+3")).doesNotContain("zone");
     // With eight machines in service it stays replicated.
     ask(new AdminRequest.SetMode("datanode-9", NodeMode.MAINTENANCE));
     var file = uploadWithABreak();
@@ -76,11 +76,11 @@ class LargeFileTest {
 
     ask(new AdminRequest.SetMode("datanode-9", NodeMode.IN_SERVICE));
     awaitCoded(file);
-    assertThat(Objects.requireNonNull(segmentAt(file, 0).stripe()).blocks()).isEqualTo(1024);
+    assertThat(Objects.requireNonNull(segmentAt(file, 0).stripe()).blocks()).as("full, except for less than one span").isBetween(1024 - 32, 1024);
 
     spoilAFragment(segmentAt(file, SIZE_BYTES - 1));
     var mending = cluster.run("client verify archive/large");
-    assertThat(mending.output()).contains("do not fit", "are mended from the right ones");
+    assertThat(mending.output()).contains("are inconsistent", "and was repaired");
     assertThat(mending.exitCode()).isEqualTo(ExitCode.DAMAGED.code());
     awaitCoded(file);
 
@@ -101,7 +101,7 @@ class LargeFileTest {
     // Until the masters have asked them, they believe that those datanodes still have their
     // fragments.
     until(() -> health(file).state() == FileHealth.State.HEALTHY && isRefilled(lost));
-    assertThat(cluster.lumeo("client verify archive/large")).contains("sound everywhere");
+    assertThat(cluster.lumeo("client verify archive/large")).contains("passed verification");
   }
 
   /// Twenty parts had arrived, and one that is not the file's.

@@ -26,7 +26,7 @@ class LoginCommandTest {
 
   @Test
   void withoutADirectoryAPoolIsToBeMade() {
-    assertThat(refusal("login DIR/missing")).contains("make a pool with 'lumeo up'");
+    assertThat(refusal("login DIR/missing")).contains("create a pool with 'lumeo up'");
   }
 
   private String refusal(String command) {

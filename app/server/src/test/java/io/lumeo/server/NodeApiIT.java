@@ -88,7 +88,7 @@ class NodeApiIT {
             assertThat(plain(follower, "GET", "/api/v1/nodes"))
                 .contains("\"stale\":false", "gateway-1"));
     assertThat(plain(follower, "GET", "/api/v1/cluster/status"))
-        .contains("\"valid_bytes\"", "\"whole\":true");
+        .contains("\"valid_bytes\"", "\"fully_replicated\":true");
     assertThat(plain(follower, "GET", "/api/v1/nodes/nobody/status")).startsWith("404");
 
     var path = "/api/v1/nodes/datanode-1/maintenance";
@@ -111,13 +111,13 @@ class NodeApiIT {
   @Order(1)
   void rulesAreSetInPartAndKeepLessOnlyWithConsent() {
     var rule = "/api/v1/rules?prefix=logs/";
-    admin(follower, "PUT", rule + "&keep_versions=forever&coding=6+3&coding_after=1h30m");
+    admin(follower, "PUT", rule + "&keep_versions=forever&erasure_coding=6+3&erasure_coding_after=1h30m");
     assertThat(admin(follower, "PUT", rule + "&replicas=2"))
         .isEqualTo(
             """
-            200 {"prefix":"logs/","keep_versions":"forever","keep_trash":"1d","replicas":2,"coding":"6+3","coding_after":"90m","coding_min_bytes":0}
+            200 {"prefix":"logs/","keep_versions":"forever","keep_trash":"1d","replicas":2,"erasure_coding":"6+3","erasure_coding_after":"90m","erasure_coding_min_bytes":0}
             """);
-    for (var mistake : List.of("keep_trash=soon", "replicas=4", "coding=6", "coding=0+0")) {
+    for (var mistake : List.of("keep_trash=soon", "replicas=4", "erasure_coding=6", "erasure_coding=0+0")) {
       assertThat(admin(follower, "PUT", rule + "&" + mistake)).as(mistake).startsWith("400");
     }
     assertThat(admin(follower, "PUT", "/api/v1/rules?replicas=1")).startsWith("400");
@@ -215,7 +215,7 @@ class NodeApiIT {
     Files.writeString(logs.resolve("d.log.1"), time.format(now) + " fatal just now\n");
     var mailed = check.with("FULL", "1").run("--mail", "ops@example.org").expectExit(1);
     assertThat(mailed.stdout())
-        .contains("needs you -- ops@example.org", "fatal just now", "1 in all");
+        .contains("action required -- ops@example.org", "fatal just now", "1 in all");
   }
 
   @Test
@@ -258,8 +258,8 @@ class NodeApiIT {
   @Test
   @Order(4)
   void doctorSaysWhatIsToBlameForASlowCluster() throws IOException {
-    assertThat(doctorWith(40_000, 0, 0)).contains("disk disk-1 of datanode-1 is slow, with 40 ms");
-    assertThat(doctorWith(0, 0, 30_000)).contains("the network to datanode-1 is slow, with 30 ms");
+    assertThat(doctorWith(40_000, 0, 0)).contains("disk disk-1 of datanode-1 is slow: 40 ms");
+    assertThat(doctorWith(0, 0, 30_000)).contains("the network to datanode-1 is slow: 30 ms");
     assertThat(doctorWith(0, 9000, 0)).contains("datanode-1 wait 9 ms", "'read_threads'");
     assertThat(cluster.run("doctor --output json").output()).contains("\"cluster-slow\"");
     planted.clear();
@@ -291,7 +291,7 @@ class NodeApiIT {
 
     assertThat(cluster.lumeo("cluster status")).containsPattern("datanode-1 .*async WAL");
     assertThat(cluster.run("doctor").output())
-        .contains("datanode-1 has its 'wal_sync_mode' set to 'async'");
+        .contains("datanode-1 has 'wal_sync_mode' set to 'async'");
     assertThat(plain(DATANODE, "GET", "/metrics") + plain("datanode-2", "GET", "/metrics"))
         .containsPattern("lumeofs_wal_async\\{.*} 1")
         .containsPattern("lumeofs_disk_snapshot_ticks_left\\{.*disk-1.*} 1\\.677\\d*E7\n")
@@ -309,7 +309,7 @@ class NodeApiIT {
     assertThat(admin(follower, "DELETE", path + "/maintenance")).contains("decommissioning");
     awaitPlain(
         path + "/decommission-status", "\"done\":false,\"remaining_chunks\":1,\"waiting\":[{");
-    assertThat(admin(follower, "DELETE", path)).startsWith("422").contains("still runs");
+    assertThat(admin(follower, "DELETE", path)).startsWith("422").contains("is still running");
 
     cluster.nodes().stop(DATANODE);
     assertThat(verify("--checksum").exitCode()).isEqualTo(ExitCode.UNREACHABLE.code());
@@ -321,7 +321,7 @@ class NodeApiIT {
           .contains("datanode-1], revocations=1");
     }
     assertThat(admin(follower, "DELETE", "/api/v1/nodes/" + follower))
-        .contains("ask another master");
+        .contains("send the request to another master");
 
     cluster.nodes().stop("datanode-2");
     assertThat(admin(follower, "DELETE", "/api/v1/nodes/datanode-2"))
@@ -338,7 +338,7 @@ class NodeApiIT {
 
     assertThat(plain(follower, "GET", "/api/v1/cluster/health"))
         .startsWith("503")
-        .contains("no majority");
+        .contains("no quorum");
     assertThat(admin(follower, "GET", "/api/v1/stats/slow-requests"))
         .containsPattern(
             "\"request_id\":\"[^\"]+\",\"method\":\"GET\",\"path\":\"/api/v1/cluster/health\",\"duration_ms\":\\d+,\"timestamp\":\"2");
@@ -347,7 +347,7 @@ class NodeApiIT {
         .contains("\"stale\":true");
     assertThat(admin(follower, "GET", "/api/v1/files/1"))
         .startsWith("503")
-        .contains("may be behind");
+        .contains("may be out of date");
   }
 
   private Service intercept(String node, Service service) {
@@ -429,7 +429,7 @@ class NodeApiIT {
           var now = mended();
           long replicas = now.term() == before.term() ? before.replicas() + 1 : now.replicas();
           assertThat(plain(follower, "GET", "/api/v1/recovery/status"))
-              .contains("\"damaged_chunks\":0,\"mended_replicas\":%d,".formatted(replicas));
+              .contains("\"damaged_chunks\":0,\"repaired_replicas\":%d,".formatted(replicas));
         });
   }
 

@@ -159,7 +159,7 @@ class OperationsApiTest {
   void thePoolIsASystemThatIsLookedAfter() throws Exception {
     var system = one("GET", "/systems/local", "", 200);
     assertThat(field(system, "kind")).isEqualTo("pool");
-    assertThat(field(system, "where")).isEqualTo(directory.toString());
+    assertThat(field(system, "location")).isEqualTo(directory.toString());
     assertThat((long) field(system, "sizeBytes"))
         .isEqualTo((long) field(system, "usedBytes") + (long) field(system, "freeBytes"));
     assertThat(list(system, "capabilities")).contains("thin-snapshot");
@@ -171,7 +171,7 @@ class OperationsApiTest {
 
     assertThat(json(send("GET", "/systems/other", ""), 404))
         .asString()
-        .contains("there is no system 'other'; the configuration has local");
+        .contains("system 'other' does not exist; configured systems: local");
   }
 
   @Test
@@ -179,7 +179,7 @@ class OperationsApiTest {
     volume("seen-at-once");
     assertThat(get("/systems/local/volumes"))
         .anySatisfy(volume -> {
-          assertThat(volume).containsEntry("name", "seen-at-once").containsEntry("isOurs", false);
+          assertThat(volume).containsEntry("name", "seen-at-once").containsEntry("isManaged", false);
           assertThat(volume).containsEntry("sizeBytes", 1L << 20);
         });
   }
@@ -193,7 +193,7 @@ class OperationsApiTest {
             (long) field(capacity, "usedBytes")
                 + (long) field(capacity, "reservedBytes")
                 + (long) field(capacity, "freeBytes"));
-    assertThat(overview).containsKeys("needs", "earliestFull", "version");
+    assertThat(overview).containsKeys("problems", "earliestFull", "version");
   }
 
   // --- policies
@@ -223,7 +223,7 @@ class OperationsApiTest {
             .filter(any -> "nightly".equals(any.get("policy")))
             .toList();
     assertThat(taken).hasSize(1);
-    assertThat(taken.getFirst()).containsEntry("origin", "vol0").containsEntry("isOurs", true);
+    assertThat(taken.getFirst()).containsEntry("origin", "vol0").containsEntry("isManaged", true);
 
     var kept = get("/retention?policy=nightly&system=local");
     assertThat(kept).hasSize(1);
@@ -237,7 +237,7 @@ class OperationsApiTest {
     assertThat(one("POST", snapshot + "/holds", "{\"by\": \"anna\"}", 200))
         .containsEntry("result", "done");
     assertThat(get("/systems/local/snapshots"))
-        .anySatisfy(any -> assertThat(any).containsEntry("held", List.of("anna")));
+        .anySatisfy(any -> assertThat(any).containsEntry("holders", List.of("anna")));
     assertThat(list(get("/retention?policy=nightly").getFirst(), "reasons"))
         .asString()
         .contains("held by anna");
@@ -278,7 +278,7 @@ class OperationsApiTest {
         .contains("give at most 100000");
     assertThat(json(send("POST", "/policies/preview", "{\"schedule\": \"often\"}"), 400))
         .asString()
-        .contains("the schedule \"often\" is wrong at column 1");
+        .contains("invalid schedule \"often\" at column 1");
     assertThat(
             send("POST", "/policies/preview", "{\"schedule\": \"@daily\", \"zone\": \"Moon\"}")
                 .statusCode())
@@ -342,7 +342,7 @@ class OperationsApiTest {
                     "{\"until\": \"%s\", \"comment\": \"x\"}".formatted(until)),
                 400))
         .asString()
-        .contains("say what is not to be announced");
+        .contains("specify either an 'alert' ID");
     assertThat(get("/alerts")).allSatisfy(alert -> assertThat(alert).containsKeys("id", "state"));
   }
 

@@ -56,10 +56,10 @@ class OwnConfigurationTest {
     assertThat(lumeo("audit list --config DIR/copy/lumeo.yaml", parent))
         .containsSubsequence(
             " pool.check",
-            "make volume 'c'",
-            "make volume 'b'",
+            "create volume 'c'",
+            "create volume 'b'",
             " pool.restore",
-            "make volume 'a'");
+            "create volume 'a'");
     assertThat(copy.resolve(OwnConfiguration.NAME)).content().doesNotContain("link/copy");
     assertThat(first.resolve("state/audit.jsonl")).hasContent(original);
   }
@@ -97,7 +97,7 @@ class OwnConfigurationTest {
     Files.writeString(own.file(), Files.readString(own.file()).replace("audit:", anchored));
 
     assertThatThrownBy(new OwnConfiguration(copy(first, parent.resolve("copy")))::read)
-        .hasMessageContaining("would share its state, record or anchor");
+        .hasMessageContaining("would share its state, audit log or audit anchor");
     assertThat(new OwnConfiguration(Files.move(first, parent.resolve("moved"))).read().state())
         .isEqualTo(parent.resolve("moved/state"));
   }
@@ -116,7 +116,7 @@ class OwnConfigurationTest {
     var outcome = LumeoInProcess.run("volume create a 1M --dir DIR/copy", parent);
 
     assertThat(outcome.exitCode()).isNotZero();
-    assertThat(outcome.output()).contains("does not name its directory");
+    assertThat(outcome.output()).contains("does not list its own directory");
     assertThat(lumeo("volume list --output json --dir DIR/copy", parent)).doesNotContain("\"a\"");
   }
 
@@ -147,7 +147,7 @@ class OwnConfigurationTest {
 
     assertThatThrownBy(own::read)
         .isInstanceOf(StorageException.InvalidArgument.class)
-        .hasMessageContaining("does not name this directory");
+        .hasMessageContaining("does not list this directory");
     assertThat(own.file()).hasContent(text);
   }
 }

@@ -53,9 +53,9 @@ class PostgresIT {
 
     try (var next = serve()) {
       assertThat(send(next, "GET", "/tokens", "")).contains("reader-of-metrics");
-      assertThat(lumeo("audit", "verify")).contains("as they were written");
+      assertThat(lumeo("audit", "verify")).contains("are intact");
       assertThat(lumeo("state", "backup", directory.resolve("state.zip").toString()))
-          .contains("files are in");
+          .contains("files backed up to");
       assertThat(lumeo("serve")).contains("by process " + next.pid());
       assertThat(next.signal("TERM")).as(next.log()).isZero();
       assertThat(next.log()).doesNotContain(PostgresServer.PASSWORD);

@@ -98,7 +98,7 @@ class RollingUpgradeTest {
 
     assertThatThrownBy(() -> upgrade.run(plan))
         .isInstanceOf(StorageFailure.Partial.class)
-        .hasMessageContainingAll("could not ask datanode-1", "left: datanode-1, datanode-2");
+        .hasMessageContainingAll("could not contact datanode-1", "left: datanode-1, datanode-2");
     assertThat(restarted).containsExactly("datanode-1");
     assertThat(cluster.administration().node("datanode-1").mode()).isEqualTo(NodeMode.IN_SERVICE);
     await().until(() -> cluster.administration().node("datanode-1").state() == NodeView.State.DOWN);
@@ -124,7 +124,7 @@ class RollingUpgradeTest {
     var plan = upgrade.plan(true);
 
     assertThatThrownBy(() -> upgrade.run(plan))
-        .hasMessageContaining("datanode-1 still runs the program that it ran before");
+        .hasMessageContaining("datanode-1 has not restarted yet");
   }
 
   @Test

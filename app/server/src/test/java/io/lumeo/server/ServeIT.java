@@ -97,7 +97,7 @@ class ServeIT {
       assertThat(get(server, directory.resolve("state"), "/health")).contains("\"ok\"");
       write("server: {listen: '127.0.0.1:0', names: [storage.example.com]}");
       var applied = LumeoProcess.run("config", "apply", "--config", file.toString());
-      assertThat(applied.output()).as(server.log()).isEqualTo("version 2 is in force\n");
+      assertThat(applied.output()).as(server.log()).isEqualTo("version 2 is active\n");
       assertThat(server.signal("INT")).as(server.log()).isZero();
     }
   }
@@ -108,7 +108,7 @@ class ServeIT {
     var outcome = LumeoProcess.run("serve", "--config", file.toString());
     assertThat(outcome.exitCode()).isEqualTo(2);
     assertThat(outcome.output())
-        .contains("lumeo.yaml:4:10: server.listen: 0.0.0.0:9000 is reached from beyond");
+        .contains("lumeo.yaml:4:10: server.listen: 0.0.0.0:9000 is reachable from other");
   }
 
   /// A shell in a terminal that is closed: what was begun in it ends.

@@ -32,7 +32,7 @@ class ServerIT extends ServerTestBase {
     assertThat(outcome.output())
         .as(command)
         .isEqualTo(
-            "lumeo: the pool in %s and %s is served from %s; name it with --dir %s in place of its files%n"
+            "lumeo: the pool in %s and %s is served from %s; use --dir %s instead of its files%n"
                 .formatted(files.metadata(), files.data(), directory, directory));
     assertThat(outcome.exitCode()).isEqualTo(7);
   }

@@ -507,7 +507,7 @@ class ServerTest extends ServerTestBase {
   void thereIsNothingToReadWhereThereIsNoPool() {
     assertThatThrownBy(() -> Server.start(options(PoolFiles.in(directory), readOnly())))
         .isInstanceOf(StorageException.NotFound.class)
-        .hasMessageContaining("leave out --read-only to make one");
+        .hasMessageContaining("omit --read-only to create one");
     assertThat(directory).isEmptyDirectory();
   }
 
@@ -578,8 +578,8 @@ class ServerTest extends ServerTestBase {
                       new NbdListeners(taken, null),
                       options.rest())))
           .isInstanceOf(StorageException.Busy.class)
-          .hasMessageContaining("the socket %s is another server's", taken)
-          .hasMessageContaining("as with --socket ");
+          .hasMessageContaining("socket %s is in use by another server", taken)
+          .hasMessageContaining("such as --socket ");
     }
     assertThat(served).doesNotExist();
   }
@@ -661,7 +661,7 @@ class ServerTest extends ServerTestBase {
   @CsvSource({
     "vol0, 0, --volume-size",
     "vol0, 513, --volume-size",
-    "a/b, 512, is not a volume name"
+    "a/b, 512, invalid volume name"
   })
   void aFirstVolumeThatCannotBeIsRefusedBeforeThereIsAPool(
       String name, long sizeBytes, String message) {
@@ -687,7 +687,7 @@ class ServerTest extends ServerTestBase {
       assertThatThrownBy(this::start)
           .isInstanceOf(StorageException.Busy.class)
           .hasMessage(
-              "%s is served by process %d already; use that server, or stop it with 'kill %2$d'",
+              "%s is already served by process %d; use that server, or stop it with 'kill %2$d'",
               directory, ProcessHandle.current().pid());
       assertThat(RunningServer.find(directory)).isPresent();
     }
@@ -701,7 +701,7 @@ class ServerTest extends ServerTestBase {
       assertThatThrownBy(() -> Server.start(options(other, tcp(first), free)))
           .isInstanceOf(StorageException.Busy.class)
           .hasMessageStartingWith("NBD cannot listen on 127.0.0.1:%d: ", tcp(first).getPort())
-          .hasMessageEndingWith("as with --nbd %d", tcp(first).getPort() + 1);
+          .hasMessageEndingWith("(for example --nbd %d)", tcp(first).getPort() + 1);
       assertThatThrownBy(() -> Server.start(options(other, free, first.restAddress())))
           .isInstanceOf(StorageException.Busy.class)
           .hasMessageContaining("REST cannot listen on 127.0.0.1:");
@@ -716,9 +716,9 @@ class ServerTest extends ServerTestBase {
       quoteCharacter = '^',
       textBlock =
           """
-          0.0.0.0:9000    | is not served on 0.0.0.0: beyond this machine
-          [::]:9000       | beyond this machine
-          192.0.2.1:9000  | is not served on 192.0.2.1
+          0.0.0.0:9000    | on 0.0.0.0 without TLS
+          [::]:9000       | without TLS
+          192.0.2.1:9000  | on 192.0.2.1 without TLS
           127.0.0.1:70000 | is not an address; write it as
           nonsense        | is not an address; write it as
           127.0.0.1:      | is not an address; write it as
@@ -845,7 +845,7 @@ class ServerTest extends ServerTestBase {
       var text = new StartupBanner(server, directory, "bin/lumeo").text();
 
       assertThat(text)
-          .contains("Made a pool of ")
+          .contains("Created a pool of ")
           .contains("nbdinfo '" + server.socketUri("vol0").orElseThrow() + "'")
           .contains("bin/lumeo snapshot create vol0 before --dir " + directory)
           .contains(

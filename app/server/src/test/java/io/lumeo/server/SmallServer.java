@@ -38,7 +38,7 @@ final class SmallServer implements AutoCloseable {
   /// A pool that is hardly used is called full, so that there is an alert.
   private static final String MORE =
       """
-      monitors: {pollInterval: 5s, slowestPoll: 5s}
+      monitors: {pollInterval: 5s, maxPollInterval: 5s}
       alerts:
         rules:
           pool-metadata-full: {warning: 1%}

@@ -163,7 +163,7 @@ class ThirdSystemTest {
     rack().overwrite(old, new Extent(0, MIB));
 
     assertThat(lumeo("migration finish rack:books"))
-        .contains("is now rack:lower/books, at iscsi://rack.example/", "1 MiB carried");
+        .contains("is now rack:lower/books, at iscsi://rack.example/", "1 MiB transferred");
 
     var moved = rack().contents().volume("lower/books").orElseThrow();
     assertThat(rack().holdsSame(moved.uuid(), rack(), old)).isTrue();
@@ -173,7 +173,7 @@ class ThirdSystemTest {
   void aCommandFinishesWhatTheAgentOfAServerCarriesToADirectory() throws Exception {
     serve("");
     rack().overwrite(books(), new Extent(0, MIB));
-    assertThat(lumeo("migration start rack:books DIR/backup")).contains("the agent has");
+    assertThat(lumeo("migration start rack:books DIR/backup")).contains("the agent will transfer");
     eventually(() -> api.list("/migrations").getFirst().get("copiedUpTo") != null);
     rack().overwrite(books(), new Extent(0, 2 * MIB));
 
@@ -194,10 +194,10 @@ class ThirdSystemTest {
     var wanted =
         "{\"system\": \"rack\", \"volume\": \"books\", \"to\": \"%s\", \"pool\": \"lower\"%s}";
     var lower = wanted.formatted("rack", "");
-    api.refused(404, "there is no system", "POST", "/migrations", wanted.formatted("/tmp/x", ""));
+    api.refused(404, "does not exist; configured systems", "POST", "/migrations", wanted.formatted("/tmp/x", ""));
     api.refused(400, "before", "POST", "/migrations", wanted.formatted("rack", ", \"before\": []"));
     var path = "/migrations/" + api.ask("POST", "/migrations", lower).get("id");
-    api.refused(422, "finish or cancel that first", "POST", "/migrations", lower);
+    api.refused(422, "finish or cancel that migration first", "POST", "/migrations", lower);
     api.refused(422, "is a migration", "DELETE", path.replace("migrations", "policies"), "");
     eventually(() -> api.ask("GET", path, "").get("copiedUpTo") != null);
 
@@ -242,7 +242,7 @@ class ThirdSystemTest {
         .doesNotContain("exact");
     for (var query : List.of("?dryRun=true", "")) {
       assertThat(api.ask("PATCH", books + query, name).toString())
-          .contains("policy 'exact' selects by name, and takes no snapshots of 'bills'")
+          .contains("policy 'exact' selects volumes by name and will not snapshot 'bills'")
           .doesNotContain("pattern");
     }
   }
@@ -253,8 +253,8 @@ class ThirdSystemTest {
     var wanted =
         "{\"system\": \"rack\", \"volume\": \"books\", \"to\": \"rack\", \"pool\": \"%s\"}";
     var start = "/migrations?dryRun=true";
-    api.refused(422, "in that pool already", "POST", start, wanted.formatted("upper"));
-    assertThat(api.ask("POST", start, wanted.formatted("lower"))).containsEntry("result", "would");
+    api.refused(422, "already in that pool", "POST", start, wanted.formatted("upper"));
+    assertThat(api.ask("POST", start, wanted.formatted("lower"))).containsEntry("result", "dry-run");
     assertThat(api.list("/policies")).isEmpty();
     assertThat(rack().contents().volumes()).hasSize(1);
 
@@ -263,7 +263,7 @@ class ThirdSystemTest {
     api.refused(409, "is in use", "POST", path + "/finish?dryRun=true", "");
     for (var step : List.of("/finish?dryRun=true&waitSeconds=3600", "/cancel?dryRun=true")) {
       assertThat(api.ask("POST", path + step, ""))
-          .containsEntry("result", "would")
+          .containsEntry("result", "dry-run")
           .containsEntry("reason", "books moves to rack");
     }
 
@@ -291,9 +291,9 @@ class ThirdSystemTest {
     var own = "{\"system\": \"own\"}";
 
     assertThat(as("operator", copy, own).statusCode()).isEqualTo(403);
-    api.refused(404, "there is no system", "POST", copy, "{\"system\": \"/tmp/backup\"}");
+    api.refused(404, "does not exist; configured systems", "POST", copy, "{\"system\": \"/tmp/backup\"}");
     api.refused(422, "several pools", "POST", copy, "{\"system\": \"rack\"}");
-    assertThat(api.ask("POST", copy + "?dryRun=true", own)).containsEntry("result", "would");
+    assertThat(api.ask("POST", copy + "?dryRun=true", own)).containsEntry("result", "dry-run");
     assertThat(api.list("/systems/own/snapshots")).isEmpty();
 
     var task = "/tasks/" + api.ask("POST", copy, own, "Prefer", "respond-async").get("id");
@@ -301,7 +301,7 @@ class ThirdSystemTest {
     assertThat(api.ask("GET", task, "")).containsEntry("state", "done").containsEntry("total", MIB);
     assertThat(api.ask("GET", "/systems/own/snapshots/monday", "")).containsEntry("usedBytes", MIB);
     assertThat(api.ask("GET", RACK + "/snapshots/monday", ""))
-        .containsEntry("held", List.of("copy-to-own"));
+        .containsEntry("holders", List.of("copy-to-own"));
     assertThat(api.list("/audit?verb=snapshot.copy&result=done&actor=owner")).hasSize(1);
 
     var compare = RACK + "/snapshots/monday/compare";
@@ -332,8 +332,8 @@ class ThirdSystemTest {
     rack()
         .setRaw(
             (String) requireNonNull(api.ask("GET", RACK + "/snapshots/monday", "").get("uuid")));
-    api.refused(422, "nothing that Lumeo knows", "POST", download, page);
-    api.refused(400, "not the path of a file", "POST", download, "{\"path\": \"\"}");
+    api.refused(422, "no known signature", "POST", download, page);
+    api.refused(400, "expected a file path", "POST", download, "{\"path\": \"\"}");
   }
 
   /// Posts with a new token of this role.

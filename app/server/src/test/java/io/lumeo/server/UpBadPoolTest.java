@@ -97,7 +97,7 @@ class UpBadPoolTest {
   void noPoolIsMadeInTheDirectoryOfACluster() throws IOException {
     directory = directory.resolve("cluster");
     Files.createFile(Files.createDirectories(directory.resolve("admin")).resolve("masters"));
-    refused(2, "is the directory of a cluster");
+    refused(2, "is a cluster directory");
   }
 
   @Test
@@ -131,19 +131,19 @@ class UpBadPoolTest {
   @Test
   void anEmptyFileIsRefused() throws IOException {
     truncate(files.metadata(), 0);
-    refused(14, "has 0 bytes, too few for a superblock");
+    refused(14, "(0 bytes) is too small for a superblock");
   }
 
   @Test
   void truncatedMetadataAreRefused() throws IOException {
     truncate(files.metadata(), 64 << 10);
-    refused(14, "the metadata device has 16 blocks");
+    refused(14, "the metadata device is truncated: it has 16 blocks");
   }
 
   @Test
   void shortDataAreRefused() throws IOException {
     truncate(files.data(), MIB);
-    refused(14, "the data device has 1048576 bytes and the pool needs 8388608");
+    refused(14, "the data device has 1048576 bytes but the pool needs 8388608");
   }
 
   @Test

@@ -51,7 +51,7 @@ class UpIT {
     }
     assertThat(directory.resolve("server.json")).doesNotExist();
     assertThat(directory.resolve("nbd.sock")).doesNotExist();
-    ok("pool check", "sound: 1 devices, 1 data blocks");
+    ok("pool check", "clean: 1 devices, 1 data blocks");
     try (var up = LumeoProcess.up(directory)) {
       assertThat(up.log()).contains("Opened the pool in " + directory + ": 64 KiB of ");
       assertThat(read(up, 0)).isEqualTo(5);
@@ -62,7 +62,7 @@ class UpIT {
   @Test
   void withoutADirectoryThePoolIsInLumeoData() throws Exception {
     try (var up = LumeoProcess.upIn(scratch)) {
-      assertThat(up.log()).contains("Made a pool of ", " in lumeo-data.\n");
+      assertThat(up.log()).contains("Created a pool of ", " in lumeo-data.\n");
       assertThat(scratch.resolve("lumeo-data/pool.meta")).exists();
       assertThat(RunningServer.find(scratch.resolve("lumeo-data")).orElseThrow().nbdPort())
           .as("NBD over TCP, which nobody asked for")
@@ -92,7 +92,7 @@ class UpIT {
       ok("volume create more 1G", "volume 'more' of 1 GiB created");
       ok("clone before copy", "'copy' is a clone of 'before'");
       up.awaitNoClients();
-      ok("snapshot rollback vol0 --to before --yes --no-safety", "'vol0' is as it was at 'before'");
+      ok("snapshot rollback vol0 --to before --yes --no-safety", "'vol0' rolled back to 'before'");
       assertThat(read(up, 0)).isEqualTo(1);
       ok("volume delete more --now --yes", "volume 'more' deleted");
       ok("volume list", "copy  clone");
@@ -109,7 +109,7 @@ class UpIT {
     }
     ok("volume list", "copy  clone");
     ok("snapshot delete before --now --yes", "snapshot 'before' deleted");
-    ok("pool check", "sound: 2 devices");
+    ok("pool check", "clean: 2 devices");
   }
 
   @Test
@@ -139,7 +139,9 @@ class UpIT {
           .isEqualTo(
               new LumeoProcess.Outcome(
                   7,
-                  "lumeo: the server of %s runs in another network namespace and cannot be reached from here; run this command there, after 'nsenter --net --target %d'%n"
+                  ("lumeo: cannot reach the server for %s because it runs in another"
+                      + " network namespace; run this command under 'nsenter --net --target"
+                      + " %d'%n")
                       .formatted(directory, up.pid())));
     }
     assertThat(RunningServer.find(directory)).as("once it was killed").isEmpty();

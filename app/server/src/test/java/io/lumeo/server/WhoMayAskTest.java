@@ -23,8 +23,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Who may ask for what: everything is asked by everybody, and the answers are compared with a
-/// table that people wrote.
+/// Sends every operation as every kind of caller, and compares the responses with a handwritten
+/// table.
 class WhoMayAskTest {
   @TempDir Path directory;
 

@@ -19,7 +19,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/// `lumeo access-key`: the keys with which programs use a cluster's files over S3.
+/// `lumeo access-key`: manages a cluster's S3 access keys.
 @Command(name = "access-key", synopsisSubcommandLabel = "COMMAND")
 public final class AccessKeyCommands {
   private static final List<Column<AccessKeyView>> COLUMNS =
@@ -42,32 +42,34 @@ public final class AccessKeyCommands {
   public static Entry entry(CliSession session) {
     return new Entry(
         "access-key",
-        "Make and revoke the keys with which programs use a cluster over S3.",
+        "Manage a cluster's S3 access keys.",
         () -> new AccessKeyCommands(session));
   }
 
   @Command(
       name = "create",
-      description = "Makes a key, and prints it with its secret, once, as lines for a shell.")
+      description = "Create a key and print its secret, which is shown only once.")
   void create(
       @Mixin ClusterOptions options,
-      @Parameters(paramLabel = "NAME", description = "What it is for.") String name,
+      @Parameters(paramLabel = "NAME", description = "Key name.") String name,
       @Option(
               names = "--role",
               paramLabel = "ROLE",
               defaultValue = "operator",
               description =
-                  "viewer reads; operator (the default) also writes, deletes and makes buckets; administrator also deletes buckets and versions, and turns versioning on.")
+                  "viewer can read; operator (default) can also write, delete and create"
+                      + " buckets; administrator can also delete buckets and versions, and"
+                      + " enable versioning.")
           Role role,
       @Option(
               names = "--for",
               paramLabel = "BUCKET[/PREFIX]",
-              description = "All that it may use; can be repeated (default: all buckets).")
+              description = "Restrict the key to this bucket or prefix; repeatable (default: all buckets).")
           @Nullable List<String> only,
       @Option(
               names = "--valid-for",
               paramLabel = "TIME",
-              description = "How long it can be used (default: until it is revoked).")
+              description = "Lifetime of the key (default: until revoked).")
           @Nullable Duration validFor)
       throws StorageFailure, IOException {
     var limits = Objects.requireNonNullElse(only, List.<String>of());
@@ -82,7 +84,7 @@ public final class AccessKeyCommands {
         });
   }
 
-  @Command(name = "list", description = "Lists the keys, without their secrets.")
+  @Command(name = "list", description = "List keys, without their secrets.")
   void list(@Mixin ClusterOptions options) throws StorageFailure, IOException {
     printer(options).list(new AccessKeyService(options.cluster(session, false)).list(), COLUMNS);
   }
@@ -90,12 +92,12 @@ public final class AccessKeyCommands {
   @Command(
       name = "confirm",
       description = {
-        "Lets a key work again that a restore of the masters has suspended.",
-        "Be sure that it was not revoked after the backup was taken."
+        "Reactivate a key that was suspended by a metadata restore.",
+        "First check that the key was not revoked after the backup was taken."
       })
   void confirm(
       @Mixin ClusterOptions options,
-      @Parameters(paramLabel = "KEY", description = "Its name or id.") String name)
+      @Parameters(paramLabel = "KEY", description = "Key name or ID.") String name)
       throws StorageFailure, IOException {
     var key = new AccessKeyService(options.cluster(session, false)).confirm(name);
     printer(options).done("key '%s' confirmed".formatted(key.name()), key);
@@ -103,10 +105,10 @@ public final class AccessKeyCommands {
 
   @Command(
       name = "revoke",
-      description = "Ends a key on all gateways, with the URLs that it has signed, and asks first.")
+      description = "Revoke a key and its presigned URLs on all gateways.")
   void revoke(
       @Mixin ClusterOptions options,
-      @Parameters(paramLabel = "KEY", description = "Its name or id.") String name,
+      @Parameters(paramLabel = "KEY", description = "Key name or ID.") String name,
       @Option(
               names = {"-y", "--yes"},
               description = "Do it without asking.")

@@ -24,7 +24,7 @@ import picocli.CommandLine.TypeConversionException;
 /// `lumeo client`: the files of a cluster.
 @Command(name = "client", synopsisSubcommandLabel = "COMMAND")
 public final class ClientCommands {
-  private static final String FILE = "Its id, or its path. A path of digits is written /2024.";
+  private static final String FILE = "File ID or path. Start a numeric path with a slash: /2024.";
   private static final String YES = "Do it without asking.";
 
   private final CliSession session;
@@ -38,11 +38,11 @@ public final class ClientCommands {
     return List.of(
         new Entry(
             "client",
-            "Upload, download, list, delete, verify and mount the files of a cluster.",
+            "Upload, download, list and mount a cluster's files.",
             () -> new ClientCommands(session)));
   }
 
-  @Command(name = "status", description = "Shows the cluster's health, and its files in figures.")
+  @Command(name = "status", description = "Show cluster health and file statistics.")
   void status(@Mixin ClusterOptions options) throws StorageFailure, IOException {
     var status = files(options, false).status();
     var printer = session.printer(options);
@@ -52,12 +52,12 @@ public final class ClientCommands {
   @Command(
       name = "upload",
       description = {
-        "Stores a file, and prints its id.",
-        "It is there whole or not at all. An upload that breaks leaves nothing behind, unless it is resumable."
+        "Upload a file and print its ID.",
+        "Uploads are atomic. An interrupted upload is discarded unless it is resumable."
       })
   void upload(
       @Mixin ClusterOptions options,
-      @Parameters(index = "0", paramLabel = "FILE", description = "A file or pipe here.")
+      @Parameters(index = "0", paramLabel = "FILE", description = "Local file or pipe.")
           Path source,
       @Parameters(
               index = "1",
@@ -65,17 +65,18 @@ public final class ClientCommands {
               paramLabel = "PATH",
               defaultValue = "",
               description =
-                  "Its path in the cluster, or a directory; a new one ends in / (default: its name).")
+                  "Destination path or directory; end a new directory with / (default: the"
+                      + " file's name).")
           String target,
-      @Option(names = "--meta", paramLabel = "KEY=VALUE", description = "Metadata to keep with it.")
+      @Option(names = "--meta", paramLabel = "KEY=VALUE", description = "Metadata to store with the file.")
           @Nullable Map<String, String> metadata,
       @Option(
               names = "--resumable",
-              description = "Keep what has arrived for a week; the same command then goes on.")
+              description = "Keep uploaded parts for a week, so that the same command can resume.")
           boolean resumable,
       @Option(
               names = {"-y", "--yes"},
-              description = "Replace a file without asking, if no rule keeps its versions.")
+              description = "Overwrite an unversioned file without confirmation.")
           boolean yes)
       throws StorageFailure, IOException {
     var given = Objects.requireNonNullElse(metadata, Map.<String, String>of());
@@ -86,7 +87,7 @@ public final class ClientCommands {
   @Command(
       name = "download",
       description =
-          "Fetches a file and proves its checksums. It appears here only when it is whole.")
+          "Download a file and verify its checksums.")
   void download(
       @Mixin ClusterOptions options,
       @Parameters(index = "0", paramLabel = "FILE", description = FILE) String name,
@@ -97,7 +98,8 @@ public final class ClientCommands {
               defaultValue = ".",
               converter = LocalTarget.class,
               description =
-                  "A file or directory here, or - for the output (default: this directory).")
+                  "Local file or directory, or - for standard output (default: current"
+                      + " directory).")
           Path target,
       @Option(
               names = {"-y", "--yes"},
@@ -112,7 +114,7 @@ public final class ClientCommands {
     session.printer(options).done("downloaded " + FileDescriptions.of(file), file);
   }
 
-  @Command(name = "list", description = "Lists the files and directories whose paths begin alike.")
+  @Command(name = "list", description = "List files and directories by path prefix.")
   void list(@Mixin FileListOptions options) throws StorageFailure, IOException {
     var rows = files(options, false).list(options.listing());
     session.printer(options).list(rows, FileText.ROWS);
@@ -121,17 +123,17 @@ public final class ClientCommands {
   @Command(
       name = "delete",
       description = {
-        "Moves a file to the trash. An old version is deleted for good.",
-        "It asks first whenever something cannot be restored."
+        "Move a file to the trash, or permanently delete an old version.",
+        "Permanent deletion requires confirmation."
       })
   void delete(
       @Mixin ClusterOptions options,
       @Parameters(paramLabel = "FILE", description = FILE) String name,
-      @Option(names = "--now", description = "For good: an id's version, or all of a path.")
+      @Option(names = "--now", description = "Delete permanently: one version by ID, or all versions of a path.")
           boolean now,
       @Option(
               names = {"-r", "--recursive"},
-              description = "FILE may be a directory: all files in it. Asks first.")
+              description = "Delete all files in a directory.")
           boolean recursive,
       @Option(
               names = {"-y", "--yes"},
@@ -143,26 +145,26 @@ public final class ClientCommands {
 
   @Command(
       name = "restore",
-      description = "Brings a file back from the trash, or makes an old version the latest again.")
+      description = "Restore a file from the trash, or restore an old version.")
   void restore(
       @Mixin ClusterOptions options,
       @Parameters(paramLabel = "FILE", description = FILE) String name,
       @Option(
               names = {"-r", "--recursive"},
-              description = "FILE may be a directory: all that the trash has of it.")
+              description = "Restore all deleted files of a directory.")
           boolean recursive,
       @Option(
               names = {"-y", "--yes"},
-              description = "Replace a file without asking, if no rule keeps its versions.")
+              description = "Overwrite an unversioned file without confirmation.")
           boolean yes)
       throws StorageFailure, IOException {
     print(options, files(options, yes).restore(name, recursive));
   }
 
-  @Command(name = "abort", description = "Drops a resumable upload and its parts.")
+  @Command(name = "abort", description = "Abort a resumable upload and delete its parts.")
   void abort(
       @Mixin ClusterOptions options,
-      @Parameters(paramLabel = "ID", description = "As 'list --uploads' shows it.") long id)
+      @Parameters(paramLabel = "ID", description = "Upload ID, from 'list --uploads'.") long id)
       throws StorageFailure, IOException {
     print(options, files(options, false).abort(id));
   }
@@ -170,8 +172,9 @@ public final class ClientCommands {
   @Command(
       name = "verify",
       description = {
-        "Reads every replica or fragment of a file, and proves its checksums.",
-        "What is damaged is mended from the others. It ends with 14 if one was damaged, and with 15 if one is missing or does not answer."
+        "Verify the checksums of every replica or fragment of a file.",
+        "Damaged data is repaired. The exit code is 14 if data was damaged, and 15 if a"
+            + " replica or fragment is missing or unreachable."
       })
   int verify(
       @Mixin ClusterOptions options,
@@ -189,21 +192,21 @@ public final class ClientCommands {
   @Command(
       name = "mount",
       description = {
-        "Shows the files as a directory here (FUSE), until Ctrl-C or 'fusermount3 -u'.",
-        "Files are read anywhere and written from start to end; there is no writing in place, no link and no owner."
+        "Mount the cluster's files with FUSE, until Ctrl-C or 'fusermount3 -u'.",
+        "Reads can be random; writes must be sequential. Links and ownership are not supported."
       })
   void mount(
       @Mixin ClusterOptions options,
-      @Parameters(index = "0", paramLabel = "DIR", description = "An empty directory here.")
+      @Parameters(index = "0", paramLabel = "DIR", description = "Mount point: an empty local directory.")
           Path directory,
       @Parameters(
               index = "1",
               arity = "0..1",
               paramLabel = "DIRECTORY",
               defaultValue = "",
-              description = "The directory of the cluster to show (default: all files).")
+              description = "Cluster directory to mount (default: the root).")
           String shown,
-      @Option(names = "--read-only", description = "Let nothing be changed through it.")
+      @Option(names = "--read-only", description = "Mount read-only.")
           boolean readOnly)
       throws StorageFailure, IOException {
     files(options, false)
@@ -217,10 +220,10 @@ public final class ClientCommands {
             });
   }
 
-  /// What `mount` prints for programs.
+  /// The structured output of `mount`.
   record Mounted(String prefix, String mountPoint) {}
 
-  @Command(name = "rules", description = "Lists how the files of each directory are kept.")
+  @Command(name = "rules", description = "List the storage rules of all directories.")
   void rules(@Mixin ClusterOptions options) throws StorageFailure, IOException {
     var rules = files(options, false).rules();
     session.printer(options).list(rules, FileText.RULES);
@@ -229,8 +232,9 @@ public final class ClientCommands {
   @Command(
       name = "rule",
       description = {
-        "Says how the files of a directory are kept. What is not given stays as it is there.",
-        "It asks before it shortens a time. Replicas and coding apply to what is uploaded from now on."
+        "Set a directory's redundancy, versioning and retention.",
+        "Omitted settings are unchanged. Shorter retention requires confirmation."
+            + " Redundancy settings apply to new uploads."
       })
   void rule(
       @Mixin RuleOptions options,
@@ -244,20 +248,19 @@ public final class ClientCommands {
 
   @Command(
       name = "gc",
-      description = "Frees the space of deleted files now, as the cluster does by itself in time.")
+      description = "Reclaim the space of deleted files now.")
   void gc(@Mixin ClusterOptions options) throws StorageFailure, IOException {
     var totals = files(options, false).collectGarbage();
     session.printer(options).done(FileText.segments(totals), totals);
   }
 
-  /// The target of a download. A [Path] forgets the slash at its end, which says that a directory
-  /// is meant.
+  /// Parses a download target. [Path] drops the trailing slash that marks a directory.
   static final class LocalTarget implements ITypeConverter<Path> {
     @Override
     public Path convert(String text) {
       var target = Path.of(text);
       if (text.endsWith("/") && !Files.isDirectory(target)) {
-        throw new TypeConversionException("there is no directory " + text + " here; make it first");
+        throw new TypeConversionException("directory " + text + " does not exist; create it first");
       }
       return target;
     }

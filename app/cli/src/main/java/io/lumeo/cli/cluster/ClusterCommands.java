@@ -26,7 +26,7 @@ import picocli.CommandLine.Parameters;
 /// the server.
 @Command(name = "cluster", synopsisSubcommandLabel = "COMMAND")
 public final class ClusterCommands {
-  private static final String DATANODE = "The name of a datanode.";
+  private static final String DATANODE = "Datanode name.";
 
   private final CliSession session;
 
@@ -39,7 +39,7 @@ public final class ClusterCommands {
     return List.of(
         new Entry(
             "cluster",
-            "Run and look after a cluster, whose volumes survive their machines.",
+            "Run and manage a LumeoFS cluster.",
             () -> new ClusterCommands(session)));
   }
 
@@ -51,29 +51,29 @@ public final class ClusterCommands {
     ADMIN
   }
 
-  /// What `token` prints for programs.
+  /// The structured output of `token`.
   record Token(String token, Role role, long validForSeconds) {}
 
-  /// What `adopt` prints for programs.
+  /// The structured output of `adopt`.
   record Adopted(String name, String uuid) {}
 
-  /// What `remove` prints for programs.
+  /// The structured output of `remove`.
   record Removed(String removed) {}
 
-  /// What `revoke` prints for programs.
+  /// The structured output of `revoke`.
   record Revoked(String revoked, Role role) {}
 
   @Command(
       name = "status",
       description =
-          "Shows the cluster's health, space and nodes, what is being healed, and what needs you.")
+          "Show cluster health, capacity, nodes and repair progress.")
   void status(@Mixin ClusterOptions options) throws StorageFailure, IOException {
     var status = cluster(options).status();
     var printer = printer(options);
     printer.document(status, () -> ClusterText.status(status, printer));
   }
 
-  @Command(name = "nodes", description = "Lists the masters, datanodes and gateways.")
+  @Command(name = "nodes", description = "List the masters, datanodes and gateways.")
   void nodes(@Mixin ClusterOptions options) throws StorageFailure, IOException {
     var status = cluster(options).status();
     if (status.stale()) {
@@ -84,7 +84,7 @@ public final class ClusterCommands {
 
   @Command(
       name = "extents",
-      description = "Lists the extents of a volume or snapshot, with their costs and replicas.")
+      description = "List the extents of a volume or snapshot, with their replicas.")
   void extents(
       @Mixin ClusterOptions options,
       @Parameters(
@@ -99,8 +99,9 @@ public final class ClusterCommands {
   @Command(
       name = "salvage",
       description = {
-        "Lets a volume go on without the extents that have lost all their replicas, and asks first.",
-        "Their datanodes must be stopped, not just cut off from the masters. The extents fail every read and write until a replica is back, and the rest of the volume can be used."
+        "Return a volume to service without its lost extents.",
+        "The datanodes of those extents must be stopped, not just unreachable. I/O to a"
+            + " lost extent fails until a replica returns; the rest of the volume is usable."
       })
   void salvage(
       @Mixin ClusterOptions options,
@@ -111,7 +112,8 @@ public final class ClusterCommands {
       @Option(
               names = "--discard",
               description =
-                  "Give those extents up for good: they read as zeroes, and can be written.")
+                  "Discard the lost extents permanently. They then read as zeroes and are"
+                      + " writable.")
           boolean discard,
       @Option(
               names = {"-y", "--yes"},
@@ -131,18 +133,18 @@ public final class ClusterCommands {
         });
   }
 
-  @Command(name = "token", description = "Prints a secret with which one new node joins, once.")
+  @Command(name = "token", description = "Create a single-use join token for a new node.")
   void token(
       @Mixin ClusterOptions options,
       @Parameters(
               paramLabel = "ROLE",
-              description = "What the node is: datanode, gateway, master or admin.")
+              description = "Node role: datanode, gateway, master or admin.")
           Role role,
       @Option(
               names = "--valid-for",
               paramLabel = "TIME",
               defaultValue = "1h",
-              description = "How long it can be used (default: 1h).")
+              description = "Lifetime of the token (default: 1h).")
           Duration validFor)
       throws StorageFailure, IOException {
     var cluster = cluster(options);
@@ -153,8 +155,9 @@ public final class ClusterCommands {
   @Command(
       name = "maintenance",
       description = {
-        "Lets a datanode be stopped for a while, and waits until that is safe.",
-        "It gets no new extents and is not replaced while it is away. Afterwards it copies only what has changed."
+        "Put a datanode into maintenance, and wait until it can be stopped.",
+        "It receives no new extents, and its replicas are not rebuilt elsewhere. When it"
+            + " returns, only the changes are resynced."
       })
   void maintenance(
       @Mixin WaitOptions options,
@@ -170,11 +173,11 @@ public final class ClusterCommands {
 
   @Command(
       name = "decommission",
-      description = "Moves all replicas of a datanode to others, and says what is left and why.")
+      description = "Move all replicas off a datanode.")
   void decommission(
       @Mixin WaitOptions options,
       @Parameters(paramLabel = "NODE", description = DATANODE) String node,
-      @Option(names = "--stop", description = "Stop; what has been moved stays moved.")
+      @Option(names = "--stop", description = "Stop; replicas that have moved are not moved back.")
           boolean stop)
       throws StorageFailure, IOException {
     if (stop) {
@@ -184,10 +187,10 @@ public final class ClusterCommands {
     }
   }
 
-  @Command(name = "rebalance", description = "Moves replicas until the datanodes are evenly full.")
+  @Command(name = "rebalance", description = "Move replicas to even out the usage of datanodes.")
   void rebalance(
       @Mixin WaitOptions options,
-      @Option(names = "--stop", description = "Stop; what has been moved stays moved.")
+      @Option(names = "--stop", description = "Stop; replicas that have moved are not moved back.")
           boolean stop)
       throws StorageFailure, IOException {
     changes(options).rebalance(!stop);
@@ -196,15 +199,15 @@ public final class ClusterCommands {
   @Command(
       name = "repair",
       description = {
-        "Waits until every extent has all its replicas, or limits the speed of repair.",
-        "Repair starts by itself."
+        "Wait for repair to finish, or limit its rate.",
+        "Repair starts automatically."
       })
   void repair(
       @Mixin WaitOptions options,
       @Option(
               names = "--limit",
               paramLabel = "SIZE",
-              description = "The most that is copied to one datanode in a second; 0 for no limit.")
+              description = "Maximum bytes per second to each datanode; 0 for no limit.")
           @Nullable Size limit)
       throws StorageFailure, IOException {
     if (limit == null) {
@@ -219,14 +222,14 @@ public final class ClusterCommands {
   @Command(
       name = "scrub",
       description = {
-        "Has datanodes prove every checksum now, as they do each night.",
-        "Damage is mended from other replicas; the exit code is 14 if there was any."
+        "Verify all checksums now, instead of waiting for the nightly scrub.",
+        "Damaged blocks are repaired from other replicas. The exit code is 14 if any were found."
       })
   int scrub(
       @Mixin WaitOptions options,
-      @Parameters(paramLabel = "NODE", arity = "0..*", description = "Only these datanodes.")
+      @Parameters(paramLabel = "NODE", arity = "0..*", description = "Datanodes to scrub (default: all).")
           @Nullable List<String> nodes,
-      @Option(names = "--stop", description = "Stop the scrubs that run.") boolean stop)
+      @Option(names = "--stop", description = "Stop running scrubs.") boolean stop)
       throws StorageFailure, IOException {
     return changes(options)
         .scrub(nodes == null ? List.of() : nodes, stop ? ScrubAction.STOP : ScrubAction.START);
@@ -234,7 +237,7 @@ public final class ClusterCommands {
 
   @Command(
       name = "scan",
-      description = "Counts the space of all volumes now, as the masters do every few seconds.")
+      description = "Recalculate the space usage of all volumes now.")
   void scan(@Mixin ClusterOptions options) throws StorageFailure, IOException {
     var space = cluster(options).scan().space();
     printer(options).done(ClusterText.space(space), space);
@@ -243,9 +246,10 @@ public final class ClusterCommands {
   @Command(
       name = "add-disks",
       description = {
-        "Has a datanode use the disks that are new in its configuration file, without a restart.",
-        "First mount each on an empty directory, and name it under 'disks' in that file.",
-        "A disk whose 'capacity' is raised there grows."
+        "Add newly configured disks to a running datanode.",
+        "First mount each disk on an empty directory, and list it under 'disks' in the"
+            + " datanode's configuration file.",
+        "To grow an existing disk, raise its 'capacity'."
       })
   void addDisks(
       @Mixin ClusterOptions options,
@@ -257,7 +261,7 @@ public final class ClusterCommands {
       session
           .console()
           .warn(
-              "what the file changes of %s holds from the next start of %s on"
+              "the changed settings of %s take effect when %s restarts"
                   .formatted(String.join(", ", disks.changed()), node));
     }
     var news = new ArrayList<String>();
@@ -276,15 +280,15 @@ public final class ClusterCommands {
   @Command(
       name = "add-master",
       description =
-          "Makes a master that runs a member of the group. One that joins with a token asks for that by itself.")
+          "Add a running master to the Raft group (automatic with a join token).")
   void addMaster(
       @Mixin ClusterOptions options,
-      @Parameters(paramLabel = "NODE", description = "Its name.") String node,
-      @Parameters(paramLabel = "ADDRESS", description = "HOST:PORT where it takes requests.")
+      @Parameters(paramLabel = "NODE", description = "Node name.") String node,
+      @Parameters(paramLabel = "ADDRESS", description = "HOST:PORT for client requests.")
           String address,
       @Parameters(
               paramLabel = "RAFT_ADDRESS",
-              description = "HOST:PORT where it talks to the other masters.")
+              description = "HOST:PORT for Raft traffic.")
           String raftAddress)
       throws StorageFailure, IOException {
     var cluster = cluster(options);
@@ -295,12 +299,13 @@ public final class ClusterCommands {
   @Command(
       name = "remove",
       description = {
-        "Removes a master, datanode or gateway from the cluster, revokes its certificate, and asks first.",
-        "A datanode must be stopped, and is refused while it has the only current replica of anything. A master is refused while another is away."
+        "Remove a node from the cluster and revoke its certificate.",
+        "A datanode must be stopped, and must not hold the only current replica of an"
+            + " extent. A master can be removed only while the other masters are up."
       })
   void remove(
       @Mixin ClusterOptions options,
-      @Parameters(paramLabel = "NODE", description = "Its name.") String node,
+      @Parameters(paramLabel = "NODE", description = "Node name.") String node,
       @Option(
               names = {"-y", "--yes"},
               description = "Do it without asking.")
@@ -313,16 +318,17 @@ public final class ClusterCommands {
   @Command(
       name = "revoke",
       description = {
-        "Shuts an administrator or a node out of the cluster within seconds, and asks first.",
-        "With an administrator's certificate, all tokens that are not yet spent end too. The name can join again with a new token."
+        "Revoke the certificate of an administrator or a node.",
+        "Revoking an administrator also invalidates all unused join tokens. The same name"
+            + " can rejoin with a new token."
       })
   void revoke(
       @Mixin ClusterOptions options,
       @Parameters(
               paramLabel = "ROLE",
-              description = "What it is: admin, datanode, gateway or master.")
+              description = "Role: admin, datanode, gateway or master.")
           Role role,
-      @Parameters(paramLabel = "NAME", description = "The name that it has joined with.")
+      @Parameters(paramLabel = "NAME", description = "Administrator or node name.")
           String name,
       @Option(
               names = {"-y", "--yes"},
@@ -340,22 +346,22 @@ public final class ClusterCommands {
   @Command(
       name = "backup",
       description = {
-        "Saves the masters' state of one moment as a tar.gz file in PLACE, and prints its path.",
-        "With --data it saves all volumes and files too, as a directory that shares with the one before what has not changed.",
-        "A backup is not encrypted, and has the secrets of the cluster's S3 access keys."
+        "Back up the cluster's metadata to a tar.gz file, and print its path.",
+        "With --data, also back up all volumes and files, incrementally.",
+        "Backups are not encrypted, and contain the cluster's S3 secret keys."
       })
   void backup(
       @Mixin ClusterOptions options,
       @Parameters(
-              paramLabel = "PLACE",
+              paramLabel = "TARGET",
               description =
                   "A directory, or s3://BUCKET/PREFIX with the key in the AWS_* variables.")
           String where,
-      @Option(names = "--data", description = "The data too.") boolean data,
+      @Option(names = "--data", description = "Include volume and file data.") boolean data,
       @Option(
               names = "--keep",
               paramLabel = "TIME",
-              description = "Then delete the backups of this kind there that are older: 30d.")
+              description = "Afterwards, delete backups of this kind that are older than TIME.")
           @Nullable Duration keep)
       throws StorageFailure, IOException {
     recovery(options, false)
@@ -370,7 +376,7 @@ public final class ClusterCommands {
   @Command(
       name = "restore",
       description = {
-        "Waits until the masters are restored from a backup, and tells what the datanodes knew better.",
+        "Wait for a metadata restore to finish, and print its report.",
         "A restore begins when masters start with an unpacked backup in their data_dir."
       })
   void restore(
@@ -379,7 +385,7 @@ public final class ClusterCommands {
               names = "--without",
               paramLabel = "NODE",
               split = ",",
-              description = "Do not wait for these datanodes, or for their disks; asks first.")
+              description = "Continue without these datanodes or their missing disks.")
           @Nullable List<String> without,
       @Option(
               names = {"-y", "--yes"},
@@ -397,10 +403,10 @@ public final class ClusterCommands {
     printer.document(report, () -> RestoreText.print(report, printer));
   }
 
-  @Command(name = "adopt", description = "Makes a volume of extents that a restore has found.")
+  @Command(name = "adopt", description = "Create a volume from orphan extents after a metadata restore.")
   void adopt(
       @Mixin ClusterOptions options,
-      @Parameters(paramLabel = "FOUND", description = "As 'lumeo cluster restore' lists it.")
+      @Parameters(paramLabel = "ORPHAN", description = "Orphan ID, from 'lumeo cluster restore'.")
           String found,
       @Parameters(paramLabel = "NAME", description = "The new volume: [SYSTEM:]VOLUME.")
           Address volume,
@@ -408,7 +414,7 @@ public final class ClusterCommands {
               names = "--over",
               paramLabel = "SNAPSHOT",
               description =
-                  "What it was cloned from or rolled back to; else it reads as zeroes where it was not written.")
+                  "Snapshot that supplies the unwritten ranges (default: zeroes).")
           @Nullable Address over)
       throws StorageFailure, IOException {
     var named = over == null || over.system().isEmpty() ? volume : over;
@@ -421,15 +427,15 @@ public final class ClusterCommands {
     var name = volume.path();
     var uuid = cluster.adopt(found, name, over == null ? null : over.path());
     printer(options)
-        .done("volume '%s' is made of %s".formatted(name, found), new Adopted(name, uuid));
+        .done("volume '%s' created from %s".formatted(name, found), new Adopted(name, uuid));
   }
 
   @Command(
       name = "recover-files",
       description = {
-        "Gets back by name the files that were uploaded or moved after the backup of a restore.",
-        "Files that were deleted since may come back too. It can be repeated.",
-        "Empty files and copies leave no trace on the datanodes, and are not found: make them again."
+        "Recover files that were uploaded or moved after the restored backup.",
+        "Files that were deleted later may also reappear. The command is safe to repeat.",
+        "Empty files and server-side copies cannot be recovered."
       })
   void recoverFiles(
       @Mixin ClusterOptions options,
@@ -437,19 +443,19 @@ public final class ClusterCommands {
               names = "--into",
               paramLabel = "DIRECTORY",
               defaultValue = "lost+found",
-              description = "The directory of the cluster that gets them (default: lost+found).")
+              description = "Cluster directory for the recovered files (default: lost+found).")
           String directory,
       @Option(
               names = "--in-place",
-              description = "Put each at its own path, unless a later file is there; asks first.")
+              description = "Restore each file to its original path, unless a newer file exists.")
           boolean inPlace,
       @Option(
               names = "--discard",
-              description = "Then give up the segments, if no file was lost; asks first.")
+              description = "Afterwards, discard the segments if all files were recovered.")
           boolean discard,
       @Option(
               names = {"-n", "--dry-run"},
-              description = "Read and list the files, and change nothing.")
+              description = "List the files without recovering them.")
           boolean dryRun,
       @Option(
               names = {"-y", "--yes"},
@@ -463,7 +469,8 @@ public final class ClusterCommands {
     printer.document(result, () -> RecoveryText.print(result, dryRun, printer));
     if (!result.isComplete()) {
       throw new StorageFailure.CommandFailed(
-          "not all files can be recovered, and the segments are kept; start all datanodes and repeat, or give them up with 'lumeo cluster discard'");
+          "some files cannot be recovered, so the segments are kept; start all datanodes"
+              + " and retry, or delete the segments with 'lumeo cluster discard'");
     }
     if (discard && !dryRun && !result.segments().isEmpty()) {
       cluster.discardSegments(result);
@@ -473,10 +480,10 @@ public final class ClusterCommands {
   @Command(
       name = "discard",
       description =
-          "Deletes extents that a restore has found, or all on a datanode that has missed it, and asks first.")
+          "Delete orphan extents, or all extents of a stale datanode.")
   void discard(
       @Mixin ClusterOptions options,
-      @Parameters(paramLabel = "FOUND", description = "As 'lumeo cluster restore' lists it.")
+      @Parameters(paramLabel = "ORPHAN", description = "Orphan ID, from 'lumeo cluster restore'.")
           String found,
       @Option(
               names = {"-y", "--yes"},

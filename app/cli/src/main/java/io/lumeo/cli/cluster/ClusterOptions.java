@@ -19,12 +19,12 @@ class ClusterOptions extends HostOptions {
   @Option(
       names = "--credentials",
       paramLabel = "DIR",
-      description = "An administrator's directory, for a cluster that no configuration names.")
+      description = "Administrator credentials directory, for a cluster that is not configured.")
   @Nullable Path credentials;
 
-  /// A command line for people to paste, with the options by which this one has found the cluster.
+  /// Formats a suggested command with the options that select this cluster.
   ///
-  /// @param words after `lumeo`, not quoted
+  /// @param words the unquoted arguments after `lumeo`
   String command(String... words) {
     var all = new ArrayList<>(List.of(words));
     all.addAll(selector().hostWords(""));

@@ -20,7 +20,7 @@ import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/// Prints the state of a cluster for people.
+/// Formats cluster status as text.
 final class ClusterText {
   static final List<Column<NodeView>> NODES =
       List.of(
@@ -67,8 +67,8 @@ final class ClusterText {
     printer.line(
         "masters:  "
             + (cluster.leader() == null
-                ? "none leads"
-                : "%s leads, in term %d".formatted(cluster.leader(), cluster.term())));
+                ? "no leader"
+                : "%s is the leader, term %d".formatted(cluster.leader(), cluster.term())));
     var usable = cluster.usable();
     printer.line(
         "usable:   %s free of %s, at replicas=%d"
@@ -83,7 +83,7 @@ final class ClusterText {
     printer.table(cluster.nodes(), NODES);
     if (!cluster.problems().isEmpty()) {
       printer.line("");
-      printer.steps("Needs you:", cluster.problems().stream().map(ProblemView::message).toList());
+      printer.steps("Action required:", cluster.problems().stream().map(ProblemView::message).toList());
     }
     if (!cluster.notes().isEmpty()) {
       printer.line("");
@@ -96,7 +96,8 @@ final class ClusterText {
         + (cluster.healthReason().isEmpty() ? "" : ": " + cluster.healthReason());
   }
 
-  /// What a datanode that is down last held counts until it is back to delete it, or is removed.
+  /// The replicas of a datanode that is down count until it returns and deletes them, or is
+  /// removed.
   private static @Nullable String allocated(NodeView node) {
     var size = size(node, ClusterStatus.Space::allocatedBytes);
     var space = node.space();
@@ -108,7 +109,7 @@ final class ClusterText {
     return leftOver ? size + " of old replicas" : size;
   }
 
-  /// The one that all nodes run, or each with its nodes.
+  /// The common version, or each version with its nodes.
   private static Optional<String> versions(ClusterView cluster) {
     var nodes = new TreeMap<String, List<String>>();
     for (var node : cluster.nodes()) {
@@ -128,8 +129,8 @@ final class ClusterText {
   static String space(ClusterStatus.Space space) {
     return "%s of %s allocated"
             .formatted(Words.bytes(space.allocatedBytes()), Words.bytes(space.validBytes()))
-        + unlessZero(space.promisedBytes(), ", %s promised")
-        + ", %s on disk, %s kept for repair"
+        + unlessZero(space.promisedBytes(), ", %s pending")
+        + ", %s on disk, %s reserved for repair"
             .formatted(Words.bytes(space.usedBytes()), Words.bytes(space.reserveBytes()))
         + unlessZero(space.failedBytes(), ", %s failed");
   }
@@ -140,12 +141,12 @@ final class ClusterText {
 
   static String healing(ClusterView cluster) {
     var healing = cluster.healing();
-    return "%d, of them %d degraded, %d unavailable, %d damaged"
+    return "%d total, %d degraded, %d unavailable, %d damaged"
             .formatted(
                 healing.extents(), healing.degraded(), healing.unavailable(), healing.damaged())
         + (healing.mendedReplicas() == 0
             ? ""
-            : "; %d replicas mended".formatted(healing.mendedReplicas()))
+            : "; %d replicas repaired".formatted(healing.mendedReplicas()))
         + (cluster.rebalancing() ? "; rebalancing" : "")
         + Waiting.activity(cluster)
         + unlessZero(cluster.repairBytesPerSecond(), "; repair is limited to %s a second");

@@ -9,21 +9,21 @@ final class FileListOptions extends ClusterOptions {
   @Parameters(
       arity = "0..1",
       paramLabel = "PREFIX",
-      description = "How the paths begin; a directory ends in /.")
+      description = "Path prefix; end a directory with /.")
   String prefix = "";
 
   @Option(
       names = {"-r", "--recursive"},
-      description = "What is in the directories too.")
+      description = "Include subdirectories.")
   boolean recursive;
 
-  @Option(names = "--versions", description = "All versions that are kept.")
+  @Option(names = "--versions", description = "List all versions.")
   boolean versions;
 
-  @Option(names = "--trash", description = "The deleted files that can be restored.")
+  @Option(names = "--trash", description = "List the files in the trash.")
   boolean trash;
 
-  @Option(names = "--uploads", description = "The resumable uploads that are not finished.")
+  @Option(names = "--uploads", description = "List unfinished resumable uploads.")
   boolean uploads;
 
   @Option(names = "--after", paramLabel = "PATH", description = "Begin after this path.")
@@ -32,7 +32,7 @@ final class FileListOptions extends ClusterOptions {
   @Option(
       names = "--limit",
       paramLabel = "N",
-      description = "Stop at the first path after so many rows (default: 100000).")
+      description = "Stop at the next path after N rows (default: 100000).")
   int limit = 100_000;
 
   FileListing listing() {

@@ -14,7 +14,7 @@ import io.lumeo.service.cluster.FileService.Verified;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 
-/// What `lumeo client` prints.
+/// Formats the output of `lumeo client`.
 final class FileText {
 
   static final List<Column<Row>> ROWS =
@@ -78,21 +78,23 @@ final class FileText {
 
   static void verified(Verified verified, Printer printer) {
     if (verified.flaws().isEmpty()) {
-      printer.line(FileDescriptions.of(verified.file()) + " is sound everywhere");
+      printer.line(FileDescriptions.of(verified.file()) + " passed verification");
     } else {
       printer.table(verified.flaws(), FLAWS);
       if (!verified.rewritten().isEmpty()) {
         printer.line(
-            "Wrong bytes had a good checksum on their datanode, and are mended from the right ones; test the memory of the machines.");
+            "Corrupt data had a valid checksum on its datanode, and was repaired; test the"
+                + " memory of the machines.");
       }
       for (var left : verified.notMended()) {
         printer.line(
-            "Segment %d is not mended: %s. Verify the file again when that is put right."
+            "Segment %d was not repaired: %s. Fix the cause and verify the file again."
                 .formatted(left.segment(), left.reason()));
       }
       if (verified.flaws().stream().anyMatch(flaw -> !flaw.silent())) {
         printer.line(
-            "The cluster mends what it can from the others; 'lumeo cluster status' shows how far it is.");
+            "The cluster repairs the data from the remaining replicas or fragments; 'lumeo"
+                + " cluster status' shows the progress.");
       }
       if (verified.notMended().isEmpty()
           && verified.rewritten().size() < verified.flaws().stream().filter(Flaw::silent).count()) {

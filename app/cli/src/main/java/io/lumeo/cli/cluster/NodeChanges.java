@@ -19,7 +19,7 @@ import java.util.Optional;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 
-/// The commands that set the cluster long work, and wait for it.
+/// Starts maintenance, decommission, rebalance and scrub operations, and waits for them.
 record NodeChanges(ClusterService cluster, WaitOptions options, Printer printer) {
   void maintenance(String node) throws StorageFailure, IOException {
     cluster.setMode(node, NodeMode.MAINTENANCE);
@@ -43,7 +43,7 @@ record NodeChanges(ClusterService cluster, WaitOptions options, Printer printer)
             !status.stale() && Objects.equals(seen.remainingExtents(), 0)
                 ? Optional.empty()
                 : Optional.of("%s has %d extents left".formatted(node, seen.remainingExtents())),
-        "%s holds nothing any more; stop it, then run: %s"
+        "%s is empty; stop it, then run: %s"
             .formatted(node, options.command("cluster", "remove", node)));
   }
 
@@ -82,7 +82,7 @@ record NodeChanges(ClusterService cluster, WaitOptions options, Printer printer)
     var last = new Waiting(options, printer).until(cluster::status, left);
     printer.done(
         left.apply(last)
-            .orElse(running ? "the datanodes are evenly full" : "the rebalance is stopped"),
+            .orElse(running ? "the datanodes are balanced" : "the rebalance is stopped"),
         last);
   }
 

@@ -8,13 +8,13 @@ import io.lumeo.common.text.Words;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 
-/// A recovery of files in words.
+/// Formats the result of a file recovery.
 final class RecoveryText {
   private RecoveryText() {}
 
   static void print(FileRecovery.Result result, boolean dryRun, Printer printer) {
     if (result.files().isEmpty()) {
-      printer.line("the datanodes name no file that was uploaded or moved since the backup");
+      printer.line("found no files that were uploaded or moved since the backup");
     } else {
       printer.table(
           result.files(),
@@ -22,10 +22,11 @@ final class RecoveryText {
               Column.text("FILE", file -> Printer.oneLine(file.path())),
               Column.number("SIZE", file -> Words.bytes(file.sizeBytes())),
               Column.text("UPLOADED", it -> it.uploadedAt().truncatedTo(ChronoUnit.SECONDS)),
-              Column.text("IS", file -> Printer.oneLine(meaning(file, dryRun)))));
+              Column.text("RESULT", file -> Printer.oneLine(meaning(file, dryRun)))));
     }
     printer.line(
-        "empty files and copies that were made since the backup leave no trace: make them again");
+        "empty files and server-side copies created since the backup cannot be recovered;"
+            + " create them again");
     result.problems().forEach(problem -> printer.line(Printer.oneLine(problem)));
   }
 
@@ -33,7 +34,7 @@ final class RecoveryText {
     var as = file.storedAs().equals(file.path()) ? "" : " as " + file.storedAs();
     var toBe = dryRun ? "to be " : "";
     return switch (file.state()) {
-      case PRESENT -> "there already" + as;
+      case PRESENT -> "already present" + as;
       case RECOVERED -> toBe + "recovered" + as;
       case CONTESTED ->
           toBe + "recovered; if this upload was refused, the right content is in " + file.problem();

@@ -10,7 +10,7 @@ import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Optional;
 
-/// A restore of the masters in words.
+/// Formats the report of a metadata restore.
 final class RestoreText {
   private static final List<Column<RestoreReport.Changed>> VOLUMES =
       List.of(
@@ -20,21 +20,21 @@ final class RestoreText {
 
   private static final List<Column<RestoreReport.Found>> FOUND =
       List.of(
-          Column.text("FOUND", RestoreReport.Found::id),
+          Column.text("ORPHAN", RestoreReport.Found::id),
           Column.number("SIZE", found -> Words.bytes(found.sizeBytes())),
-          Column.number("HOLDS", found -> Words.roughBytes(found.mappedBytes())),
-          Column.text("IS", ClusterRecoveryService::meaning));
+          Column.number("DATA", found -> Words.roughBytes(found.mappedBytes())),
+          Column.text("DESCRIPTION", ClusterRecoveryService::meaning));
 
   private RestoreText() {}
 
-  /// What is left, or empty once it has ended.
+  /// Describes the remaining work; empty when the restore has finished.
   static Optional<String> left(RestoreReport report) {
     if (report.finishedAt() != null) {
       return Optional.empty();
     }
     return Optional.of(
         report.waitsFor().isEmpty()
-            ? "%d datanodes have told what they hold".formatted(report.heard().size())
+            ? "%d datanodes have reported their replicas".formatted(report.heard().size())
             : "waiting: " + String.join("; ", report.waitsFor()));
   }
 
@@ -51,29 +51,32 @@ final class RestoreText {
     }
     if (report.volumes().stream().anyMatch(volume -> volume.missingExtents() > 0)) {
       printer.line(
-          "what misses extents was deleted or rolled back since the backup, or has lost its datanodes");
+          "volumes with missing extents were deleted or rolled back after the backup, or"
+              + " have lost their datanodes");
     }
     if (!report.heldSegments().isEmpty()) {
       printer.line(
-          "segments that may have got files since the backup, and are kept as they are: "
+          "segments kept because they may contain files newer than the backup: "
               + String.join(" ", report.heldSegments()));
     }
     report.missingFiles().forEach(path -> printer.line("missing file: " + Words.printable(path)));
     if (!report.found().isEmpty()) {
       printer.table(report.found(), FOUND);
-      printer.line("what was found is kept until 'lumeo cluster adopt' or 'lumeo cluster discard'");
+      printer.line("orphan extents are kept until 'lumeo cluster adopt' or 'lumeo cluster discard'");
     }
     if (!report.heldSegments().isEmpty() || !report.found().isEmpty()) {
-      printer.line("'lumeo cluster recover-files' gets back the files that were uploaded or moved");
+      printer.line("'lumeo cluster recover-files' recovers the files that were uploaded or moved");
     }
     for (var node : report.latecomers()) {
       printer.line(
-          "%s has missed the restore and is kept out; restore again, or 'lumeo cluster discard' it"
+          ("%s missed the restore and is excluded; restore again, or wipe it with 'lumeo"
+              + " cluster discard'")
               .formatted(node));
     }
     if (!report.suspendedKeys().isEmpty()) {
       printer.line(
-          "S3 access keys that are suspended, since any may have been revoked after the backup: %d; see 'lumeo access-key list', and confirm or revoke each"
+          ("%d S3 access keys are suspended because they may have been revoked after the"
+              + " backup; see 'lumeo access-key list', and confirm or revoke each")
               .formatted(report.suspendedKeys().size()));
     }
   }

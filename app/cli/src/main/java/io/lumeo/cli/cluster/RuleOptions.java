@@ -13,7 +13,7 @@ import picocli.CommandLine.Parameters;
 
 /// The options of `lumeo client rule`.
 final class RuleOptions extends ClusterOptions {
-  /// A span of time, or `forever`.
+  /// Parses a duration or `forever`.
   static final class Keep implements ITypeConverter<Duration> {
     @Override
     public Duration convert(String text) {
@@ -21,48 +21,48 @@ final class RuleOptions extends ClusterOptions {
     }
   }
 
-  @Parameters(paramLabel = "DIRECTORY", description = "With its slash, as logs/; / for all files.")
+  @Parameters(paramLabel = "DIRECTORY", description = "Directory with a trailing slash, such as logs/; / for all files.")
   String directory = "";
 
   @Option(
       names = "--keep-versions",
       paramLabel = "TIME",
       converter = Keep.class,
-      description = "How long a version is kept after it is replaced: 0s, 30d, forever.")
+      description = "Retention of replaced versions: 0s, 30d, forever.")
   @Nullable Duration keepVersions;
 
   @Option(
       names = "--keep-trash",
       paramLabel = "TIME",
       converter = Keep.class,
-      description = "How long a deleted file can be restored.")
+      description = "Retention of deleted files.")
   @Nullable Duration keepTrash;
 
-  @Option(names = "--replicas", paramLabel = "N", description = "1 to 3.")
+  @Option(names = "--replicas", paramLabel = "N", description = "Number of replicas: 1 to 3.")
   @Nullable Integer replicas;
 
   @Option(
-      names = "--coding",
+      names = "--erasure-coding",
       paramLabel = "K+M",
-      description = "Replace the replicas by K data and M parity fragments, as 6+3; or none.")
+      description = "Use K data and M parity fragments, such as 6+3, or none.")
   @Nullable String coding;
 
   @Option(
-      names = "--coding-after",
+      names = "--erasure-coding-after",
       paramLabel = "TIME",
-      description = "How long a full segment stays replicated (at first: 0s).")
+      description = "Delay before a full segment is erasure-coded (initially 0s).")
   @Nullable Duration codingAfter;
 
   @Option(
-      names = "--coding-min-size",
+      names = "--erasure-coding-min-size",
       paramLabel = "SIZE",
-      description = "Smaller files stay replicated (at first: 0).")
+      description = "Keep smaller files replicated (initially 0).")
   @Nullable Size codingMinSize;
 
-  @Option(names = "--remove", description = "Let the rule of the directory above hold again.")
+  @Option(names = "--remove", description = "Remove the rule, and inherit the parent directory's.")
   boolean remove;
 
-  @Option(names = "--prefix", description = "DIRECTORY is any beginning of paths, as logs/2026-.")
+  @Option(names = "--prefix", description = "Treat DIRECTORY as a path prefix, such as logs/2026-.")
   boolean anyPrefix;
 
   RuleRequest request() {

@@ -23,9 +23,9 @@ import picocli.CommandLine.Parameters;
 @CommandLine.Command(
     footer = {
       "",
-      "Install the new program on every machine first, and run this with it. It restarts datanodes,"
-          + " gateways, followers and last the leader, and goes on only while the whole cluster is"
-          + " well. Ctrl-C stops it; run again, it goes on with the nodes that are left."
+      "First install the new version on every machine. This command restarts the"
+          + " datanodes, gateways, followers and finally the leader, and proceeds only while the"
+          + " cluster is healthy. After Ctrl-C, run it again to resume."
     })
 public final class UpgradeCommand implements Callable<Integer> {
   private final CliSession session;
@@ -35,27 +35,26 @@ public final class UpgradeCommand implements Callable<Integer> {
   @Parameters(
       paramLabel = "COMMAND",
       description =
-          "After '--': what restarts a node; {node}, {role} and {address} stand for its own"
-              + " (default: "
+          "Restart command, after '--'; {node}, {role} and {address} are substituted (default: "
               + RestartCommand.DEFAULT
               + ").")
   private List<String> words = new ArrayList<>();
 
   @Option(
       names = "--all",
-      description = "Also restart the nodes that run this version, as after a change of settings.")
+      description = "Also restart up-to-date nodes, for example to apply new settings.")
   private boolean all;
 
   @Option(
       names = "--timeout",
       paramLabel = "TIME",
-      description = "Stop if one thing, such as a node's return, takes longer (default: 10m).")
+      description = "Timeout for each step (default: 10m).")
   private Duration timeout = Duration.ofMinutes(10);
 
-  @Option(names = "--dry-run", description = "Only check, and say what would be run.")
+  @Option(names = "--dry-run", description = "Print the restart commands without running them.")
   private boolean dryRun;
 
-  /// What it prints for programs.
+  /// The structured output.
   record Upgrade(String version, List<RollingUpgrade.Step> steps, boolean dryRun) {}
 
   private UpgradeCommand(CliSession session) {
@@ -66,14 +65,14 @@ public final class UpgradeCommand implements Callable<Integer> {
   public static Entry entry(CliSession session) {
     return new Entry(
         "cluster upgrade",
-        "Brings a running cluster to this version, one node at a time.",
+        "Upgrade a running cluster to this version, one node at a time.",
         () -> new UpgradeCommand(session));
   }
 
   @Override
   public Integer call() throws StorageFailure, IOException {
     if (!timeout.isPositive()) {
-      throw new StorageFailure.InvalidArgument("the timeout is 0; give one such as 10m");
+      throw new StorageFailure.InvalidArgument("--timeout must be positive, for example 10m");
     }
     var printer = session.printer(options);
     var cluster =

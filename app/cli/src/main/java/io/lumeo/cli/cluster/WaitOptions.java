@@ -4,16 +4,16 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/// The options of a command whose work goes on in the cluster.
+/// The options of a command that waits for background work in the cluster.
 final class WaitOptions extends ClusterOptions {
   @Option(
       names = "--no-wait",
-      description = "Return at once; the work goes on, as it does after Ctrl-C.")
+      description = "Return immediately; the operation continues in the background.")
   boolean noWait;
 
   @Option(
       names = "--timeout",
       paramLabel = "TIME",
-      description = "Give up waiting after so long; the work goes on (default: never).")
+      description = "Stop waiting after this time; the operation continues (default: never).")
   @Nullable Duration timeout;
 }

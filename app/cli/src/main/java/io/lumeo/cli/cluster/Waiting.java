@@ -11,21 +11,21 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
 
-/// Waits for work that goes on in a cluster, and prints a line whenever its progress changes.
+/// Polls a background operation of a cluster, and prints a line whenever its progress changes.
 record Waiting(WaitOptions options, Printer printer) {
   private static final Duration PAUSE = Duration.ofMillis(500);
   private static final Duration FOR_EVER = Duration.ofDays(36_500);
 
-  /// A look at the work.
+  /// Reads the operation's state.
   @FunctionalInterface
   interface Look<T> {
     T take() throws StorageFailure;
   }
 
-  /// Returns the last look: the first with nothing left, or with `--no-wait` the first of all.
+  /// Polls until the operation has finished, or once with `--no-wait`, and returns the last state.
   ///
-  /// @param left what is left and why it waits; empty when the work is done
-  /// @throws StorageFailure.TimedOut with what is left, after `--timeout`
+  /// @param left describes the remaining work; empty when there is none
+  /// @throws StorageFailure.TimedOut after `--timeout`
   <T> T until(Look<T> look, Function<T, Optional<String>> left) throws StorageFailure {
     var window = new RetryWindow(Objects.requireNonNullElse(options.timeout, FOR_EVER), PAUSE);
     var said = "";
@@ -40,12 +40,12 @@ record Waiting(WaitOptions options, Printer printer) {
         printer.done(Printer.oneLine(said), said);
       }
       if (!window.goesOn()) {
-        throw new StorageFailure.TimedOut("it has not ended, and goes on: " + line.get());
+        throw new StorageFailure.TimedOut("timed out; the operation continues: " + line.get());
       }
     }
   }
 
-  /// What the cluster copies now and what it waits for, as clauses to append.
+  /// The running and blocked copies, as clauses to append.
   static String activity(ClusterView cluster) {
     if (cluster.stale()) {
       return "; waiting for a majority of masters";
@@ -59,7 +59,7 @@ record Waiting(WaitOptions options, Printer printer) {
     cluster
         .healing()
         .waiting()
-        .forEach(wait -> text.append("; %d wait: %s".formatted(wait.extents(), wait.reason())));
+        .forEach(wait -> text.append("; %d waiting: %s".formatted(wait.extents(), wait.reason())));
     return text.toString();
   }
 }

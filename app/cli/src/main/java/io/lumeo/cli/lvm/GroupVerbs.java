@@ -11,10 +11,10 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/// `lumeo lvm group …`
+/// `lumeo lvm group`: extends and restores volume groups.
 @Command(
     name = "group",
-    description = "Give devices to a volume group, or its metadata back what they were.",
+    description = "Extend a volume group or restore its metadata.",
     synopsisSubcommandLabel = "COMMAND")
 final class GroupVerbs {
   private final LvmSession session;
@@ -26,8 +26,8 @@ final class GroupVerbs {
   @Command(
       name = "extend",
       description = {
-        "Gives devices to a volume group.",
-        "A device that holds anything, a file system or a partition table, is refused."
+        "Add devices to a volume group.",
+        "Devices with a file system, a partition table or another signature are rejected."
       })
   int extend(
       @Mixin ChangeOptions options,
@@ -41,9 +41,9 @@ final class GroupVerbs {
   @Command(
       name = "restore",
       description = {
-        "Puts a group's metadata back as a backup in Lumeo's own store has them.",
-        "Refused for a group with a thin pool, whose own metadata would not fit any more, and when"
-            + " something was made or extended since."
+        "Restore a volume group's metadata from a backup that Lumeo took.",
+        "Refused if the group has a thin pool, or if a volume was created or extended"
+            + " after the backup."
       })
   int restore(
       @Mixin DestroyOptions options,
@@ -52,7 +52,7 @@ final class GroupVerbs {
               names = "--backup",
               required = true,
               paramLabel = "NAME",
-              description = "The backup's file name, as the plan that made it said.")
+              description = "Backup file name, as shown in the plan that created it.")
           String backup)
       throws StorageFailure, IOException {
     return session.onGroup(options, group, (groups, at) -> groups.restoreMetadata(at, backup));

@@ -6,7 +6,7 @@ import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 
-/// `lumeo lvm …`: the verbs that only LVM has.
+/// `lumeo lvm`: the LVM-specific commands.
 public final class LvmCommands {
   private LvmCommands() {}
 
@@ -14,7 +14,7 @@ public final class LvmCommands {
   public static Entry entry(CliSession session) {
     return new Entry(
         "lvm",
-        "Do what only LVM has: activation, groups, thin pools, maintenance.",
+        "Manage LVM activation, volume groups and thin pools.",
         () -> lvm(session));
   }
 
@@ -39,8 +39,8 @@ public final class LvmCommands {
       synopsisSubcommandLabel = "COMMAND",
       footer = {
         "",
-        "Volumes are named [SYSTEM:]GROUP/NAME; 'lumeo volume', 'snapshot', 'pool' and 'trash' do the rest. Each command makes a plan and does it; --dry-run prints the"
-            + " plan with the exact commands and what would take them back."
+        "Address volumes as [SYSTEM:]GROUP/NAME. For other operations use 'lumeo volume',"
+            + " 'snapshot', 'pool' and 'trash'. --dry-run prints the exact LVM commands."
       })
   private static final class Lvm {}
 }

@@ -11,10 +11,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
-/// `lumeo lvm maintain …`
+/// `lumeo lvm maintain`: routine LVM maintenance.
 @Command(
     name = "maintain",
-    description = "Do the routine maintenance that 'lumeo doctor' recommends.",
+    description = "Run the maintenance that 'lumeo doctor' recommends.",
     synopsisSubcommandLabel = "COMMAND")
 final class MaintenanceVerbs {
   private final LvmSession session;
@@ -23,7 +23,7 @@ final class MaintenanceVerbs {
     this.session = session;
   }
 
-  @Command(name = "backup", description = "Renews LVM's own backup of a group's metadata.")
+  @Command(name = "backup", description = "Refresh LVM's backup of a volume group's metadata.")
   int backup(
       @Mixin ChangeOptions options,
       @Parameters(paramLabel = "GROUP", description = "The volume group.") Address name)
@@ -33,7 +33,7 @@ final class MaintenanceVerbs {
 
   @Command(
       name = "metadata",
-      description = "Writes a group's newest metadata over copies that are old or damaged.")
+      description = "Rewrite outdated or damaged copies of a volume group's metadata.")
   int metadata(
       @Mixin ChangeOptions options,
       @Parameters(paramLabel = "GROUP", description = "The volume group.") Address name)
@@ -42,7 +42,7 @@ final class MaintenanceVerbs {
         options, name, (groups, at) -> groups.maintain(at, Maintenance.METADATA));
   }
 
-  @Command(name = "resize", description = "Lets a group use all of its devices that have grown.")
+  @Command(name = "resize", description = "Resize physical volumes whose devices have grown.")
   int resize(
       @Mixin ChangeOptions options,
       @Parameters(paramLabel = "GROUP", description = "The volume group.") Address name)
@@ -50,7 +50,7 @@ final class MaintenanceVerbs {
     return session.onGroup(options, name, (groups, at) -> groups.maintain(at, Maintenance.RESIZE));
   }
 
-  @Command(name = "monitor", description = "Has dmeventd watch a thin pool or a classic snapshot.")
+  @Command(name = "monitor", description = "Enable dmeventd monitoring of a thin pool or classic snapshot.")
   int monitor(
       @Mixin ChangeOptions options,
       @Parameters(paramLabel = "NAME", description = "GROUP/NAME.") Address name)
@@ -60,7 +60,7 @@ final class MaintenanceVerbs {
 
   @Command(
       name = "autoactivate",
-      description = "Lets a volume that LVM skips be activated with its group.")
+      description = "Activate a volume automatically with its volume group.")
   int autoactivate(
       @Mixin ChangeOptions options,
       @Parameters(paramLabel = "VOLUME", description = "GROUP/NAME.") Address name)

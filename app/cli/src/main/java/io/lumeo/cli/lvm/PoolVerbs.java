@@ -16,10 +16,10 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/// `lumeo lvm pool …`
+/// `lumeo lvm pool`: creates and repairs LVM thin pools.
 @Command(
     name = "pool",
-    description = "Make and repair thin pools.",
+    description = "Create and repair thin pools.",
     synopsisSubcommandLabel = "COMMAND")
 final class PoolVerbs {
   private final LvmSession session;
@@ -28,21 +28,21 @@ final class PoolVerbs {
     this.session = session;
   }
 
-  @Command(name = "create", description = "Makes a thin pool in a volume group.")
+  @Command(name = "create", description = "Create a thin pool in a volume group.")
   int create(
       @Mixin ChangeOptions options,
       @Parameters(paramLabel = "GROUP", description = "The volume group.") Address group,
-      @Parameters(paramLabel = "NAME", description = "Its name.") String name,
-      @Parameters(paramLabel = "SIZE", description = "The size of its data.") Size size,
+      @Parameters(paramLabel = "NAME", description = "Pool name.") String name,
+      @Parameters(paramLabel = "SIZE", description = "Data size.") Size size,
       @Option(
               names = "--metadata-size",
               paramLabel = "SIZE",
-              description = "The size of its metadata, which the spare takes once more.")
+              description = "Metadata size. LVM allocates a spare of the same size.")
           @Nullable Size metadata,
       @Option(
               names = "--chunk-size",
               paramLabel = "SIZE",
-              description = "The chunk that space is given out in: 64K to 1G, for good.")
+              description = "Chunk size: 64K to 1G. It cannot be changed later.")
           @Nullable Size chunk,
       @Option(
               names = "--data-device",
@@ -57,7 +57,7 @@ final class PoolVerbs {
       @Option(
               names = "--profile",
               paramLabel = "NAME",
-              description = "A metadata profile of LVM's.")
+              description = "LVM metadata profile.")
           @Nullable String profile,
       @Mixin Tags tags)
       throws StorageFailure, IOException {
@@ -85,9 +85,8 @@ final class PoolVerbs {
   @Command(
       name = "repair",
       description = {
-        "Rebuilds the metadata of an inactive thin pool after damage, and keeps what was there"
-            + " before.",
-        "Refused a second time: what the first has not mended needs a person."
+        "Repair the metadata of an inactive thin pool, keeping the old copy.",
+        "A second repair is refused: remaining damage requires manual recovery."
       })
   int repair(
       @Mixin DestroyOptions options,

@@ -10,10 +10,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
-/// `lumeo lvm snapshot …`
+/// `lumeo lvm snapshot`: manages classic (non-thin) snapshots.
 @Command(
     name = "snapshot",
-    description = "Extend the store of a classic snapshot.",
+    description = "Manage classic (non-thin) snapshots.",
     synopsisSubcommandLabel = "COMMAND")
 final class SnapshotVerbs {
   private final LvmSession session;
@@ -24,14 +24,14 @@ final class SnapshotVerbs {
 
   @Command(
       name = "extend",
-      description = "Makes the store of a classic snapshot larger, before it is full.")
+      description = "Extend the copy-on-write store of a classic snapshot.")
   int extend(
       @Mixin ChangeOptions options,
       @Parameters(paramLabel = "SNAPSHOT", description = "The snapshot: GROUP/NAME.")
           Address snapshot,
       @Parameters(
               paramLabel = "SIZE",
-              description = "The store's new size, or with a plus how much is added.")
+              description = "New size, or +SIZE to add.")
           SizeChange size)
       throws StorageFailure, IOException {
     return session.run(

@@ -11,7 +11,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/// `lumeo lvm volume …`
+/// `lumeo lvm volume`: activation and encryption.
 @Command(
     name = "volume",
     description = "Activate, deactivate, lock and unlock volumes and snapshots.",
@@ -25,7 +25,7 @@ final class VolumeVerbs {
 
   @Command(
       name = "activate",
-      description = "Gives a volume or snapshot its device, also one that LVM skips by itself.")
+      description = "Activate a volume or snapshot, ignoring its activation-skip flag.")
   int activate(
       @Mixin ChangeOptions options,
       @Parameters(paramLabel = "VOLUME", description = "GROUP/NAME.") Address name)
@@ -34,7 +34,7 @@ final class VolumeVerbs {
         options, name, (volumes, at) -> volumes.activate(VolumeLookup.any(at), true));
   }
 
-  @Command(name = "deactivate", description = "Takes the device of an unused volume away.")
+  @Command(name = "deactivate", description = "Deactivate an unused volume.")
   int deactivate(
       @Mixin ChangeOptions options,
       @Parameters(paramLabel = "VOLUME", description = "GROUP/NAME.") Address name)
@@ -46,8 +46,8 @@ final class VolumeVerbs {
   @Command(
       name = "unlock",
       description = {
-        "Lets what is on an encrypted volume be read and written, as /dev/mapper/GROUP-NAME-crypt.",
-        "A tag of the volume says where its key is from then on."
+        "Unlock an encrypted volume as /dev/mapper/GROUP-NAME-crypt.",
+        "The key file's path is recorded in a volume tag."
       })
   int unlock(
       @Mixin ChangeOptions options,
@@ -55,14 +55,14 @@ final class VolumeVerbs {
       @Option(
               names = "--key-file",
               paramLabel = "FILE",
-              description = "The file on the host that its key is in; without it, that of before.")
+              description = "Key file on the host (default: the one last used).")
           @Nullable String keyFile)
       throws StorageFailure, IOException {
     return session.onVolume(
         options, name, (volumes, at) -> volumes.unlock(VolumeLookup.any(at), keyFile));
   }
 
-  @Command(name = "lock", description = "Ends that what is on an encrypted volume can be read.")
+  @Command(name = "lock", description = "Lock an encrypted volume.")
   int lock(
       @Mixin ChangeOptions options,
       @Parameters(paramLabel = "VOLUME", description = "GROUP/NAME.") Address name)

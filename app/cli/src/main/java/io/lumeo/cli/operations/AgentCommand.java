@@ -17,9 +17,9 @@ import picocli.CommandLine.Option;
     name = "agent",
     footer = {
       "",
-      "SIGHUP has it read its configuration again; a bad one is refused and the old one goes on."
-          + " SIGTERM and Ctrl-C stop it after what is under way. A second agent on the same state"
-          + " refuses to start."
+      "SIGHUP reloads the configuration; an invalid one is rejected. SIGTERM and Ctrl-C"
+          + " stop the agent after its running operations. Only one agent can use a state"
+          + " database."
     })
 final class AgentCommand implements Callable<Integer> {
   private final CliSession session;
@@ -42,7 +42,7 @@ final class AgentCommand implements Callable<Integer> {
             session.context(SystemSelector.of(null, configuration), new Output(), false, false))
         .runAgent(
             monitoring,
-            file -> session.console().print("looking after the hosts of %s%n".formatted(file)));
+            file -> session.console().print("managing the hosts of %s%n".formatted(file)));
     return 0;
   }
 }

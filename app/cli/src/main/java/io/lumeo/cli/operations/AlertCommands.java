@@ -18,7 +18,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/// `lumeo alerts …`
+/// `lumeo alerts`: lists and silences alerts, and tests channels.
 @Command(name = "alerts", synopsisSubcommandLabel = "COMMAND")
 record AlertCommands(CliSession session) {
   private static final List<Column<Line>> COLUMNS =
@@ -26,8 +26,8 @@ record AlertCommands(CliSession session) {
           Column.text("SEVERITY", Line::severity),
           Column.text("ALERT", Line::alert),
           Column.text("SINCE", line -> line.since().truncatedTo(ChronoUnit.SECONDS)),
-          Column.text("WHAT", Line::title),
-          Column.text("MEANS", Line::meaning).ifWide());
+          Column.text("SUMMARY", Line::title),
+          Column.text("IMPACT", Line::meaning).ifWide());
 
   private static final List<Column<Tested>> TESTED =
       List.of(
@@ -38,13 +38,13 @@ record AlertCommands(CliSession session) {
   @Command(
       name = "list",
       description =
-          "Lists what fires and is not silenced, as the agent saw it last, gravest first.")
+          "List firing alerts that are not silenced, most severe first.")
   void list(
       @Mixin ConfigurationOptions options,
       @Parameters(
               arity = "0..1",
               paramLabel = "SYSTEM",
-              description = "Only of this system (default: of all).")
+              description = "Show only this system.")
           @Nullable String system)
       throws StorageFailure, IOException {
     var lines = new AlertService(session.context(options)).firing(system);
@@ -62,8 +62,8 @@ record AlertCommands(CliSession session) {
   @Command(
       name = "silence",
       description = {
-        "Announces nothing that matches for a while: somebody works on it, or knows.",
-        "The silence is written to conf.d/silences.yaml beside the configuration, and put in force."
+        "Silence matching alerts for a period.",
+        "The silence is written to conf.d/silences.yaml and applied."
       })
   int silence(
       @Mixin EditOptions options,
@@ -71,21 +71,20 @@ record AlertCommands(CliSession session) {
               names = "--for",
               required = true,
               paramLabel = "TIME",
-              description = "How long: 2h, 3d.")
+              description = "Duration, such as 2h or 3d.")
           Duration length,
       @Mixin SilenceOptions which)
       throws IOException {
     var silenced =
         new AlertService(session.context(options)).silence(which.scope(), length, options.reason);
-    var until = "silent until " + silenced.until();
-    return session.finish(options, "be " + until, until, silenced.version());
+    var until = "silenced until " + silenced.until();
+    return session.finish(options, "silence alerts until " + silenced.until(), until, silenced.version());
   }
 
   @Command(
       name = "unsilence",
       description = {
-        "Ends the silences that 'lumeo alerts silence' began with the same --on, --object and"
-            + " --rule."
+        "Remove the silences with the same --on, --object and --rule."
       })
   int unsilence(@Mixin EditOptions options, @Mixin SilenceOptions which) throws IOException {
     var ended = new AlertService(session.context(options)).unsilence(which.scope(), options.reason);
@@ -95,10 +94,10 @@ record AlertCommands(CliSession session) {
 
   @Command(
       name = "test",
-      description = "Sends a message that says it is a test, to one channel or to all, now.")
+      description = "Send a test notification.")
   int test(
       @Mixin ConfigurationOptions options,
-      @Parameters(arity = "0..1", paramLabel = "CHANNEL", description = "Only to this one.")
+      @Parameters(arity = "0..1", paramLabel = "CHANNEL", description = "Channel name (default: all).")
           @Nullable String channel)
       throws IOException {
     var tested = new AlertService(session.context(options)).test(channel);

@@ -21,9 +21,9 @@ import java.util.stream.Stream;
 public final class AllCommands {
   private AllCommands() {}
 
-  /// Their entries.
+  /// Returns the command definitions.
   ///
-  /// @param monitoring watches for the agent
+  /// @param monitoring creates the agent's monitoring
   public static List<Entry> entries(
       ProcessEnvironment environment,
       Console console,
@@ -47,45 +47,45 @@ public final class AllCommands {
     return List.of(
         new Entry(
             "doctor",
-            "Says what would bite on a host, worst first, and the command that mends it.",
+            "Check a host for problems and suggest fixes.",
             () -> new DoctorCommand(session)),
         new Entry(
             "agent",
-            "Looks after the hosts of a configuration until it is told to stop.",
+            "Run policies and monitoring for the configured hosts.",
             () -> new AgentCommand(session, monitoring)),
         new Entry(
             "helper",
-            "Does for the server, as root, what looking after LVM takes, and nothing else.",
+            "Run the root helper that executes LVM commands for the server.",
             () -> new HelperCommand(session)),
         new Entry(
             "config",
-            "Check, apply and go back to what operations are told.",
+            "Validate, apply and roll back the configuration.",
             () -> new ConfigurationCommands(session)),
         new Entry(
             "policy",
-            "Take snapshots by a schedule: add, pause, change and run policies.",
+            "Schedule snapshots and their retention.",
             () -> new PolicyCommands(session)),
         new Entry(
             "retention",
             "Explain which snapshots are kept, and why.",
             () -> new RetentionCommands(session)),
         new Entry(
-            "grow", "Explain and do what the growth rules want.", () -> new GrowCommands(session)),
+            "grow", "Explain and run the auto-extend rules.", () -> new GrowCommands(session)),
         new Entry(
             "trim",
-            "Returns what file systems have freed to their pools, by the configuration's trims.",
+            "Run the configured trims to return unused space to pools.",
             () -> new TrimCommand(session)),
         new Entry(
             "snapshot verify",
-            "Proves that a snapshot can be read.",
+            "Verify that a snapshot is readable.",
             () -> new SnapshotVerify(session)),
         new Entry(
             "snapshot restore",
-            "Gets files back from a snapshot, or all of it: as a new volume, or in place.",
+            "Restore files or a volume from a snapshot.",
             () -> new SnapshotRestore(session)),
         new Entry(
             "snapshot copy",
-            "Copies a snapshot to a directory, a machine or S3; later copies carry only the difference.",
+            "Copy a snapshot incrementally to a directory, a host or S3.",
             () -> new SnapshotCopy(session)),
         new Entry(
             "snapshot compare",
@@ -93,7 +93,7 @@ public final class AllCommands {
             () -> new SnapshotCompare(session)),
         new Entry(
             "volume copy",
-            "Takes a snapshot of a volume and copies it to a directory, a machine or S3.",
+            "Snapshot a volume and copy it to a directory, a host or S3.",
             () -> new SnapshotCopy(session)),
         new Entry(
             "migration",
@@ -101,40 +101,40 @@ public final class AllCommands {
             () -> new MigrationCommands(session)),
         new Entry(
             "bucket",
-            "List, verify, delete and restore the copies of snapshots in an S3 bucket.",
+            "List, verify and delete the backups in an S3 bucket.",
             () -> new BucketCommands(session)),
         new Entry(
             "snapshot hold",
-            "Holds a snapshot in somebody's name: no policy deletes it.",
+            "Protect a snapshot from deletion.",
             () -> new SnapshotHold(session, true)),
         new Entry(
             "snapshot prune",
-            "Deletes now what policies no longer keep.",
+            "Delete the snapshots that retention no longer keeps.",
             () -> new SnapshotPrune(session)),
-        new Entry("snapshot release", "Releases a hold.", () -> new SnapshotHold(session, false)),
+        new Entry("snapshot release", "Release a hold.", () -> new SnapshotHold(session, false)),
         new Entry(
             "alerts",
-            "See what fires, silence it, try the channels.",
+            "List and silence alerts, and test notification channels.",
             () -> new AlertCommands(session)),
         new Entry(
             "forecast",
-            "Says what will be full first, when, and what to do about it.",
+            "Predict when pools and volumes will be full.",
             () -> new ForecastCommand(session)),
         new Entry(
             "report",
-            "Puts everything of every host on one page, as HTML or Markdown.",
+            "Generate an HTML or Markdown report of all hosts.",
             () -> new ReportCommand(session)),
         new Entry(
             "tune",
-            "Measures what to choose: chunk sizes, snapshots, layouts.",
+            "Benchmark chunk sizes, snapshot overhead and volume layouts.",
             () -> new TuneCommands(session)),
         new Entry(
             "state",
-            "Backs up what Lumeo knows, and brings it back.",
+            "Back up and restore Lumeo's state database.",
             () -> new StateCommands(session)),
         new Entry(
             "audit",
-            "See what was decided and done, and that nobody has changed the record.",
+            "Search and verify the audit log.",
             () -> new AuditCommands(session)));
   }
 }

@@ -15,13 +15,13 @@ import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-/// `lumeo audit …`
+/// `lumeo audit`: searches and verifies the audit log.
 @Command(name = "audit", synopsisSubcommandLabel = "COMMAND")
 record AuditCommands(CliSession session) {
 
   @Command(
       name = "list",
-      description = "Lists what was decided and done, refused and dry ones too, the latest first.")
+      description = "List audit records, newest first.")
   void list(@Mixin ConfigurationOptions options, @Mixin AuditFilter filter)
       throws StorageFailure, IOException {
     var found = new AuditService(session.context(options)).search(filter.filter());
@@ -43,10 +43,9 @@ record AuditCommands(CliSession session) {
   @Command(
       name = "verify",
       description = {
-        "Follows the chain of hashes from the first record to the last, and asks the state file and"
-            + " the anchor about each.",
-        "Any change, cut or reordering is found, and the first line that shows it is named.",
-        "Changes that were begun and have no outcome are listed."
+        "Verify the log's hash chain against the state database and the anchor.",
+        "Reports the first modified, missing or reordered record.",
+        "Also lists changes that started but have no recorded outcome."
       })
   void verify(@Mixin ConfigurationOptions options) throws IOException {
     var checked = new AuditService(session.context(options)).verify();
@@ -57,8 +56,8 @@ record AuditCommands(CliSession session) {
     var end =
         intact.unwitnessed() == 0
             ? ""
-            : ", the last %d of which nobody else knows of".formatted(intact.unwitnessed());
-    return "all %d records are as they were written%s".formatted(intact.records(), end)
+            : "; the last %d are not yet confirmed by the state database or the anchor".formatted(intact.unwitnessed());
+    return "all %d records are intact%s".formatted(intact.records(), end)
         + withoutOutcome(intact.withoutOutcome());
   }
 
@@ -70,8 +69,8 @@ record AuditCommands(CliSession session) {
             .collect(
                 Collectors.joining(
                     ", ",
-                    "; begun and without an outcome: ",
-                    "; unless still under way, see whether the change was made"));
+                    "; started without a recorded outcome: ",
+                    "; unless the change is still running, check whether it was applied"));
   }
 
   private static String intent(Line item) {

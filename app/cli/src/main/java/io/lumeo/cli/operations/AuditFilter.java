@@ -9,36 +9,36 @@ import picocli.CommandLine.Option;
 
 /// The options that say which audit records to list.
 final class AuditFilter {
-  @Option(names = "--since", paramLabel = "TIME", description = "Only of the last 12h, 7d, …")
+  @Option(names = "--since", paramLabel = "TIME", description = "Show only this recent period, such as 12h or 7d.")
   private @Nullable Duration since;
 
-  @Option(names = "--actor", paramLabel = "ACTOR", description = "Only by policy:ID, agent, …")
+  @Option(names = "--actor", paramLabel = "ACTOR", description = "Filter by actor, such as agent or policy:ID.")
   private @Nullable String actor;
 
   @Option(
       names = "--verb",
       paramLabel = "VERB",
-      description = "Only this, or all that begin so when it ends with a dot: snapshot.")
+      description = "Filter by action. A trailing dot matches a prefix, as in 'snapshot.'.")
   private @Nullable String verb;
 
   @Option(
       names = "--target",
       paramLabel = "NAME",
-      description = "Only about this name, address or uuid.")
+      description = "Filter by object name, address or UUID.")
   private @Nullable String target;
 
   @Option(
       names = "--result",
       paramLabel = "RESULT",
       converter = ResultWord.class,
-      description = "Only with this result: done, partial, failed, refused, dry-run.")
+      description = "Filter by result: done, partial, failed, refused or dry-run.")
   private @Nullable AuditResult result;
 
   @Option(
       names = "--limit",
       paramLabel = "N",
       defaultValue = "50",
-      description = "At most so many (default: 50).")
+      description = "Maximum number of records (default: 50).")
   private int limit;
 
   /// @throws StorageException.InvalidArgument if the limit is negative

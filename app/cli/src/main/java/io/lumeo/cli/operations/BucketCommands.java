@@ -20,22 +20,22 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/// `lumeo bucket`: the copies that `lumeo snapshot copy` has put into an S3 bucket.
+/// `lumeo bucket`: manages the backups in an S3 bucket.
 @Command(
     name = "bucket",
     synopsisSubcommandLabel = "COMMAND",
     footer = {
       "",
-      "'lumeo snapshot copy' makes the copies and brings them back. The key is in"
-          + " AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY; AWS_ENDPOINT_URL, AWS_REGION,"
-          + " AWS_SESSION_TOKEN and AWS_CA_BUNDLE are read too."
+      "Use 'lumeo snapshot copy' to create and restore backups. Credentials and the"
+          + " endpoint come from the standard AWS settings, such as AWS_ACCESS_KEY_ID,"
+          + " AWS_SECRET_ACCESS_KEY and AWS_ENDPOINT_URL."
     })
 final class BucketCommands {
   private static final String PLACE = "s3://BUCKET/PREFIX";
-  private static final String COPY = "VOLUME@SNAPSHOT, VOLUME@latest, or the id of a copy.";
+  private static final String COPY = "VOLUME@SNAPSHOT, VOLUME@latest, or a backup ID.";
   private static final List<Column<StoredCopy>> COLUMNS =
       List.of(
-          Column.text("COPY", copy -> copy.manifest().name()),
+          Column.text("BACKUP", copy -> copy.manifest().name()),
           Column.text("ID", StoredCopy::shortId),
           Column.text("TAKEN", copy -> copy.manifest().takenAt().truncatedTo(ChronoUnit.SECONDS)),
           Column.number("SIZE", copy -> Words.bytes(copy.manifest().sizeBytes())),
@@ -47,11 +47,11 @@ final class BucketCommands {
     this.session = session;
   }
 
-  /// The options of what changes a bucket. The configuration is the one whose record is told.
+  /// The options of commands that modify a bucket. The configuration selects the audit log.
   static class Changing extends ConfigurationOptions {
     @Option(
         names = {"-n", "--dry-run"},
-        description = "Say what would be done, and do nothing.")
+        description = "Show the changes without applying them.")
     boolean dryRun;
 
     @Override
@@ -60,7 +60,7 @@ final class BucketCommands {
     }
   }
 
-  /// The options of what deletes.
+  /// The options of commands that delete backups.
   static final class Deleting extends Changing {
     @Option(
         names = {"-y", "--yes"},
@@ -68,10 +68,10 @@ final class BucketCommands {
     boolean yes;
   }
 
-  @Command(name = "list", description = "Lists the copies, oldest first.")
+  @Command(name = "list", description = "List backups, oldest first.")
   int list(
       @Parameters(paramLabel = "URL", description = PLACE) String url,
-      @Option(names = "--trash", description = "List those in the trash instead.") boolean trash,
+      @Option(names = "--trash", description = "List the backups in the trash.") boolean trash,
       @Mixin Output output)
       throws StorageFailure {
     try (var bucket = open(url, output)) {
@@ -89,36 +89,36 @@ final class BucketCommands {
 
   private static List<Column<TrashedCopy>> trashColumns() {
     return List.of(
-        Column.text("COPY", it -> it.copy().manifest().name()),
+        Column.text("BACKUP", it -> it.copy().manifest().name()),
         Column.text("ID", it -> it.copy().shortId()),
         Column.number("DATA", it -> Words.bytes(it.copy().manifest().dataBytes())),
         Column.text("UNTIL", it -> it.until().truncatedTo(ChronoUnit.SECONDS)));
   }
 
-  @Command(name = "verify", description = "Reads all of a copy, and checks its sums.")
+  @Command(name = "verify", description = "Read a backup and verify its checksums.")
   void verify(
       @Parameters(index = "0", paramLabel = "URL", description = PLACE) String url,
-      @Parameters(index = "1", paramLabel = "COPY", description = COPY) String name,
+      @Parameters(index = "1", paramLabel = "BACKUP", description = COPY) String name,
       @Mixin Output output)
       throws StorageFailure {
     try (var bucket = open(url, output)) {
       var copy = bucket.verify(name);
       var manifest = copy.manifest();
       var said =
-          "%s is whole: %s read".formatted(manifest.name(), Words.bytes(manifest.dataBytes()));
+          "%s verified: %s read".formatted(manifest.name(), Words.bytes(manifest.dataBytes()));
       output.to(session.console()).done(said, copy);
     }
   }
 
-  @Command(name = "delete", description = "Moves copies to the bucket's trash, for 7 days.")
+  @Command(name = "delete", description = "Move backups to the bucket's trash for 7 days.")
   int delete(
       @Parameters(index = "0", paramLabel = "URL", description = PLACE) String url,
-      @Parameters(index = "1..*", arity = "1..*", paramLabel = "COPY", description = COPY)
+      @Parameters(index = "1..*", arity = "1..*", paramLabel = "BACKUP", description = COPY)
           List<String> names,
       @Option(
               names = "--now",
               description =
-                  "Skip the trash, or delete from it, and free the chunks that no other copy needs. Asks first.")
+                  "Delete permanently, and free the chunks that no other backup uses.")
           boolean now,
       @Mixin Deleting options)
       throws StorageFailure, IOException {
@@ -129,10 +129,10 @@ final class BucketCommands {
     }
   }
 
-  @Command(name = "restore", description = "Takes a copy out of the bucket's trash.")
+  @Command(name = "restore", description = "Restore a backup from the bucket's trash.")
   int restore(
       @Parameters(index = "0", paramLabel = "URL", description = PLACE) String url,
-      @Parameters(index = "1", paramLabel = "COPY", description = COPY) String name,
+      @Parameters(index = "1", paramLabel = "BACKUP", description = COPY) String name,
       @Mixin Changing options)
       throws StorageFailure, IOException {
     try (var bucket = BucketService.open(session.context(options), url)) {
@@ -140,8 +140,8 @@ final class BucketCommands {
       var what = copy.manifest().name();
       return session.finish(
           options,
-          "take %s out of the trash of %s".formatted(what, bucket.name()),
-          what + " is back",
+          "restore %s from the trash of %s".formatted(what, bucket.name()),
+          what + " restored",
           copy);
     }
   }
@@ -149,7 +149,7 @@ final class BucketCommands {
   @Command(
       name = "prune",
       description =
-          "Deletes the copies whose time in the trash is over, frees the chunks that no copy needs, and asks first.")
+          "Delete expired backups from the trash, and free unused chunks.")
   int prune(
       @Parameters(paramLabel = "URL", description = PLACE) String url, @Mixin Deleting options)
       throws StorageFailure, IOException {
@@ -185,7 +185,7 @@ final class BucketCommands {
                   .formatted(what, Change.Trash.USUAL_TIME.toDays()));
           for (var copy : copies) {
             printer.line(
-                "to get it back: lumeo bucket restore %s %s"
+                "to undo: lumeo bucket restore %s %s"
                     .formatted(Words.quoted(bucket), copy.shortId()));
           }
         });

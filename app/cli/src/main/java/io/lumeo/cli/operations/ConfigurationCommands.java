@@ -26,7 +26,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/// `lumeo config …`
+/// `lumeo config`: validates, applies and rolls back the configuration.
 @Command(name = "config", synopsisSubcommandLabel = "COMMAND")
 record ConfigurationCommands(CliSession session) {
   private static final List<Column<Version>> VERSIONS =
@@ -40,11 +40,11 @@ record ConfigurationCommands(CliSession session) {
       List.of(
           Column.text("WHERE", m -> "%s:%d:%d".formatted(m.file(), m.line(), m.column())),
           Column.text("KEY", Mistake::path),
-          Column.text("MISTAKE", Mistake::message));
+          Column.text("ERROR", Mistake::message));
 
   @Command(
       name = "check",
-      description = "Reads the configuration and lists everything that is wrong with it at once.")
+      description = "Validate the configuration and list all errors.")
   void check(@Mixin ConfigurationOptions options) throws IOException {
     var printer = session.printer(options);
     var checked =
@@ -54,12 +54,12 @@ record ConfigurationCommands(CliSession session) {
 
   @Command(
       name = "show",
-      description = "Prints the files of the configuration, with secrets masked.")
+      description = "Print the configuration files, with secrets masked.")
   void show(@Mixin ConfigurationOptions options) throws IOException {
     print(options, new ConfigurationService(session.context(options)).show());
   }
 
-  /// Text that is for people as it is.
+  /// Wraps plain text for structured output.
   public record Text(String text) {}
 
   private void print(ConfigurationOptions options, String text) {
@@ -68,23 +68,21 @@ record ConfigurationCommands(CliSession session) {
         .document(new Text(text), () -> session.console().print(Printer.plain(text)));
   }
 
-  @Command(name = "schema", description = "Prints the JSON Schema of the configuration.")
+  @Command(name = "schema", description = "Print the JSON Schema of the configuration.")
   void schema() {
     session.console().print(ConfigurationSchema.text());
   }
 
-  // --- putting in force
 
   @Command(
       name = "apply",
       description = {
-        "Puts the files in force as they are now, and notes them in the history.",
-        "A running agent is told to read them. Files with a mistake are refused and the old ones go"
-            + " on."
+        "Apply the configuration files and record them as a new version.",
+        "A running agent reloads them. If they are invalid, the previous version stays active."
       })
   int apply(@Mixin EditOptions options) throws IOException {
     var state = new StateService(session.context(options));
-    return report(options, state.apply(options.reason), "put %s in force".formatted(state.path()));
+    return report(options, state.apply(options.reason), "apply %s".formatted(state.path()));
   }
 
   private int report(ConfigurationOptions options, Optional<Version> active, String would) {
@@ -92,13 +90,12 @@ record ConfigurationCommands(CliSession session) {
     if (active.isEmpty()) {
       return printer.would(would);
     }
-    printer.done("version %d is in force".formatted(active.get().number()), active.get());
+    printer.done("version %d is active".formatted(active.get().number()), active.get());
     return ExitCode.OK.code();
   }
 
-  // --- the history
 
-  @Command(name = "history", description = "Lists the versions that were in force.")
+  @Command(name = "history", description = "List the applied versions.")
   void history(@Mixin ConfigurationOptions options) throws StorageFailure, IOException {
     session
         .printer(options)
@@ -108,8 +105,8 @@ record ConfigurationCommands(CliSession session) {
   @Command(
       name = "diff",
       description = {
-        "Shows what changed from one version to another, as 'diff -u' does; secrets are masked.",
-        "Without TO up to the files as they are now, without FROM since the latest version."
+        "Show the differences between two versions, with secrets masked.",
+        "FROM defaults to the latest version, and TO to the current files."
       })
   void diff(
       @Mixin ConfigurationOptions options,
@@ -124,12 +121,12 @@ record ConfigurationCommands(CliSession session) {
   @Command(
       name = "rollback",
       description = {
-        "Puts an older version in force: the files become those of that time, as a new version.",
-        "What is in the files now has to be in the history: apply it first."
+        "Roll back the configuration files to an earlier version.",
+        "Apply any pending edits first, so that they are saved in the history."
       })
   int rollBack(
       @Mixin EditOptions options,
-      @Parameters(paramLabel = "VERSION", description = "As 'lumeo config history' lists it.")
+      @Parameters(paramLabel = "VERSION", description = "Version number, from 'lumeo config history'.")
           int number,
       @Option(
               names = {"-y", "--yes"},
@@ -138,17 +135,16 @@ record ConfigurationCommands(CliSession session) {
       throws StorageFailure, IOException {
     var active =
         new ConfigurationService(session.context(options, yes)).rollBack(number, options.reason);
-    return report(options, active, "go back to version " + number);
+    return report(options, active, "roll back to version " + number);
   }
 
-  // --- from elsewhere
 
   @Command(
       name = "import",
       description = {
-        "Prints a configuration made of a file of lvm-autoscaler's: targets with lv_path,"
-            + " mount_point, threshold_percent, increment_gb and interval_seconds.",
-        "Look through it before you use it."
+        "Convert an lvm-autoscaler configuration and print the result.",
+        "Reads targets with lv_path, mount_point, threshold_percent, increment_gb and"
+            + " interval_seconds. Review the result before you use it."
       })
   void convert(@Parameters(paramLabel = "FILE", description = "JSON or YAML.") Path file)
       throws IOException {
@@ -157,7 +153,7 @@ record ConfigurationCommands(CliSession session) {
     session.console().print(Printer.plain(imported.yaml()));
     if (!imported.mistakes().isEmpty()) {
       throw new StorageException.InvalidArgument(
-          "%d entries are left out; the first: %s"
+          "%d entries were skipped; first error: %s"
               .formatted(imported.mistakes().size(), imported.mistakes().getFirst()));
     }
   }

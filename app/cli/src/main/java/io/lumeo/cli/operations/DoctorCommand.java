@@ -35,8 +35,8 @@ import picocli.CommandLine.Parameters;
     name = "doctor",
     footer = {
       "",
-      "Ends with 0 when nothing would bite, else with 14. With --nagios as Nagios wants it: 0 OK, 1"
-          + " WARNING, 2 CRITICAL, 3 UNKNOWN."
+      "The exit code is 0 if there are no problems, and 14 otherwise. With --nagios it is"
+          + " 0 (OK), 1 (WARNING), 2 (CRITICAL) or 3 (UNKNOWN)."
     })
 final class DoctorCommand implements Callable<Integer> {
   private final CliSession session;
@@ -44,14 +44,14 @@ final class DoctorCommand implements Callable<Integer> {
   @Parameters(
       arity = "0..1",
       paramLabel = "SYSTEM",
-      description = "A configured name, an ssh host, 'local', or a pool's directory with a slash.")
+      description = "Configured name, SSH host, 'local', or a pool directory (with a slash).")
   private String system = "";
 
   @Mixin private SystemOptions options = new SystemOptions();
 
   @Option(
       names = "--nagios",
-      description = "Answer as a check of Nagios, Icinga and their kin: one line with figures.")
+      description = "Print Nagios plug-in output with performance data.")
   private boolean nagios;
 
   DoctorCommand(CliSession session) {
@@ -96,7 +96,7 @@ final class DoctorCommand implements Callable<Integer> {
     return lines;
   }
 
-  /// Whatever keeps it from looking is an answer too.
+  /// Reports a failure of the check itself as UNKNOWN.
   private int answer() {
     NagiosAnswer answer;
     try {
@@ -113,7 +113,7 @@ final class DoctorCommand implements Callable<Integer> {
     return answer.exit();
   }
 
-  /// An [Examination] as programs read it.
+  /// The structured output of an [Examination].
   public record ExaminationView(
       String system, Instant takenAt, List<FindingView> findings, List<Gauge> gauges) {
 

@@ -7,13 +7,13 @@ import picocli.CommandLine.Option;
 class EditOptions extends ConfigurationOptions {
   @Option(
       names = {"-n", "--dry-run"},
-      description = "Say what would be done, and do nothing.")
+      description = "Show the changes without applying them.")
   boolean dryRun;
 
   @Option(
       names = "--reason",
       paramLabel = "TEXT",
-      description = "Why, for the history.",
+      description = "Reason to record in the history.",
       defaultValue = "")
   String reason = "";
 

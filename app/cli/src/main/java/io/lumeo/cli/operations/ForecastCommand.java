@@ -19,13 +19,14 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/// `lumeo forecast`: what will be full first, when, and what to do about it.
+/// `lumeo forecast`: predicts when pools and volumes will be full.
 @Command(
     name = "forecast",
     footer = {
       "",
-      "EARLY comes true in one of ten cases, LIKELY in half of them, LATE in nine of ten. It rests"
-          + " on what the agent has measured; without that, what is fullest comes first."
+      "EARLY, LIKELY and LATE are the dates with a 10, 50 and 90 percent chance of being"
+          + " full. Forecasts need the agent's usage history; without it, the fullest objects"
+          + " are listed first."
     })
 final class ForecastCommand implements Callable<Integer> {
 
@@ -37,8 +38,8 @@ final class ForecastCommand implements Callable<Integer> {
       arity = "0..1",
       paramLabel = "ADDRESS",
       description =
-          "All about one pool, group or volume, or SYSTEM: for one system (default: a line for each"
-              + " thing that fills, on every system).")
+          "Pool, volume group or volume to show in detail, or SYSTEM: (default: a summary"
+              + " of all).")
   private @Nullable Address address;
 
   @Option(
@@ -46,27 +47,25 @@ final class ForecastCommand implements Callable<Integer> {
       paramLabel = "CHANGE",
       converter = ScenarioOption.class,
       description = {
-        "Say what a change would do to the day on which a pool is full; may be repeated.",
-        "volume=200G: a new volume of that size, once it is full.",
-        "delete=14: the 14 oldest snapshots are deleted.",
-        "monthly=6: policies keep 6 monthly snapshots; also hourly to yearly, and of one policy"
-            + " POLICY.monthly=6."
+        "Show how a change would affect the forecast; repeatable.",
+        "volume=200G: add and fill a volume of this size.",
+        "delete=14: delete the 14 oldest snapshots.",
+        "monthly=6 or POLICY.monthly=6: keep 6 monthly snapshots; likewise hourly to yearly."
       })
   private List<Scenario> suppositions = new ArrayList<>();
 
   @Option(
       names = "--load",
       description =
-          "Say instead how near the load of volumes comes to what such volumes could do when"
-              + " 'lumeo tune layout' measured them on the same machine.")
+          "Compare I/O load with the limits that 'lumeo tune layout' measured.")
   private boolean load;
 
   @Option(
       names = "--months",
       paramLabel = "N",
       description =
-          "Say instead how large each group must be in N months, so that it suffices in nine of ten"
-              + " cases with a fifth free, and what is missing.")
+          "Estimate the capacity that each volume group needs in N months (90th"
+              + " percentile, with 20 percent free).")
   private @Nullable Integer months;
 
   ForecastCommand(CliSession session) {

@@ -15,17 +15,17 @@ import java.time.ZoneOffset;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// Prints forecasts for people.
+/// Formats forecasts as text.
 final class ForecastText {
 
   static final List<Column<ForecastView>> COLUMNS =
       List.of(
           Column.text("HOST", ForecastView::system),
           Column.text("OBJECT", ForecastView::object),
-          Column.text("FULL", view -> words(view) + (view.isAverted() ? " (extended before)" : "")),
+          Column.text("FULL", view -> words(view) + (view.isAverted() ? " (auto-extends)" : "")),
           Column.number("USED", view -> Size.human(view.usedBytes())),
           Column.number("LIMIT", view -> Size.human(view.sizeBytes())),
-          Column.number("A DAY", view -> signed(view.growthBytesPerDay())),
+          Column.number("PER DAY", view -> signed(view.growthBytesPerDay())),
           Column.text("EARLY", view -> day(view.fullFrom())),
           Column.text("LIKELY", view -> day(view.fullAt())),
           Column.text("LATE", view -> day(view.fullTo())),
@@ -44,7 +44,7 @@ final class ForecastText {
           Column.text("HOST", LoadLine::host),
           Column.text("VOLUME", LoadLine::object),
           Column.text("MEASURED", LoadLine::layout),
-          Column.number("ASKED FOR", line -> line.percent() + " %"),
+          Column.number("LOAD", line -> line.percent() + " %"),
           Column.text("EARLY", line -> day(line.early())),
           Column.text("LIKELY", line -> day(line.likely())),
           Column.text("LATE", line -> day(line.late())),
@@ -57,7 +57,7 @@ final class ForecastText {
           Column.number("HAS", line -> Size.human(line.haveBytes())),
           Column.number("NEEDS", line -> Size.human(line.neededBytes())),
           Column.number("MISSING", line -> Size.human(line.missingBytes())),
-          Column.number("NOT FORESEEN", PurchaseLine::unknown));
+          Column.number("NO FORECAST", PurchaseLine::unknown));
 
   static final List<Column<WhatIfLine>> SCENARIOS =
       List.of(
@@ -71,18 +71,19 @@ final class ForecastText {
 
   private ForecastText() {}
 
-  /// Prints a table of all, and below it what to do.
+  /// Prints a summary table, followed by the remedies.
   static void printOverview(Printer printer, List<ForecastLine> lines) {
     printer.table(lines.stream().map(ForecastLine::forecast).toList(), COLUMNS);
     if (!lines.isEmpty() && lines.stream().allMatch(line -> line.method() == null)) {
       printer.line(
-          "There is too little history for dates, so the fullest comes first. 'lumeo up' and the agent collect it.");
+          "Not enough history for a forecast; sorted by usage. 'lumeo up' and the agent"
+              + " collect history.");
     }
     for (var line : lines) {
       var view = line.forecast();
       if (line.first()) {
         printer.line(
-            "First on %s: the %s of %s.".formatted(view.system(), words(view), view.object()));
+            "First to fill on %s: the %s of %s.".formatted(view.system(), words(view), view.object()));
       }
     }
     lines.forEach(line -> printRemedies(printer, line));
@@ -93,10 +94,10 @@ final class ForecastText {
     printer.line(
         "%s Confidence: %s.".formatted(line.forecast().basis(), line.forecast().confidence()));
     if (line.promised() != null) {
-      printer.line("Promised: %s.".formatted(line.promised().meaning()));
+      printer.line("Provisioned: %s.".formatted(line.promised().meaning()));
     }
     if (line.help() != null) {
-      printer.line("What would help: %s.".formatted(line.help()));
+      printer.line("To improve the forecast: %s.".formatted(line.help()));
     }
     if (line.method() != null) {
       printer.table(line.levels(), LEVELS);
@@ -106,12 +107,11 @@ final class ForecastText {
 
   private static void printRemedies(Printer printer, ForecastLine line) {
     printer.steps(
-        "To make room for the %s of %s:"
+        "To add space for the %s of %s:"
             .formatted(words(line.forecast()), line.forecast().object()),
         line.remedies());
   }
 
-  /// What of it fills, for people.
   private static String words(ForecastView view) {
     return switch (view.target()) {
       case DATA -> "data";

@@ -13,7 +13,7 @@ import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-/// `lumeo grow …`
+/// `lumeo grow`: explains and runs the auto-extend rules.
 @Command(name = "grow", synopsisSubcommandLabel = "COMMAND")
 record GrowCommands(CliSession session) {
   private static final List<Column<GrowthExplanation>> COLUMNS =
@@ -21,11 +21,11 @@ record GrowCommands(CliSession session) {
           Column.text("HOST", GrowthExplanation::host),
           Column.text("OBJECT", GrowthExplanation::object),
           Column.text("DECISION", GrowthExplanation::decision),
-          Column.text("BECAUSE", GrowthExplanation::reason));
+          Column.text("REASON", GrowthExplanation::reason));
 
   @Command(
       name = "explain",
-      description = "Says of everything that a growth rule is for whether it grows now, and why.")
+      description = "Explain the current decision of each auto-extend rule.")
   int explain(@Mixin HostOptions options) throws StorageFailure, IOException {
     var growth = new PolicyRunService(session.context(options)).growth();
     session
@@ -37,8 +37,8 @@ record GrowCommands(CliSession session) {
   @Command(
       name = "run",
       description = {
-        "Lets everything grow now that a rule says should, as the agent does at each poll.",
-        "With --dry-run the same is decided and nothing is done."
+        "Apply the auto-extend rules now.",
+        "The agent does this after every poll."
       })
   int run(@Mixin RunOptions options) throws IOException, InterruptedException {
     return session.print(options, new MaintenanceService(session.context(options)).grow());

@@ -16,9 +16,9 @@ import picocli.CommandLine.Option;
     name = "helper",
     footer = {
       "",
-      "What it runs is a fixed list: LVM, file systems' own tools, and looking into snapshots. It"
-          + " takes no settings, no programs and no paths of its own choosing from those who ask."
-          + " The kernel says who that is."
+      "The helper runs only an allowlist of LVM, file system and snapshot commands."
+          + " Clients cannot supply programs, settings or arbitrary paths, and are identified by"
+          + " their socket credentials."
     })
 final class HelperCommand implements Callable<Integer> {
 
@@ -27,14 +27,14 @@ final class HelperCommand implements Callable<Integer> {
   @Option(
       names = "--socket",
       paramLabel = "FILE",
-      description = "Where it listens (default: /run/lumeo-helper/socket).")
+      description = "Unix socket to listen on (default: /run/lumeo-helper/socket).")
   private Path socket = Connections.HELPER_SOCKET;
 
   @Option(
       names = "--user",
       paramLabel = "NAME",
       defaultValue = "lumeo",
-      description = "Who may ask besides root (default: lumeo); may be repeated.")
+      description = "User who may connect in addition to root; repeatable (default: lumeo).")
   private List<String> users = List.of("lumeo");
 
   HelperCommand(CliSession session) {

@@ -26,11 +26,11 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/// `lumeo migration …`
+/// `lumeo migration`: moves volumes between pools and systems.
 @Command(name = "migration", synopsisSubcommandLabel = "COMMAND")
 record MigrationCommands(CliSession session) {
   private static final String WHICH =
-      "[SYSTEM:][POOL/]VOLUME as it was called at the start, or the id of the migration.";
+      "Source [SYSTEM:][POOL/]VOLUME, or the migration ID.";
 
   private static final Duration STOP_DEADLINE = Duration.ofMinutes(10);
 
@@ -45,14 +45,14 @@ record MigrationCommands(CliSession session) {
           Column.text("STATE", line -> Records.word(line.state())),
           Column.text("COPIED UP TO", MigrationStatus::copiedUpTo),
           Column.number(
-              "TO CARRY",
+              "REMAINING",
               line -> line.toCarryBytes() == null ? null : Words.bytes(line.toCarryBytes())));
 
   @Command(
       name = "start",
       description = {
-        "Begins to move a volume: makes a policy that copies what changes, until you finish it.",
-        "If no agent runs, this command carries the copy; run it again to catch up."
+        "Start a migration, which copies changes until you finish it.",
+        "Without a running agent, this command copies the data itself; run it again to catch up."
       })
   int start(
       @Mixin EditOptions options,
@@ -62,19 +62,18 @@ record MigrationCommands(CliSession session) {
               index = "1",
               paramLabel = "TARGET",
               description =
-                  "A configured host, a directory (which gets a pool if it has none), or HOST:[POOL]"
-                      + " of any host that your ssh reaches.")
+                  "Configured host, directory (a pool is created if needed), or SSH HOST:[POOL].")
           String target,
       @Option(
               names = "--as",
               paramLabel = "NAME",
-              description = "What it is to be called there (default: as here).")
+              description = "Volume name on the target (default: the same name).")
           @Nullable String name,
       @Option(
               names = "--schedule",
               paramLabel = "CRON",
               defaultValue = MigrationService.DEFAULT_SCHEDULE,
-              description = "When the agent carries what has changed (default: every 15 minutes).")
+              description = "Schedule for copying changes (default: every 15 minutes).")
           String schedule)
       throws StorageFailure, IOException, InterruptedException {
     var started = locator(options, volume, false).start(volume, target, name, schedule);
@@ -85,22 +84,23 @@ record MigrationCommands(CliSession session) {
     }
     var state =
         started.carriedBytes() == null
-            ? "the agent has %s to carry, and goes on with what changes"
+            ? "the agent will transfer %s, and then keep copying changes"
                 .formatted(Words.bytes(status.toCarryBytes() == null ? 0 : status.toCarryBytes()))
-            : "%s carried, all that was written up to %s; no agent runs, so the copy falls behind until you start again or finish"
+            : ("%s transferred, up to date as of %s; no agent is running, so later"
+                + " changes are copied by the next start or finish")
                 .formatted(Words.bytes(started.carriedBytes()), status.copiedUpTo());
     printer.document(
         status,
         () -> {
           printer.line("%s moves to %s: %s".formatted(volume, status.to(), state));
           printer.steps(
-              "Go on using it. When its writer can stop:",
+              "You can keep using the volume. When you are ready to switch:",
               List.of(command(options, "migration", "finish", volume.toString())));
         });
     return ExitCode.OK.code();
   }
 
-  @Command(name = "list", description = "Lists the migrations, and how far behind each copy is.")
+  @Command(name = "list", description = "List migrations and their progress.")
   int list(@Mixin ConfigurationOptions options) throws IOException {
     var all = MigrationService.of(session.context(options), "", "").list();
     session.printer(options).list(all.rows(), COLUMNS);
@@ -110,8 +110,8 @@ record MigrationCommands(CliSession session) {
   @Command(
       name = "finish",
       description = {
-        "Carries the last difference once nothing uses the volume, and prints its new address.",
-        "The old volume stays under another name. If this is cut short, run it again."
+        "Copy the final changes of an idle volume, and switch to the target.",
+        "The old volume is kept under another name. If the command is interrupted, run it again."
       })
   int finish(
       @Mixin EditOptions options,
@@ -128,8 +128,8 @@ record MigrationCommands(CliSession session) {
               paramLabel = "TIME",
               converter = DurationOption.class,
               description =
-                  "Wait so long until the volume is not in use (default: 1m after COMMAND, else"
-                      + " not at all).")
+                  "Time to wait for the volume to be idle (default: 1m with COMMAND,"
+                      + " otherwise 0).")
           @Nullable Duration wait)
       throws StorageFailure, IOException, InterruptedException {
     var hook = Optional.ofNullable(stop).map(words -> new Hook(words, STOP_DEADLINE));
@@ -146,7 +146,7 @@ record MigrationCommands(CliSession session) {
 
   @Command(
       name = "cancel",
-      description = "Gives up: deletes the migration's copies and snapshots. The volume stays.")
+      description = "Cancel a migration and delete its copies and snapshots.")
   int cancel(
       @Mixin EditOptions options,
       @Parameters(paramLabel = "VOLUME", description = WHICH) Address volume,
@@ -184,7 +184,7 @@ record MigrationCommands(CliSession session) {
         moved,
         () -> {
           printer.line(
-              "%s is now %s%s; %s carried at the end"
+              "%s is now %s%s; %s transferred during cutover"
                   .formatted(
                       address,
                       moved.volume(),
@@ -192,7 +192,7 @@ record MigrationCommands(CliSession session) {
                       Words.bytes(moved.carriedBytes())));
           moved.notes().forEach(printer::line);
           printer.steps(
-              "The old volume stays as %s. When you need it no more:".formatted(moved.old()),
+              "The old volume is kept as %s. To delete it:".formatted(moved.old()),
               deletion(options, moved));
         });
   }
@@ -203,12 +203,12 @@ record MigrationCommands(CliSession session) {
       if (moved.oldSnapshot() != null) {
         steps.add(
             command(options, "snapshot", "delete", moved.oldSnapshot())
-                + " # moving back then carries everything");
+                + " # moving back then needs a full copy");
       }
       steps.add(
           moved.canDeleteOld()
               ? command(options, "volume", "delete", moved.old())
-              : "# Lumeo did not make %s: delete it with the tool that did".formatted(moved.old()));
+              : "# Lumeo did not create %s: delete it with the tool that did".formatted(moved.old()));
     }
     return steps;
   }

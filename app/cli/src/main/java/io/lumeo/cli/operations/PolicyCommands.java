@@ -21,7 +21,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/// `lumeo policy …`
+/// `lumeo policy`: manages snapshot policies.
 @Command(name = "policy", synopsisSubcommandLabel = "COMMAND")
 record PolicyCommands(CliSession session) {
   private static final String VOLUMES = "[SYSTEM:][POOL/]VOLUME, or a pattern such as 'db-*'.";
@@ -42,13 +42,13 @@ record PolicyCommands(CliSession session) {
       List.of(
           Column.text("POLICY", NextRun::policy),
           Column.text("DUE", NextRun::due),
-          Column.text("BY ITS CLOCKS", NextRun::local));
+          Column.text("LOCAL TIME", NextRun::local));
 
   @Command(
       name = "add",
       description = {
-        "Takes snapshots of volumes by a schedule: 'lumeo policy add photos --hourly --keep 24'.",
-        "The policy is written to conf.d/policies.yaml beside the configuration."
+        "Add a policy that takes snapshots on a schedule.",
+        "The policy is written to conf.d/policies.yaml."
       })
   int add(
       @Mixin PolicyOptions options,
@@ -57,27 +57,27 @@ record PolicyCommands(CliSession session) {
       @Option(
               names = "--name",
               paramLabel = "POLICY",
-              description = "What the policy is called (default: as its first volume).")
+              description = "Policy name (default: the name of the first volume).")
           @Nullable String name)
       throws StorageFailure, IOException {
     var settings = options.change();
     if (settings.schedule() == null) {
       throw new StorageException.InvalidArgument(
-          "say when with --hourly, --daily, --weekly or --schedule CRON");
+          "specify a schedule with --hourly, --daily, --weekly or --schedule CRON");
     }
     return print(options, policies(options).add(name, volumes, settings, options.reason));
   }
 
   @Command(
       name = "set",
-      description = "Changes the schedule of a policy, what it keeps, or its volumes.")
+      description = "Change a policy's schedule, retention or volumes.")
   int set(
       @Mixin PolicyOptions options,
-      @Parameters(paramLabel = "POLICY", description = "Its id.") String id,
+      @Parameters(paramLabel = "POLICY", description = "Policy ID.") String id,
       @Option(
               names = "--volume",
               paramLabel = "VOLUME",
-              description = "A volume in place of those it has; may be repeated.")
+              description = "Replace the policy's volumes; repeatable.")
           @Nullable List<Address> volumes)
       throws StorageFailure, IOException {
     var settings = options.change();
@@ -86,32 +86,32 @@ record PolicyCommands(CliSession session) {
         && settings.zone() == null
         && settings.keep() == null) {
       throw new StorageException.InvalidArgument(
-          "say what is to change, such as --daily or --keep 48");
+          "specify a setting to change, such as --daily or --keep 48");
     }
     var selected = Objects.requireNonNullElse(volumes, List.<Address>of());
     return print(options, policies(options).change(id, selected, settings, true, options.reason));
   }
 
-  @Command(name = "pause", description = "Stops a policy from taking and deleting snapshots.")
+  @Command(name = "pause", description = "Pause a policy, so that it neither takes nor deletes snapshots.")
   int pause(
       @Mixin EditOptions options,
-      @Parameters(paramLabel = "POLICY", description = "Its id.") String id)
+      @Parameters(paramLabel = "POLICY", description = "Policy ID.") String id)
       throws StorageFailure, IOException {
     return print(options, policies(options).pause(id, true, options.reason));
   }
 
-  @Command(name = "resume", description = "Lets a paused policy run again.")
+  @Command(name = "resume", description = "Resume a paused policy.")
   int resume(
       @Mixin EditOptions options,
-      @Parameters(paramLabel = "POLICY", description = "Its id.") String id)
+      @Parameters(paramLabel = "POLICY", description = "Policy ID.") String id)
       throws StorageFailure, IOException {
     return print(options, policies(options).pause(id, false, options.reason));
   }
 
-  @Command(name = "remove", description = "Removes a policy. The snapshots it has taken stay.")
+  @Command(name = "remove", description = "Remove a policy, keeping its snapshots.")
   int remove(
       @Mixin EditOptions options,
-      @Parameters(paramLabel = "POLICY", description = "Its id.") String id,
+      @Parameters(paramLabel = "POLICY", description = "Policy ID.") String id,
       @Option(
               names = {"-y", "--yes"},
               description = "Do it without asking.")
@@ -121,29 +121,29 @@ record PolicyCommands(CliSession session) {
         options, new PolicyService(session.context(options, yes)).remove(id, options.reason));
   }
 
-  @Command(name = "list", description = "Lists the policies, their next run and how the last went.")
+  @Command(name = "list", description = "List policies, with their next run and last result.")
   void list(@Mixin ConfigurationOptions options) throws StorageFailure, IOException {
     session.printer(options).list(policies(options).list(), COLUMNS);
   }
 
-  @Command(name = "show", description = "Shows what a policy says.")
+  @Command(name = "show", description = "Show a policy's settings.")
   void show(
       @Mixin ConfigurationOptions options,
-      @Parameters(paramLabel = "POLICY", description = "Its id.") String id)
+      @Parameters(paramLabel = "POLICY", description = "Policy ID.") String id)
       throws StorageFailure, IOException {
     session.printer(options).show(policies(options).details(id));
   }
 
-  @Command(name = "next", description = "Lists the next runs of the policies, soonest first.")
+  @Command(name = "next", description = "List upcoming policy runs.")
   void next(
       @Mixin ConfigurationOptions options,
-      @Parameters(arity = "0..1", paramLabel = "POLICY", description = "Only of this one.")
+      @Parameters(arity = "0..1", paramLabel = "POLICY", description = "Policy ID (default: all).")
           @Nullable String id,
       @Option(
               names = "--count",
               paramLabel = "N",
               defaultValue = "5",
-              description = "So many of each policy (default: 5).")
+              description = "Number of runs per policy (default: 5).")
           int count)
       throws StorageFailure, IOException {
     session.printer(options).list(policies(options).nextRuns(id, count), NEXT);
@@ -152,26 +152,26 @@ record PolicyCommands(CliSession session) {
   @Command(
       name = "run",
       description = {
-        "Runs a policy now: its hooks and snapshots, and then its retention.",
-        "With --dry-run exactly the same is decided, and nothing is done."
+        "Run a policy now.",
+        "This runs its hooks, takes its snapshots and applies its retention."
       })
   int run(
       @Mixin RunOptions options,
-      @Parameters(paramLabel = "POLICY", description = "Its id.") String id)
+      @Parameters(paramLabel = "POLICY", description = "Policy ID.") String id)
       throws StorageFailure, IOException, InterruptedException {
     var run = new PolicyRunService(session.context(options)).run(id);
     int exitCode = session.print(options, run.results());
     if (ExitCode.isSuccess(exitCode) && run.selected() == 0) {
       throw new StorageException.NotFound(
-          "policy '%s' selects no volume, so it protects nothing; correct what 'lumeo policy show %s' lists as its volumes"
+          "policy '%s' selects no volume; check its volumes with 'lumeo policy show %s'"
               .formatted(id, id));
     }
     return exitCode;
   }
 
-  /// The result of a change, for programs.
+  /// The structured output of an edit.
   ///
-  /// @param version of the configuration that is in force now
+  /// @param version the active configuration version
   public record Changed(String policy, int version) {}
 
   private PolicyService policies(ConfigurationOptions options) {

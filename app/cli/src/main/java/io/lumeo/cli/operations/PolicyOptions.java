@@ -14,16 +14,16 @@ final class PolicyOptions extends EditOptions {
   @Option(names = "--hourly", description = "Take a snapshot each hour.")
   private boolean hourly;
 
-  @Option(names = "--daily", description = "Take one each day.")
+  @Option(names = "--daily", description = "Take a snapshot each day.")
   private boolean daily;
 
-  @Option(names = "--weekly", description = "Take one each week.")
+  @Option(names = "--weekly", description = "Take a snapshot each week.")
   private boolean weekly;
 
   @Option(
       names = "--schedule",
       paramLabel = "CRON",
-      description = "Take them by a cron expression, such as '*/15 8-18 * * 1-5'.")
+      description = "Cron expression, such as '*/15 8-18 * * 1-5'.")
   private @Nullable String schedule;
 
   @Option(
@@ -54,7 +54,7 @@ final class PolicyOptions extends EditOptions {
           "a policy has one schedule; add a second policy for the other");
     }
     if (keep != null && keep < 1) {
-      throw new StorageException.InvalidArgument("--keep is at least 1");
+      throw new StorageException.InvalidArgument("--keep must be at least 1");
     }
     return new PolicyChange(
         List.of(),

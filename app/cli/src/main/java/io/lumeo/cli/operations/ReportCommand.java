@@ -17,7 +17,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/// `lumeo report`: everything of every host on one page, now.
+/// `lumeo report`: generates a report of all hosts.
 @Command(name = "report")
 final class ReportCommand implements Callable<Integer> {
   private final CliSession session;
@@ -26,7 +26,7 @@ final class ReportCommand implements Callable<Integer> {
       arity = "0..1",
       paramLabel = "REPORT",
       description =
-          "A report of the configuration, or SYSTEM: for all of one system (default: all of everything).")
+          "Configured report, or SYSTEM: for one system (default: a full report).")
   private @Nullable String name;
 
   // Not ConfigurationOptions: a report has its own formats.
@@ -39,20 +39,20 @@ final class ReportCommand implements Callable<Integer> {
   @Option(
       names = "--html",
       description =
-          "As a page of HTML that holds all it needs (default: as the report says, else Markdown).")
+          "Write self-contained HTML (default: the configured format, or Markdown).")
   private boolean html;
 
   @Option(
       names = "--period",
       paramLabel = "TIME",
       defaultValue = "7d",
-      description = "How far back what was done goes (default: 7d).")
+      description = "Period of activity to include (default: 7d).")
   private Duration period = Duration.ofDays(7);
 
   @Option(
       names = "--to",
       paramLabel = "FILE",
-      description = "Write it there (default: to standard output).")
+      description = "Output file (default: standard output).")
   private @Nullable Path target;
 
   @Option(names = "--sudo", description = "Run the hosts' commands through 'sudo -n'.")

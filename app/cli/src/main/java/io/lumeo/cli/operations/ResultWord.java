@@ -6,7 +6,7 @@ import java.util.stream.Collectors;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
-/// A result as the audit record has it: `dry-run`.
+/// Parses an audit result, such as `dry-run`.
 final class ResultWord implements ITypeConverter<AuditResult> {
   @Override
   public AuditResult convert(String text) {

@@ -15,7 +15,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
-/// `lumeo retention …`
+/// `lumeo retention`: explains retention decisions.
 @Command(name = "retention", synopsisSubcommandLabel = "COMMAND")
 record RetentionCommands(CliSession session) {
   private static final List<Column<Line>> COLUMNS =
@@ -25,18 +25,18 @@ record RetentionCommands(CliSession session) {
           Column.text("SNAPSHOT", Line::snapshot),
           Column.text("CREATED", Line::created),
           Column.text("VERDICT", line -> line.keep() ? "keep" : "delete"),
-          Column.text("BECAUSE", line -> String.join("; ", line.reasons())));
+          Column.text("REASON", line -> String.join("; ", line.reasons())));
 
   @Command(
       name = "explain",
       description = {
-        "Says of every snapshot whether it is kept or deleted next, and why.",
-        "The agent asks the same function, so it does nothing else; but it spares besides what is"
-            + " being verified at that moment, and everything for a day after the clock was set."
+        "Explain why each snapshot is kept or deleted.",
+        "The agent additionally keeps snapshots that are being verified, and deletes"
+            + " nothing for a day after a clock change."
       })
   int explain(
       @Mixin HostOptions options,
-      @Parameters(arity = "0..1", paramLabel = "POLICY", description = "Only by this one.")
+      @Parameters(arity = "0..1", paramLabel = "POLICY", description = "Policy ID (default: all).")
           @Nullable String id)
       throws StorageFailure, IOException {
     var context = session.context(options);

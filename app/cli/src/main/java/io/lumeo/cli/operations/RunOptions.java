@@ -7,7 +7,7 @@ import picocli.CommandLine.Option;
 class RunOptions extends HostOptions {
   @Option(
       names = {"-n", "--dry-run"},
-      description = "Decide as for real, say what would be done, and do nothing.")
+      description = "Show the changes without applying them.")
   boolean dryRun;
 
   @Override

@@ -42,7 +42,7 @@ final class ScenarioOption implements ITypeConverter<Scenario> {
 
   private static TypeConversionException unknown(String text) {
     return new TypeConversionException(
-        "'%s' is nothing that can be supposed; write volume=200G, delete=14 or monthly=6"
+        "invalid scenario '%s'; expected a value such as volume=200G, delete=14 or monthly=6"
             .formatted(text));
   }
 }

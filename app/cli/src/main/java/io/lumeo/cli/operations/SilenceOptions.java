@@ -6,19 +6,19 @@ import picocli.CommandLine.Option;
 
 /// The options that say which alerts a silence is for.
 final class SilenceOptions {
-  @Option(names = "--on", paramLabel = "HOST", description = "Only of this host, or db*.")
+  @Option(names = "--on", paramLabel = "HOST", description = "Host name or pattern, such as db*.")
   private @Nullable String host;
 
   @Option(
       names = "--object",
       paramLabel = "OBJECT",
-      description = "Only of this, as vg0/data, or vg0/*.")
+      description = "Object name or pattern, such as vg0/*.")
   private @Nullable String object;
 
   @Option(
       names = "--rule",
       paramLabel = "RULE",
-      description = "Only by this rule, as pool-data-full, or snapshot-*.")
+      description = "Rule name or pattern, such as snapshot-*.")
   private @Nullable String rule;
 
   AlertService.Scope scope() {

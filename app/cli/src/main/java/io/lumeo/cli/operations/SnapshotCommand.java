@@ -22,15 +22,15 @@ abstract class SnapshotCommand implements Callable<Integer> {
       index = "0",
       paramLabel = "ADDRESS",
       description =
-          "[SYSTEM:][POOL/]VOLUME@SNAPSHOT, or the snapshot's name alone. SNAPSHOT may be 'latest',"
-              + " 'yesterday' or a day such as 2026-12-24: the newest one up to then.")
+          "[SYSTEM:][POOL/]VOLUME@SNAPSHOT, or a unique snapshot name. 'latest',"
+              + " 'yesterday' or a date selects the newest snapshot up to that time.")
   private Address address = new Address("", "");
 
   @Mixin SystemOptions options = new SystemOptions();
 
   @Option(
       names = {"-n", "--dry-run"},
-      description = "Decide as for real, say what would be done, and do nothing.")
+      description = "Show the changes without applying them.")
   boolean dryRun;
 
   SnapshotCommand(CliSession session) {

@@ -20,12 +20,12 @@ import picocli.CommandLine.Parameters;
     name = "copy",
     footer = {
       "",
-      "If ADDRESS is a volume, a snapshot of it is taken first, and stays.",
-      "Only what differs from the last snapshot that was copied there is carried. That one is held"
-          + " until the next is there; 'lumeo snapshot release' ends it. A copy that is cut short"
-          + " goes on when the same snapshot is copied again.",
-      "A bucket gets only the chunks that it lacks, and nothing is held for it; see 'lumeo bucket'."
-          + " The ADDRESS of a copy there is s3://BUCKET/PREFIX:VOLUME@SNAPSHOT."
+      "If ADDRESS is a volume, a snapshot is taken first, and kept.",
+      "Only the changes since the last copied snapshot are transferred. That snapshot is"
+          + " held until the next copy, or until 'lumeo snapshot release'. Repeat the command to"
+          + " resume an interrupted copy.",
+      "A bucket receives only the chunks that it lacks, and needs no hold. To restore a"
+          + " backup, use s3://BUCKET/PREFIX:VOLUME@SNAPSHOT as the ADDRESS."
     })
 final class SnapshotCopy extends SnapshotCommand {
 
@@ -33,15 +33,14 @@ final class SnapshotCopy extends SnapshotCommand {
       index = "1",
       paramLabel = "TARGET",
       description =
-          "A directory such as ./backup or /mnt/disk/backup, where a pool is made if there is none; a"
-              + " configured name; s3://BUCKET/PREFIX; or HOST:GROUP/POOL, a thin pool that ssh reaches (HOST: if it has"
-              + " only one).")
+          "Directory (a pool is created if needed), configured system, s3://BUCKET/PREFIX,"
+              + " or a thin pool over SSH: HOST:[GROUP/POOL].")
   private String target = "";
 
   @Option(
       names = "--as",
       paramLabel = "NAME",
-      description = "What the copy is to be called (default: as the snapshot).")
+      description = "Name of the copy (default: the snapshot's name).")
   private @Nullable String name;
 
   SnapshotCopy(CliSession session) {
@@ -59,14 +58,14 @@ final class SnapshotCopy extends SnapshotCommand {
 
   private List<String> wayBack(CopyReport.Copy copy) {
     var address = copy.address().toString();
-    var back = command("as a snapshot where it came from", "copy", address, copy.home());
+    var back = command("as a snapshot on the source", "copy", address, copy.home());
     if (copy.inBucket()) {
-      return List.of("To get it back:", back);
+      return List.of("To restore:", back);
     }
     return List.of(
-        "To get it back:",
+        "To restore:",
         command("a file", "restore", address, "--file", "PATH"),
-        command("as a volume there", "restore", address, "--to", "NAME"),
+        command("as a volume on the target", "restore", address, "--to", "NAME"),
         back);
   }
 

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/// `lumeo snapshot hold` and `lumeo snapshot release`: nobody deletes what somebody holds.
+/// `lumeo snapshot hold` and `lumeo snapshot release`: protect a snapshot from deletion.
 @Command(name = "hold")
 final class SnapshotHold extends SnapshotCommand {
   private final boolean hold;
@@ -16,7 +16,7 @@ final class SnapshotHold extends SnapshotCommand {
   @Option(
       names = "--by",
       paramLabel = "NAME",
-      description = "In whose name: letters, digits and _+.- (default: yours).")
+      description = "Name of the hold: letters, digits and _+.- (default: your user name).")
   private @Nullable String name;
 
   /// @param hold false to release

@@ -11,13 +11,13 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/// `lumeo snapshot prune`: deletes now what policies no longer keep.
+/// `lumeo snapshot prune`: applies retention immediately.
 @Command(
     name = "prune",
     footer = {
       "",
-      "It is what the agent does by itself each hour, and 'lumeo retention explain' says why. What a"
-          + " policy has left that the configuration no longer has is deleted only when it is named."
+      "The agent does this every hour; see 'lumeo retention explain'. The snapshots of a"
+          + " removed policy are deleted only if you name that policy."
     })
 final class SnapshotPrune implements Callable<Integer> {
   private final CliSession session;
@@ -27,7 +27,7 @@ final class SnapshotPrune implements Callable<Integer> {
   @Parameters(
       arity = "0..1",
       paramLabel = "[SYSTEM:][POLICY]",
-      description = "Only on this system, only what this policy has made (default: all).")
+      description = "Limit pruning to this system or policy.")
   private Address address = new Address("", "");
 
   @Option(

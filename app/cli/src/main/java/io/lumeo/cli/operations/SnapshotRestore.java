@@ -16,9 +16,9 @@ import picocli.CommandLine.Option;
     name = "restore",
     footer = {
       "",
-      "Files are never overwritten. Getting them takes root.",
-      "In place, what the volume holds now is kept in a snapshot first, and a volume that is in use"
-          + " changes only when it is activated anew, which is said."
+      "Restoring files requires root, and never overwrites a file.",
+      "--in-place takes a safety snapshot first. A volume that is in use changes at its"
+          + " next activation."
     })
 final class SnapshotRestore extends SnapshotCommand {
 
@@ -26,23 +26,23 @@ final class SnapshotRestore extends SnapshotCommand {
       names = "--file",
       paramLabel = "PATH",
       description =
-          "Copy this out, a file or directory from its root; 2:/PATH names a partition. May be repeated.")
+          "File or directory to restore; 2:/PATH selects partition 2. Repeatable.")
   private List<String> files = new ArrayList<>();
 
   @Option(
       names = "--to",
       paramLabel = "DIR|NAME",
       description =
-          "With --file, the directory to copy to, on the machine that has the snapshot (default:"
-              + " restored-SNAPSHOT). Without, the name of a new volume.")
+          "Name of the new volume; or with --file, a directory on the snapshot's host"
+              + " (default: restored-SNAPSHOT).")
   private @Nullable String to;
 
-  @Option(names = "--in-place", description = "Make the volume what the snapshot is.")
+  @Option(names = "--in-place", description = "Roll the volume back to the snapshot.")
   private boolean inPlace;
 
   @Option(
       names = "--keep",
-      description = "With --in-place, keep the snapshot, which a merge uses up; thin ones only.")
+      description = "With --in-place, keep a thin snapshot instead of consuming it.")
   private boolean keep;
 
   @Option(
@@ -68,11 +68,11 @@ final class SnapshotRestore extends SnapshotCommand {
   private void check() throws StorageException {
     if (inPlace == (to != null || !files.isEmpty())) {
       throw new StorageException.InvalidArgument(
-          "say one of --file PATH for a file, --to NAME for a new volume, --in-place");
+          "specify one of --file PATH, --to NAME (a new volume) or --in-place");
     }
     if (files.isEmpty() && to != null && to.contains("/")) {
       throw new StorageException.InvalidArgument(
-          "%s is not the name of a volume; to copy into a directory, say what with --file PATH"
+          "%s is not a volume name; to restore files into a directory, add --file PATH"
               .formatted(to));
     }
   }

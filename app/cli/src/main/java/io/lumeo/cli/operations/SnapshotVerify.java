@@ -11,26 +11,26 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/// `lumeo snapshot verify`: proves that a snapshot can be read.
+/// `lumeo snapshot verify`: checks that a snapshot is readable.
 @Command(
     name = "verify",
     footer = {
       "",
-      "A thin snapshot is looked into through a throw-away clone, a classic one read-only; both in"
-          + " a mount namespace that nobody else sees."
+      "The snapshot is mounted in a private mount namespace: a thin snapshot through a"
+          + " temporary clone, a classic one read-only."
     })
 final class SnapshotVerify extends SnapshotCommand {
 
   @Option(
       names = "--sentinel",
       paramLabel = "PATH",
-      description = "A file that must be in it, from its root; may be repeated.")
+      description = "File that must exist in the snapshot; repeatable.")
   private @Nullable List<String> sentinels;
 
   @Option(
       names = "--manifest",
       paramLabel = "PATH",
-      description = "A file in it with SHA-256 sums, as sha256sum writes it.")
+      description = "File in the snapshot with checksums to verify, in sha256sum format.")
   private @Nullable Path manifest;
 
   SnapshotVerify(CliSession session) {

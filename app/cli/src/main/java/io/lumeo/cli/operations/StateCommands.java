@@ -11,52 +11,52 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/// `lumeo state …`
+/// `lumeo state`: backs up and restores the state database.
 @Command(
     name = "state",
     synopsisSubcommandLabel = "COMMAND",
     footer = {
       "",
-      "The configuration with its history, samples, forecasts, runs, alerts, accounts and the"
-          + " record of what was done. Pools and volumes are not in it, nor are passwords that the"
-          + " configuration only names."
+      "The state consists of the configuration and its history, samples, forecasts, runs,"
+          + " alerts, accounts and the audit log. It does not include volume data or external"
+          + " secret files."
     })
 record StateCommands(CliSession session) {
 
   @Command(
       name = "backup",
-      description = "Writes all of it to a new file. The agent and the server go on meanwhile.")
+      description = "Back up the state to a new file, without stopping the server.")
   void backup(
       @Mixin ConfigurationOptions options,
-      @Parameters(paramLabel = "FILE", description = "The archive to make.") Path file)
+      @Parameters(paramLabel = "FILE", description = "Archive to create.") Path file)
       throws IOException {
     var made = new StateService(session.context(options)).backUp(file);
     session
         .printer(options)
         .done(
-            "%d files are in %s, %s".formatted(made.files(), file, Size.human(made.sizeBytes())),
+            "%d files backed up to %s, %s".formatted(made.files(), file, Size.human(made.sizeBytes())),
             made);
   }
 
   @Command(
       name = "restore",
       description = {
-        "Brings back what 'lumeo state backup' wrote, on this machine or a new one.",
-        "What is there now is put aside and not deleted. The agent and the server must be stopped."
+        "Restore the state from a backup.",
+        "Stop the agent and the server first. The current files are renamed, not deleted."
       })
   void restore(
       @Mixin ConfigurationOptions options,
       @Option(
               names = "--keep-configuration",
               description =
-                  "Leave the configuration as it is, and bring the rest to where that says: from a"
-                      + " file to PostgreSQL, say, or back.")
+                  "Keep the current configuration and restore into its database, for"
+                      + " example to move to PostgreSQL.")
           boolean keep,
-      @Option(names = "--yes", description = "Do not ask.") boolean yes,
+      @Option(names = "--yes", description = "Do not ask for confirmation.") boolean yes,
       @Parameters(paramLabel = "FILE", description = "The archive.") Path file)
       throws IOException {
     var done = new StateService(session.context(options, yes)).restore(file, keep);
-    var aside = done.putAside().isEmpty() ? "" : "; what was there is beside them, as *.replaced-*";
-    session.printer(options).done("%d files are back%s".formatted(done.files(), aside), done);
+    var aside = done.putAside().isEmpty() ? "" : "; the previous files were renamed to *.replaced-*";
+    session.printer(options).done("%d files restored%s".formatted(done.files(), aside), done);
   }
 }

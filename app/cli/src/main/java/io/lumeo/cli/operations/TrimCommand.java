@@ -9,7 +9,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
-/// `lumeo trim`: returns now what file systems have freed, by the trims of the configuration.
+/// `lumeo trim`: runs the configured trims.
 @Command(name = "trim")
 final class TrimCommand implements Callable<Integer> {
   private final CliSession session;
@@ -19,7 +19,7 @@ final class TrimCommand implements Callable<Integer> {
   @Parameters(
       arity = "0..1",
       paramLabel = "TRIM",
-      description = "Only this trim of the configuration (default: all).")
+      description = "Name of a configured trim (default: all).")
   private @Nullable String name;
 
   TrimCommand(CliSession session) {

@@ -19,14 +19,14 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/// `lumeo tune …`
+/// `lumeo tune`: benchmarks storage settings.
 @Command(
     name = "tune",
     synopsisSubcommandLabel = "COMMAND",
     footer = {
       "",
-      "Measures with fio on scratch volumes, which are removed again, in free space of a group or"
-          + " on empty devices. What was measured is kept for reports and forecasts."
+      "Runs fio on temporary volumes, in the free space of a volume group or on empty"
+          + " devices. The results are saved for reports and forecasts."
     })
 record TuneCommands(CliSession session) {
   private static final List<Column<TuningResult>> RESULTS =
@@ -36,13 +36,13 @@ record TuneCommands(CliSession session) {
 
   @Command(
       name = "chunk-size",
-      description = "Compares thin pools with chunks of different sizes, for each workload.")
+      description = "Compare thin pool chunk sizes for each workload.")
   void chunkSize(
       @Mixin TuneOptions options,
       @Option(
               names = "--chunk",
               paramLabel = "SIZE",
-              description = "A candidate; may be repeated (default: 64K, 256K, 1M).")
+              description = "Chunk size to test; repeatable (default: 64K, 256K, 1M).")
           @Nullable List<Size> chunks)
       throws StorageFailure, IOException {
     var candidates =
@@ -54,7 +54,7 @@ record TuneCommands(CliSession session) {
 
   @Command(
       name = "snapshot-cost",
-      description = "Measures what classic and thin snapshots cost a volume's random writes.")
+      description = "Measure the write overhead of classic and thin snapshots.")
   void snapshotCost(@Mixin TuneOptions options) throws StorageFailure, IOException {
     print(options, tuning(options).snapshotCost());
   }
@@ -62,8 +62,7 @@ record TuneCommands(CliSession session) {
   @Command(
       name = "layout",
       description =
-          "Compares linear, striped and mirrored volumes, thin ones, and metadata on a faster"
-              + " device.")
+          "Compare linear, striped, mirrored and thin volume layouts.")
   void layout(@Mixin TuneOptions options) throws StorageFailure, IOException {
     print(options, tuning(options).layout());
   }

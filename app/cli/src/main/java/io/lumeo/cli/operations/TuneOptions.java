@@ -35,28 +35,28 @@ final class TuneOptions extends HostOptions {
   @Option(
       names = "--fast-device",
       paramLabel = "DEVICE",
-      description = "With --device, a faster one, for metadata.")
+      description = "With --device, a faster device for metadata.")
   private @Nullable String fast;
 
   @Option(
       names = "--region",
       paramLabel = "SIZE",
       defaultValue = "1G",
-      description = "What each workload works on; more than the disk's cache (default: 1G).")
+      description = "Working set size; should exceed the disk's cache (default: 1G).")
   private Size region = new Size(1L << 30);
 
   @Option(
       names = "--longest",
       paramLabel = "TIME",
       defaultValue = "10s",
-      description = "How long one workload may take (default: 10s).")
+      description = "Time limit for each workload (default: 10s).")
   private Duration longest = Duration.ofSeconds(10);
 
   @Option(
       names = "--rounds",
       paramLabel = "N",
       defaultValue = "3",
-      description = "How often all is measured; medians are taken (default: 3).")
+      description = "Number of rounds; the median is reported (default: 3).")
   private int rounds = 3;
 
   @Option(
@@ -66,7 +66,7 @@ final class TuneOptions extends HostOptions {
 
   Place place() throws StorageException {
     if ((group == null) == (devices == null)) {
-      throw new StorageException.InvalidArgument("say either --group or --device");
+      throw new StorageException.InvalidArgument("specify either --group or --device");
     }
     return devices == null
         ? new Place.Group(String.valueOf(group))
@@ -78,7 +78,7 @@ final class TuneOptions extends HostOptions {
       return new Effort(region.bytes(), longest, rounds);
     } catch (IllegalArgumentException e) {
       throw new StorageException.InvalidArgument(
-          "that measures nothing; a region of 1 MiB, a second and a round is the least");
+          "--region must be at least 1 MiB, --longest at least 1s, and --rounds at least 1");
     }
   }
 

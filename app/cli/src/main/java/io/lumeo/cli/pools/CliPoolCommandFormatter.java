@@ -29,7 +29,7 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// Spells each step of a pool's plan as a `lumeo` command. Stateless.
+/// Formats the steps of a pool's plan as `lumeo` commands. Stateless.
 public final class CliPoolCommandFormatter implements PoolCommandFormatter {
   /// Called by [java.util.ServiceLoader].
   public CliPoolCommandFormatter() {}

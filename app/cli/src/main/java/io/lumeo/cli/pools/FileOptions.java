@@ -9,7 +9,7 @@ import java.io.IOException;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/// The options of the verbs that work on the files of a Lumeo pool.
+/// The options of commands that work on a pool's files.
 
 class FileOptions extends PoolLocation {
   @Mixin Output output = new Output();
@@ -24,11 +24,11 @@ class FileOptions extends PoolLocation {
         session.context(selector(null), output, isDryRun, isConfirmed), pool());
   }
 
-  /// Those of a verb that changes something.
+  /// Adds `--dry-run`.
   static class Changing extends FileOptions {
     @Option(
         names = {"-n", "--dry-run"},
-        description = "Say what would be done, and do nothing.")
+        description = "Show the changes without applying them.")
     boolean dryRun;
 
     Changing(Variables variables) {
@@ -36,7 +36,7 @@ class FileOptions extends PoolLocation {
     }
   }
 
-  /// Those of a verb that asks first.
+  /// Adds `--yes`.
   static class Asking extends Changing {
     @Option(
         names = {"-y", "--yes"},

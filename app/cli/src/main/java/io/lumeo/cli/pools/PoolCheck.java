@@ -17,18 +17,18 @@ import picocli.CommandLine.Parameters;
 
 @Command(
     name = "check",
-    description = {"Exit code 0 when it is sound, 14 when it is damaged or marked needs-check."})
+    description = {"The exit code is 14 if the metadata is damaged or marked needs-check."})
 final class PoolCheck implements Callable<Integer> {
   private final CliSession session;
 
-  static final String BARE = "A metadata file or device by itself, in place of a pool.";
+  static final String BARE = "Metadata file or device, instead of a pool directory.";
 
   @Mixin FileOptions ask;
 
   @Option(
       names = "--clear-needs-check",
       description =
-          "If no damage is found, let a pool be written again that a failure marked, and rebuild stale hints.")
+          "If the metadata is clean, clear the needs-check flag and rebuild stale hints.")
   private boolean clearNeedsCheck;
 
   @Parameters(paramLabel = "FILE", arity = "0..1", description = BARE)
@@ -54,13 +54,13 @@ final class PoolCheck implements Callable<Integer> {
               ? "--dir " + location.directory()
               : "this pool's --dir, or its --meta and --data,";
       return String.join("\n", report.problems())
-          + "\ndamaged: 'lumeo pool repair --dry-run' with %s tells what a repair would keep"
+          + "\ndamaged: run 'lumeo pool repair --dry-run' with %s to preview a repair"
               .formatted(pool);
     }
     if (report.needsCheck()) {
       return "marked needs-check: no damage was found, but the pool takes no writes until it is checked with --clear-needs-check";
     }
-    return "sound: %s devices, %s data blocks and %s metadata blocks in use"
+    return "clean: %s devices, %s data blocks and %s metadata blocks in use"
         .formatted(report.deviceCount(), report.dataBlocksUsed(), report.metadataBlocksUsed());
   }
 }

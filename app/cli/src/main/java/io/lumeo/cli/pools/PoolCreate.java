@@ -9,12 +9,12 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-/// `lumeo pool create`: makes the files of a pool.
+/// `lumeo pool create`: creates a pool's files.
 
 @Command(
     name = "create",
     description = {
-      "Files that do not exist are made; a file that holds a pool already is never overwritten."
+      "Missing files are created. An existing pool is never overwritten."
     })
 final class PoolCreate implements Callable<Integer> {
   private final CliSession session;
@@ -35,7 +35,7 @@ final class PoolCreate implements Callable<Integer> {
     var excess =
         spec.metadataBytes() <= created.maxMetadataBytes()
             ? ""
-            : "; not %s: the format has no use for more than %s of it"
+            : "; the requested metadata size of %s was reduced to the maximum of %s"
                 .formatted(
                     Size.human(spec.metadataBytes()), Size.human(created.maxMetadataBytes()));
     var pool = created.pool();
@@ -48,7 +48,8 @@ final class PoolCreate implements Callable<Integer> {
             ? "'lumeo up %s'".formatted(Words.quoted(where.toString()))
             : "'lumeo up' and the same --meta and --data";
     var sentence =
-        "pool of %s in blocks of %s made in %s; serve it with %s or make a volume with 'lumeo volume create'"
+        ("pool of %s with %s blocks created in %s; serve it with %s or add a volume with"
+            + " 'lumeo volume create'")
             .formatted(
                 Size.human(pool.dataSizeBytes()),
                 Size.human(pool.dataBlockSizeBytes()),

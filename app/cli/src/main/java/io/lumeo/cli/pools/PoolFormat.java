@@ -10,21 +10,21 @@ import picocli.CommandLine.Option;
 /// The format options of a new pool.
 public final class PoolFormat {
 
-  /// Made by picocli, which then fills it.
+  /// Called by picocli.
   public PoolFormat() {}
 
   @Option(
       names = "--data-size",
       paramLabel = "SIZE",
       description =
-          "Size of the data (default: that of an existing file or device; else nine tenths of the"
-              + " file system's free space, 16GiB at least, as a sparse file).")
+          "Data size (default: the size of an existing file or device; otherwise a sparse"
+              + " file of 90 percent of the free space, at least 16GiB).")
   @Nullable Size dataSize;
 
   @Option(
       names = "--meta-size",
       paramLabel = "SIZE",
-      description = "Size of the metadata (default: by the size of the data).")
+      description = "Metadata size (default: derived from the data size).")
   @Nullable Size metadataSize;
 
   @Option(
@@ -36,7 +36,7 @@ public final class PoolFormat {
 
   @Option(
       names = "--skip-block-zeroing",
-      description = "The kernel's word for --zero-new-blocks false.")
+      description = "Same as --zero-new-blocks false.")
   boolean skipBlockZeroing;
 
   @Mixin PoolSettings settings = new PoolSettings();

@@ -18,8 +18,9 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "message",
     description = {
-      "They are create_thin ID, create_snap ID ORIGIN, delete ID, set_transaction_id OLD NEW, reserve_metadata_snap, release_metadata_snap.",
-      "Devices made so appear as volumes named thin-ID; give them a size with 'volume resize'."
+      "Messages: create_thin ID, create_snap ID ORIGIN, delete ID, set_transaction_id OLD"
+          + " NEW, reserve_metadata_snap, release_metadata_snap.",
+      "New devices appear as volumes named thin-ID; set their size with 'volume resize'."
     })
 final class PoolMessage implements Callable<Integer> {
   private final CliSession session;

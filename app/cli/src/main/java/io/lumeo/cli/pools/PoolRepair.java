@@ -14,7 +14,7 @@ import picocli.CommandLine.Option;
 @Command(
     name = "repair",
     description = {
-      "The damaged file is kept with .damaged added to its name; while it is there, no second repair is made."
+      "The damaged file is kept with the suffix .damaged. Move it away before you repair again."
     })
 final class PoolRepair implements Callable<Integer> {
   private final CliSession session;
@@ -24,13 +24,13 @@ final class PoolRepair implements Callable<Integer> {
   @Option(
       names = "--root",
       paramLabel = "BLOCK",
-      description = "The candidate for the root to take (default: the best).")
+      description = "Root block to rebuild from (default: the best candidate).")
   private long root;
 
   @Option(
       names = "--block-size",
       paramLabel = "SIZE",
-      description = "Size of a data block, if neither superblock nor catalog tells it.")
+      description = "Data block size, if the superblock and the catalog are both lost.")
   private @Nullable Size blockSize;
 
   PoolRepair(CliSession session) {

@@ -8,7 +8,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
-/// `lumeo pool restore`: makes the metadata anew from a dump.
+/// `lumeo pool restore`: rebuilds the metadata from a dump.
 
 @Command(
     name = "restore",

@@ -4,7 +4,7 @@ import io.lumeo.cli.CliSession;
 import io.lumeo.cli.Entry;
 import java.util.List;
 
-/// The verbs that only Lumeo's own pools have. They join the shared `pool` and `volume` commands.
+/// The `pool` and `volume` subcommands that apply only to Lumeo's own pools.
 
 public final class PoolVerbs {
   private PoolVerbs() {}
@@ -14,35 +14,35 @@ public final class PoolVerbs {
     return List.of(
         new Entry(
             "pool create",
-            "Makes a pool: in a directory of its own, or in the two files or block devices given by --meta and --data.",
+            "Create a pool in a directory, or on the devices given by --meta and --data.",
             () -> new PoolCreate(session)),
         new Entry(
             "pool status",
-            "Prints the pool's status line exactly as the kernel's dm-thin prints it.",
+            "Print the pool's status line in dm-thin format.",
             () -> new PoolStatus(session)),
         new Entry(
-            "pool message", "Sends one of the kernel's messages.", () -> new PoolMessage(session)),
+            "pool message", "Send a dm-thin target message to the pool.", () -> new PoolMessage(session)),
         new Entry(
             "pool check",
-            "Checks the metadata of a pool that nobody has open: structure and reference counts.",
+            "Check the metadata of an offline pool.",
             () -> new PoolCheck(session)),
         new Entry(
             "pool dump",
-            "Prints the metadata of a pool that nobody has open, as thin_dump's XML.",
+            "Print the metadata of an offline pool as thin_dump XML.",
             () -> new PoolDump(session)),
         new Entry(
             "pool repair",
-            "Makes sound metadata of what can be read of the damaged, and names what is lost.",
+            "Repair damaged metadata and report any lost data.",
             () -> new PoolRepair(session)),
         new Entry(
-            "pool restore", "Makes the metadata anew from a dump.", () -> new PoolRestore(session)),
+            "pool restore", "Rebuild the metadata from an XML dump.", () -> new PoolRestore(session)),
         new Entry(
             "volume mount",
-            "Mounts the file system of a volume or snapshot that 'lumeo up' serves; for root.",
+            "Mount a volume of a running pool or cluster; requires root.",
             () -> new VolumeMount(session)),
         new Entry(
             "volume umount",
-            "Unmounts a volume and takes away all that 'mount' set up for it.",
+            "Unmount a volume and detach its device.",
             () -> new VolumeUmount(session)),
         new Entry(
             "snapshot mount",

@@ -18,7 +18,7 @@ final class RecoveryDialog {
       List.of(
           Column.number("ROOT", Candidate::block),
           Column.text("IN SUPERBLOCK", candidate -> candidate.inSuperblock() ? "yes" : "no"),
-          Column.text("NOTED AT CLOSE", candidate -> candidate.noted() ? "yes" : "no"),
+          Column.text("SAVED AT CLOSE", candidate -> candidate.noted() ? "yes" : "no"),
           Column.number("CONFLICTS", Candidate::conflicts),
           Column.number("TIME", Candidate::time),
           Column.number("MAPPINGS", Candidate::mappedBlocks),
@@ -43,14 +43,14 @@ final class RecoveryDialog {
     this.printer = options.output.to(session.console());
   }
 
-  /// What programs are told.
+  /// The structured output.
   public record Result(boolean dryRun, RecoveryReport report) {}
 
   /// Returns the exit code.
   int repair(long root, long dataBlockBytes) throws IOException {
     var repaired = service().repair(root, dataBlockBytes, target());
     if (repaired.recovery() == null) {
-      printer.done("nothing to do: the metadata is sound", repaired.check());
+      printer.done("nothing to do: the metadata is clean", repaired.check());
       return ExitCode.OK.code();
     }
     return print("repair", repaired.recovery());
@@ -83,7 +83,7 @@ final class RecoveryDialog {
       return ExitCode.WOULD_CHANGE.code();
     }
     var kept = report.kept() == null ? "" : "; the old metadata is kept as " + report.kept();
-    printer.done("%s is sound: %s%s".formatted(report.metadata(), content, kept), result);
+    printer.done("%s is clean: %s%s".formatted(report.metadata(), content, kept), result);
     return ExitCode.OK.code();
   }
 
@@ -91,8 +91,10 @@ final class RecoveryDialog {
     if (!report.candidates().isEmpty()) {
       printer.line(
           report.candidates().getFirst().noted()
-              ? "the root is known: the catalog noted it when the pool was last closed; the first is taken, --root takes another:"
-              : "the root was searched for, and may be of an earlier commit; the first is taken, --root takes another:");
+              ? "using the first root, which the catalog saved when the pool was last"
+                  + " closed; --root selects another:"
+              : "using the first root found by a scan, which may belong to an earlier"
+                  + " commit; --root selects another:");
       printer.table(report.candidates(), CANDIDATES);
     }
     if (report.candidateCount() > report.candidates().size()) {
@@ -111,7 +113,7 @@ final class RecoveryDialog {
 
   private static String words(Loss.Kind kind) {
     return switch (kind) {
-      case UNMAPPED -> "these bytes: they read as never written";
+      case UNMAPPED -> "this range, which now reads as unwritten";
       case UNCERTAIN -> "some changes, at unknown places";
       case GONE -> "the whole volume";
     };

@@ -12,13 +12,13 @@ final class RecoveryOptions extends FileOptions.Asking {
       names = "--into",
       paramLabel = "FILE",
       description =
-          "Leave the old metadata in its place, and write the new to this new file or blank block device.")
+          "Write the new metadata to this new file or blank device, instead of in place.")
   @Nullable Path into;
 
   @Option(
       names = "--meta-size",
       paramLabel = "SIZE",
-      description = "Size of the new metadata (default: that of the device, or of the old).")
+      description = "New metadata size (default: the size of the device or of the old metadata).")
   @Nullable Size metadataSize;
 
   RecoveryOptions(Variables variables) {

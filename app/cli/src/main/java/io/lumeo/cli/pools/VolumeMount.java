@@ -19,8 +19,8 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "mount",
     description = {
-      "A volume without a file system gets the one named by --fs. What holds anything else is never formatted. Snapshots are mounted read-only.",
-      "It is mounted nosuid and nodev. If the pool is another user's, you are asked first."
+      "--fs formats the volume only if it is blank. Snapshots are mounted read-only.",
+      "Mounts are nosuid and nodev. Mounting from another user's pool requires confirmation."
     })
 final class VolumeMount implements Callable<Integer> {
   private final CliSession session;
@@ -38,22 +38,22 @@ final class VolumeMount implements Callable<Integer> {
   @Option(
       names = "--fs",
       paramLabel = "TYPE",
-      description = "Make such a file system if the volume has none: ext4 or xfs.")
+      description = "File system to create if the volume is blank: ext4 or xfs.")
   private @Nullable FileSystemType fileSystem;
 
   @Option(
       names = {"-r", "--read-only"},
-      description = "Mount without writing.")
+      description = "Mount read-only.")
   private boolean readOnly;
 
   @Option(
       names = "--suid",
-      description = "Honor setuid and setgid bits: whoever can write the volume can become root.")
+      description = "Honor setuid and setgid bits. Anyone who can write the volume can then become root.")
   private boolean suid;
 
   @Option(
       names = "--dev",
-      description = "Honor device files: whoever can write the volume can open any disk.")
+      description = "Honor device files. Anyone who can write the volume can then open any disk.")
   private boolean dev;
 
   VolumeMount(CliSession session) {

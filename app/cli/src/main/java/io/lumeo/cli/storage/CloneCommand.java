@@ -34,7 +34,7 @@ final class CloneCommand implements Callable<Integer> {
       description = "The name of the clone, in the same pool.")
   private String name = "";
 
-  @Option(names = "--inactive", description = "Leave it without a device until it is activated.")
+  @Option(names = "--inactive", description = "Do not activate the clone.")
   private boolean inactive;
 
   @Mixin private Tags tags = new Tags();

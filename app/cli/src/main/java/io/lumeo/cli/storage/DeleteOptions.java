@@ -16,7 +16,7 @@ import picocli.CommandLine.Option;
 
 final class DeleteOptions extends DestroyOptions {
 
-  @Option(names = "--now", description = "Skip the trash and free its space at once. Asks first.")
+  @Option(names = "--now", description = "Delete permanently, bypassing the trash.")
   private boolean now;
 
   @Option(
@@ -25,11 +25,10 @@ final class DeleteOptions extends DestroyOptions {
       description = "How long it stays in the trash: 12h, 30d (default: 7d).")
   private @Nullable Duration keepFor;
 
-  /// Deletes what the addresses name, as these options want it; nothing unless all are found.
-  /// Returns the exit code.
+  /// Deletes the volumes, provided that all of them exist. Returns the exit code.
   int delete(CliSession session, List<VolumeLookup> refs) throws StorageFailure, IOException {
     if (now && keepFor != null) {
-      throw new StorageException.InvalidArgument("say either --now or --keep-for");
+      throw new StorageException.InvalidArgument("specify either --now or --keep-for");
     }
     var trash = new TrashService(session.context(this));
     return session.print(this, now ? trash.delete(refs) : trash.trash(refs, keepFor));

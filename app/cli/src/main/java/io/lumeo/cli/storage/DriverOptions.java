@@ -5,7 +5,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import picocli.CommandLine.Option;
 
-/// The option by which a new volume gets the options that its pool declares.
+/// The `--option` option: driver-specific settings of a new volume.
 final class DriverOptions {
   @Option(
       names = {"-O", "--option"},
@@ -13,8 +13,7 @@ final class DriverOptions {
       split = ",",
       mapFallbackValue = "true",
       description =
-          "An option of the pool's own, such as replicas=2 or thick in a cluster; may be repeated."
-              + " 'lumeo pool show' lists them.")
+          "Driver option, such as replicas=2 or thick; repeatable. See 'lumeo pool show'.")
   private Map<String, String> values = new TreeMap<>();
 
   SortedMap<String, String> values() {

@@ -10,11 +10,11 @@ import io.lumeo.storage.SpaceExplanation.Part;
 import java.util.List;
 import java.util.Optional;
 
-/// Prints a [SpaceExplanation] for people.
+/// Formats a [SpaceExplanation] as text.
 record ExplanationText(SpaceExplanation volume, Printer printer) {
   void print() {
     printer.line(
-        "%s has a size of %s, holds about %s, and costs %s: %s alone and %s shared."
+        "%s has a size of %s, holds about %s, and uses %s: %s unique and %s shared."
             .formatted(
                 volume.name(),
                 Words.bytes(volume.sizeBytes()),
@@ -22,7 +22,7 @@ record ExplanationText(SpaceExplanation volume, Printer printer) {
                 Words.bytes(volume.uniqueBytes() + volume.sharedBytes()),
                 Words.bytes(volume.uniqueBytes()),
                 Words.bytes(volume.sharedBytes())));
-    printer.line("Its size and what it holds count once; all other figures count every replica.");
+    printer.line("The first two values are logical; all others include every replica.");
     if (volume.debtBytes() > 0) {
       printer.line(
           "%s of it could not be reserved, so writes may find no space; free or add some."
@@ -35,13 +35,13 @@ record ExplanationText(SpaceExplanation volume, Printer printer) {
             Column.number("REPLICAS", Part::replicas),
             Column.number("REPLICAS HOLD", part -> Words.bytes(part.heldBytes())),
             Column.number("COST", part -> Words.bytes(part.costBytes())),
-            Column.text("BECAUSE", ExplanationText::because)));
+            Column.text("REASON", ExplanationText::because)));
     table(
         volume.effects(),
         List.of(
-            Column.text("IF YOU", ExplanationText::action),
-            Column.number("AT ONCE", effect -> signed(effect.atOnceBytes())),
-            Column.number("IN THE END", effect -> signed(effect.settledBytes())),
+            Column.text("ACTION", ExplanationText::action),
+            Column.number("IMMEDIATELY", effect -> signed(effect.atOnceBytes())),
+            Column.number("EVENTUALLY", effect -> signed(effect.settledBytes())),
             Column.number("ON FIRST WRITES", effect -> signed(effect.firstWriteBytes())),
             Column.text("REFUSED", Effect::refusal)));
     if (volume.parts().stream().anyMatch(part -> !part.thin())) {
@@ -70,27 +70,29 @@ record ExplanationText(SpaceExplanation volume, Printer printer) {
       case SNAPSHOT, THIN_CLONE -> Optional.empty();
       case THICK_CLONE ->
           Optional.of(
-              "A thick clone shares what is reserved already. It reserves each extent for itself at the first write, from the room kept for repair if need be.");
+              "A thick clone shares the existing reservation. It reserves each extent at"
+                  + " the first write, from the repair reserve if necessary.");
       case DELETE ->
           Optional.of(-effect.settledBytes() - volume.uniqueBytes())
               .filter(bytes -> bytes > 0)
               .map(bytes ->
-                  "Deleting it frees %s of what it shares: those extents stay, but only it has them reserved whole, and without it they cost what they hold."
+                  ("Deleting it frees %s of shared space: those extents remain, but are no"
+                      + " longer fully reserved.")
                       .formatted(Words.bytes(bytes)));
     };
   }
 
   private static String because(Part part) {
-    return (part.thin() ? "thin: costs what it holds" : "thick: reserved whole")
-        + (part.shared() ? "; shared with a snapshot or clone" : "; its own");
+    return (part.thin() ? "thin: uses only written space" : "thick: fully reserved")
+        + (part.shared() ? "; shared with a snapshot or clone" : "; not shared");
   }
 
   private static String action(Effect effect) {
     return switch (effect.action()) {
       case SNAPSHOT -> "take a snapshot";
-      case THIN_CLONE -> "make a thin clone";
-      case THICK_CLONE -> "make a thick clone";
-      case DELETE -> "delete it for good";
+      case THIN_CLONE -> "create a thin clone";
+      case THICK_CLONE -> "create a thick clone";
+      case DELETE -> "delete it permanently";
     };
   }
 
@@ -103,7 +105,7 @@ record ExplanationText(SpaceExplanation volume, Printer printer) {
       return "DATA IS LOST: up to %d extents have no other replica".formatted(loss.onlyReplicas());
     }
     return loss.repairable()
-        ? "repaired by itself"
-        : "nothing is lost, but there is no room to repair";
+        ? "repaired automatically"
+        : "no data is lost, but there is not enough space to repair";
   }
 }

@@ -31,7 +31,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/// `lumeo host …`
+/// `lumeo host`: shows the inventory of one system.
 @Command(name = "host", synopsisSubcommandLabel = "COMMAND")
 final class HostCommands {
 
@@ -54,9 +54,8 @@ final class HostCommands {
   @Command(
       name = "show",
       description = {
-        "Shows what a host has: volume groups, thin pools, volumes, snapshots, how full they are"
-            + " and what is not well.",
-        "Reads only. Needs root's rights there; see --sudo."
+        "Show a host's pools, volumes and snapshots, with usage and health.",
+        "LVM hosts require root; see --sudo."
       })
   void show(
       @Mixin SystemOptions options,
@@ -67,7 +66,7 @@ final class HostCommands {
           @Nullable String system,
       @Option(
               names = {"-d", "--devices"},
-              description = "The physical devices too.")
+              description = "Include physical devices.")
           boolean devices)
       throws StorageFailure, IOException {
     var host =
@@ -138,7 +137,7 @@ final class HostCommands {
             .formatted(
                 rule.thresholdPercent(),
                 rule.stepPercent(),
-                rule.watched() ? "" : ", but nobody watches");
+                rule.watched() ? "" : ", but not monitored");
   }
 
   private static List<Column<Volume>> volumeColumns(Inventory found) {
@@ -148,7 +147,7 @@ final class HostCommands {
         Column.number("SIZE", volume -> Size.human(volume.sizeBytes())),
         Column.number("DATA%", volume -> percent(volume.data())),
         Column.text("ORIGIN", volume -> origin(found, volume)),
-        Column.text("HOLDS", HostCommands::content),
+        Column.text("CONTENT", HostCommands::content),
         Column.text("STATE", HostCommands::state),
         Column.text("TAGS", volume -> String.join(",", OwnTags.forPeople(volume.tags()))),
         Column.text("CREATED", Volume::createdAt).ifWide(),
@@ -195,10 +194,10 @@ final class HostCommands {
         Column.text("GROUP", device -> found.pool(device.pool()).map(Pool::name).orElse(null)),
         Column.number("SIZE", device -> Size.human(device.usage().sizeBytes())),
         Column.number("FREE", device -> Size.human(device.usage().freeBytes())),
-        Column.text("STATE", device -> device.missing() ? "missing" : "there"));
+        Column.text("STATE", device -> device.missing() ? "missing" : "present"));
   }
 
-  /// What is not well, in the system's own words.
+  /// The system's own messages about unhealthy objects.
   private static List<String> complaints(Inventory found, CommandTarget commands) {
     var lines = new ArrayList<String>();
     found.pools().forEach(pool -> complain(lines, pool.health(), commands));
@@ -216,8 +215,7 @@ final class HostCommands {
   @Command(
       name = "usage",
       description = {
-        "Says how full everything is, from the kernel and without LVM's locks: cheap enough to be"
-            + " asked every few seconds."
+        "Show current usage, without taking LVM locks."
       })
   void usage(
       @Mixin SystemOptions options,

@@ -9,6 +9,6 @@ final class ListOptions extends SystemOptions {
   @Option(
       names = "--exact",
       description =
-          "Count now what deleting each would free, and keep that for later lists. Can take minutes.")
+          "Recalculate the space that deleting each would free. Can take minutes.")
   boolean exact;
 }

@@ -25,7 +25,7 @@ final class PlanCommands {
           Column.text("PLAN", PlanView::id),
           Column.text("CHANGE", PlanView::change),
           Column.text(
-              "BEGUN",
+              "STARTED",
               plan -> Objects.requireNonNull(plan.begunAt()).truncatedTo(ChronoUnit.SECONDS)),
           Column.number("STEPS", plan -> plan.stepsDone() + "/" + plan.steps().size()),
           Column.text("TO", plan -> plan.expected().isEmpty() ? null : plan.expected().getFirst()),
@@ -40,17 +40,17 @@ final class PlanCommands {
   @Command(
       name = "list",
       description = {
-        "Lists the plans whose end nobody saw: the power failed, or a command did not answer.",
-        "A running command's plan is among them while it runs."
+        "List interrupted plans.",
+        "Plans that are still running are also listed."
       })
   void list(@Mixin SystemOptions options) throws StorageFailure, IOException {
     session.printer(options).list(new PlanService(session.context(options)).list(""), COLUMNS);
   }
 
-  @Command(name = "show", description = "Shows a plan that has not ended, step by step.")
+  @Command(name = "show", description = "Show the steps of an unfinished plan.")
   void show(
       @Mixin SystemOptions options,
-      @Parameters(paramLabel = "PLAN", description = "As 'lumeo plan list' names it.") String id)
+      @Parameters(paramLabel = "PLAN", description = "Plan ID, from 'lumeo plan list'.") String id)
       throws StorageFailure, IOException {
     var plan = new PlanService(session.context(options)).show("", id);
     var printer = session.printer(options);
@@ -67,12 +67,12 @@ final class PlanCommands {
   @Command(
       name = "finish",
       description = {
-        "Looks at the host and does what is left of a plan.",
-        "If nothing of it was done, nothing is: what it asked for may no longer be wanted."
+        "Resume an interrupted plan.",
+        "A plan that has changed nothing yet is discarded instead."
       })
   int finish(
       @Mixin ChangeOptions options,
-      @Parameters(paramLabel = "PLAN", description = "As 'lumeo plan list' names it.") String id)
+      @Parameters(paramLabel = "PLAN", description = "Plan ID, from 'lumeo plan list'.") String id)
       throws StorageFailure, IOException {
     return end(options, id, false);
   }
@@ -80,12 +80,12 @@ final class PlanCommands {
   @Command(
       name = "undo",
       description = {
-        "Takes back what was done of a plan, where all of it can be taken back.",
-        "An extension cannot: a volume is never made smaller again. Finish it."
+        "Roll back an interrupted plan.",
+        "An extension cannot be rolled back; use 'lumeo plan finish'."
       })
   int undo(
       @Mixin DestroyOptions options,
-      @Parameters(paramLabel = "PLAN", description = "As 'lumeo plan list' names it.") String id)
+      @Parameters(paramLabel = "PLAN", description = "Plan ID, from 'lumeo plan list'.") String id)
       throws StorageFailure, IOException {
     return end(options, id, true);
   }

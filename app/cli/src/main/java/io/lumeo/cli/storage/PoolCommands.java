@@ -28,11 +28,11 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/// `lumeo pool …`
+/// `lumeo pool`: lists, extends and configures pools.
 
 @Command(name = "pool", synopsisSubcommandLabel = "COMMAND")
 final class PoolCommands {
-  private static final String POOL = "[SYSTEM:]POOL; it can be left out where there is only one.";
+  private static final String POOL = "[SYSTEM:]POOL; optional if there is only one pool.";
 
   private static final List<Column<PoolRow>> COLUMNS =
       List.of(
@@ -58,7 +58,7 @@ final class PoolCommands {
 
   @Command(
       name = "list",
-      description = "Lists the pools of every system you have, with how full they are.")
+      description = "List the pools of all systems, with their usage.")
   void list(
       @Mixin SystemOptions options,
       @Parameters(
@@ -74,7 +74,7 @@ final class PoolCommands {
     session.printer(options).list(pools.rows(), columns(pools.rows()));
   }
 
-  @Command(name = "show", description = "Shows everything there is to know of a pool.")
+  @Command(name = "show", description = "Show the details of a pool.")
   void show(
       @Mixin SystemOptions options,
       @Parameters(arity = "0..1", paramLabel = "POOL", description = POOL)
@@ -87,7 +87,7 @@ final class PoolCommands {
   @Command(
       name = "extend",
       preprocessor = SizeOptions.class,
-      description = "Grows the data or the metadata of a thin pool, while it is in use if need be.")
+      description = "Extend the data or metadata of a thin pool, online.")
   int extend(
       @Mixin ChangeOptions options,
       @Parameters(arity = "0..1", paramLabel = "POOL", description = POOL)
@@ -96,12 +96,12 @@ final class PoolCommands {
               names = "--data-size",
               paramLabel = "SIZE",
               description =
-                  "The new size of the data, or with a plus how much is added. Also --data SIZE.")
+                  "New data size, or +SIZE to add. Also --data SIZE.")
           @Nullable SizeChange data,
       @Option(
               names = "--meta-size",
               paramLabel = "SIZE",
-              description = "The same for the metadata. Also --metadata SIZE.")
+              description = "New metadata size, or +SIZE to add. Also --metadata SIZE.")
           @Nullable SizeChange metadata)
       throws StorageFailure, IOException {
     if (data == null && metadata == null) {
@@ -141,7 +141,7 @@ final class PoolCommands {
   @Command(
       name = "set",
       description = {
-        "Changes how a thin pool behaves, and keeps it so. A system refuses options that it does not have.",
+        "Change the settings of a thin pool.",
         "--read-only takes effect when the pool is opened next."
       })
   int set(
@@ -152,18 +152,18 @@ final class PoolCommands {
       @Option(
               names = "--auto-extend-at",
               paramLabel = "PERCENT",
-              description = "The fill at which the pool extends itself, 50 to 99; 0 for never.")
+              description = "Usage at which the pool is extended: 50 to 99, or 0 for never.")
           @Nullable Integer threshold,
       @Option(
               names = "--auto-extend-by",
               paramLabel = "PERCENT",
               defaultValue = "20",
-              description = "With --auto-extend-at, by how much of its size (default: 20).")
+              description = "Extension as a percentage of the current size (default: 20).")
           int step)
       throws StorageFailure, IOException {
     if (threshold == null && settings.toString().isEmpty()) {
       throw new StorageException.InvalidArgument(
-          "nothing to set; see 'lumeo pool set --help' for what there is");
+          "nothing to set; see 'lumeo pool set --help' for the settings");
     }
     var pools = new PoolService(session.context(options));
     var pool = StorageCommands.orDefault(address);

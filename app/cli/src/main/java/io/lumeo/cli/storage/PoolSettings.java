@@ -10,9 +10,9 @@ import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.TypeConversionException;
 
-/// The options that say how a pool behaves: chosen when it is made, changed at any time.
+/// The options for pool settings, shared by `pool create` and `pool set`.
 public final class PoolSettings {
-  /// Made by picocli, which then fills it.
+  /// Called by picocli.
   public PoolSettings() {}
 
   @Option(
@@ -25,7 +25,7 @@ public final class PoolSettings {
       names = "--discard",
       paramLabel = "MODE",
       converter = DiscardWord.class,
-      description = "What discards do: passdown, no-passdown or ignore (new pools: passdown).")
+      description = "Discard mode: passdown, no-passdown or ignore (new pools: passdown).")
   private @Nullable String discard;
 
   @Option(
@@ -42,33 +42,32 @@ public final class PoolSettings {
       arity = "0..1",
       fallbackValue = "true",
       description =
-          "Fail writes that need space at once when there is none, do not queue them (new pools:"
-              + " false).")
+          "Fail writes instead of queuing them when the pool is full (new pools: false).")
   private @Nullable Boolean errorIfNoSpace;
 
   @Option(
       names = "--no-space-timeout",
       paramLabel = "SECONDS",
-      description = "How long writes wait for space; 0 is for ever (new pools: 60).")
+      description = "Time that queued writes wait for space; 0 for no limit (new pools: 60).")
   private @Nullable Long noSpaceTimeoutSeconds;
 
   @Option(
       names = "--commit-period",
       paramLabel = "SECONDS",
       description =
-          "How long changes that nobody flushes stay uncommitted, 1 to 300 (new pools: 1).")
+          "Interval between automatic commits, 1 to 300 (new pools: 1).")
   private @Nullable Long commitPeriodSeconds;
 
   @Option(
       names = "--auto-extend-step",
       paramLabel = "SIZE",
-      description = "Let the data file grow by itself in such steps; 0 turns it off.")
+      description = "Extend the data file automatically by this amount; 0 disables it.")
   private @Nullable Size autoExtendStep;
 
   @Option(
       names = "--auto-extend-max",
       paramLabel = "SIZE",
-      description = "The size that the data file never passes by growing.")
+      description = "Maximum data size for automatic extension.")
   private @Nullable Size autoExtendMaximum;
 
   @Option(
@@ -84,7 +83,7 @@ public final class PoolSettings {
     return readOnly != null && readOnly;
   }
 
-  /// A discard mode as people write it, LVM's `nopassdown` among them.
+  /// Parses a discard mode. Also accepts LVM's spelling `nopassdown`.
   static final class DiscardWord implements ITypeConverter<String> {
     @Override
     public String convert(String text) {
@@ -97,7 +96,7 @@ public final class PoolSettings {
     }
   }
 
-  /// What they change .
+  /// The requested change.
   public PoolChange change() {
     return new PoolChange(
         null,
@@ -114,7 +113,7 @@ public final class PoolSettings {
         commitPeriodSeconds);
   }
 
-  /// What they change, in the words of the options: `low-water 1 MiB, discard ignore`.
+  /// Describes the change: `low-water 1 MiB, discard ignore`.
   @Override
   public String toString() {
     var words = new ArrayList<String>();

@@ -27,7 +27,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/// `lumeo snapshot …`
+/// `lumeo snapshot`: creates, lists, rolls back and deletes snapshots.
 
 @Command(name = "snapshot", synopsisSubcommandLabel = "COMMAND")
 final class SnapshotCommands {
@@ -46,9 +46,10 @@ final class SnapshotCommands {
   @Command(
       name = "create",
       description = {
-        "Takes a snapshot: what a volume or snapshot holds at this moment.",
-        "Several are taken at the same instant, all or none, where the system can do that.",
-        "That of a volume outside a thin pool is classic: what its origin overwrites goes to a store of --store, and when that is full the snapshot is lost."
+        "Create snapshots of one or more volumes.",
+        "Several snapshots are taken atomically if the system supports it.",
+        "A thick LVM volume gets a classic snapshot, which becomes invalid when its"
+            + " --store is full."
       })
   int create(
       @Mixin ChangeOptions options,
@@ -56,7 +57,7 @@ final class SnapshotCommands {
               paramLabel = "VOLUME@NAME",
               arity = "1..*",
               description =
-                  "The volume's address and the snapshot's name; also as two words. A volume alone gets a name with the time.")
+                  "Volume address and snapshot name. The default name is a timestamp.")
           List<Address> words,
       @Option(
               names = "--store",
@@ -66,12 +67,12 @@ final class SnapshotCommands {
           Change.@Nullable StoreSize store,
       @Option(
               names = "--inactive",
-              description = "Leave a thin snapshot without a device until it is activated.")
+              description = "Do not activate a thin snapshot.")
           boolean inactive,
       @Option(
               names = "--writable",
               description =
-                  "Let it be written to, where the system allows that. It cannot be copied then.")
+                  "Create a writable snapshot, if supported. It cannot be copied.")
           boolean writable,
       @Mixin Tags tags)
       throws StorageFailure, IOException {
@@ -113,15 +114,15 @@ final class SnapshotCommands {
   @Command(
       name = "list",
       description = {
-        "Lists the snapshots of every system you have, or those of a volume.",
-        "FREES is what deleting one for good would give back, COUNTED how old that figure is."
+        "List the snapshots of all systems, or of one volume.",
+        "FREES is the space that permanent deletion would free; COUNTED is the age of that value."
       })
   void list(
       @Mixin ListOptions options,
       @Parameters(
               arity = "0..1",
               paramLabel = "ADDRESS",
-              description = "Only those of this SYSTEM:, pool or volume.")
+              description = "Show only this SYSTEM:, pool or volume.")
           @Nullable Address address)
       throws StorageFailure, IOException {
     new VolumeListing(session, options)
@@ -130,7 +131,7 @@ final class SnapshotCommands {
 
   @Command(
       name = "show",
-      description = "Shows a snapshot, with what deleting it would free (exclusive).")
+      description = "Show the details of a snapshot, including its exclusive space.")
   void show(
       @Mixin SystemOptions options,
       @Parameters(paramLabel = "SNAPSHOT", description = StorageCommands.SNAPSHOT) Address address)
@@ -141,8 +142,8 @@ final class SnapshotCommands {
   @Command(
       name = "changes",
       description = {
-        "Lists where a snapshot differs from an earlier one, or all that it holds.",
-        "That is what an incremental backup has to read: 'written' has other content now, 'emptied' reads as zeroes."
+        "List the ranges that changed since an earlier snapshot.",
+        "'written' ranges have new data; 'emptied' ranges read as zeroes."
       })
   void changes(
       @Mixin SystemOptions options,
@@ -150,7 +151,7 @@ final class SnapshotCommands {
       @Option(
               names = "--since",
               paramLabel = "OLDER",
-              description = "The snapshot that there is a backup of.")
+              description = "Base snapshot (default: list all mapped ranges).")
           @Nullable Address since)
       throws StorageFailure, IOException {
     requireSameSystem(address, since);
@@ -170,7 +171,7 @@ final class SnapshotCommands {
     }
   }
 
-  @Command(name = "rename", description = "Gives a snapshot another name.")
+  @Command(name = "rename", description = "Rename a snapshot.")
   int rename(
       @Mixin ChangeOptions options,
       @Parameters(paramLabel = "SNAPSHOT", description = StorageCommands.SNAPSHOT) Address address,
@@ -183,9 +184,10 @@ final class SnapshotCommands {
   @Command(
       name = "rollback",
       description = {
-        "Makes a volume what it was when the snapshot was taken. Asks first.",
-        "What it holds now is kept in a safety snapshot, unless you say --no-safety.",
-        "A thin snapshot stays; a classic one is used up. A volume that is in use is not touched, or changes when it is activated anew, which is said."
+        "Roll a volume back to a snapshot.",
+        "The current content is kept in a safety snapshot, unless you use --no-safety.",
+        "A thin snapshot is kept; a classic one is consumed. If the volume is in use, the"
+            + " rollback is refused or deferred until the next activation."
       })
   int rollback(
       @Mixin DestroyOptions options,
@@ -197,7 +199,7 @@ final class SnapshotCommands {
               names = "--to",
               paramLabel = "SNAPSHOT",
               description =
-                  "The snapshot: of the volume, or where the system allows it, of a relative.")
+                  "Snapshot of the volume or, if supported, of a related volume.")
           @Nullable Address to,
       @Option(
               names = "--safety",
@@ -207,14 +209,14 @@ final class SnapshotCommands {
           @Nullable String safetyName,
       @Option(
               names = "--no-safety",
-              description = "Take no safety snapshot: what the volume holds now is lost.")
+              description = "Skip the safety snapshot. The current content is lost.")
           boolean noSafety,
-      @Option(names = "--consume", description = "Use the snapshot up, as LVM's merge does.")
+      @Option(names = "--consume", description = "Consume the snapshot, as an LVM merge does.")
           boolean consume)
       throws StorageFailure, IOException {
     requireSameSystem(address, to);
     if (noSafety && safetyName != null) {
-      throw new StorageException.InvalidArgument("say either --safety or --no-safety");
+      throw new StorageException.InvalidArgument("specify either --safety or --no-safety");
     }
     var wanted =
         new Rollback(
@@ -230,7 +232,7 @@ final class SnapshotCommands {
         throw full;
       }
       throw new StorageFailure.OutOfSpace(
-          "%s; or roll back with --no-safety, which loses what the volume holds now"
+          "%s; or roll back with --no-safety, which discards the current content"
               .formatted(full.getMessage()),
           full.missingBytes());
     }
@@ -239,8 +241,8 @@ final class SnapshotCommands {
   @Command(
       name = "delete",
       description = {
-        "Moves snapshots to the trash, or with --now deletes them for good. Also called rm.",
-        "What others share with them stays. In the trash they keep their space."
+        "Move snapshots to the trash, or delete them with --now.",
+        "Snapshots in the trash still use space. Alias: rm."
       })
   int delete(
       @Mixin DeleteOptions options,

@@ -19,28 +19,28 @@ public final class StorageCommands {
 
   /// Their entries.
   public static List<Entry> entries(CliSession session) {
-    var clone = "Makes a writable volume that begins as what a snapshot or volume holds now.";
+    var clone = "Create a writable clone of a snapshot or volume.";
     return List.of(
-        new Entry("pool", "Make, watch, grow and check pools.", () -> new PoolCommands(session)),
+        new Entry("pool", "Create, list, extend and check pools.", () -> new PoolCommands(session)),
         new Entry(
             "volume",
-            "Make, list, resize, export and delete volumes.",
+            "Create, list, mount, resize and delete volumes.",
             () -> new VolumeCommands(session)),
         new Entry("volume clone", clone, () -> new CloneCommand(session)),
         new Entry(
             "snapshot",
-            "Take, roll back to and delete snapshots.",
+            "Create, copy, restore and delete snapshots.",
             () -> new SnapshotCommands(session)),
         new Entry("clone", clone, () -> new CloneCommand(session)),
         new Entry(
-            "trash", "See, restore and purge what was deleted.", () -> new TrashCommands(session)),
+            "trash", "List, restore and purge deleted volumes and snapshots.", () -> new TrashCommands(session)),
         new Entry(
             "host",
-            "Show all that one system has, and how it is.",
+            "Show the inventory and health of one system.",
             () -> new HostCommands(session)),
         new Entry(
             "plan",
-            "Finish or take back what was begun and not ended.",
+            "Resume or roll back interrupted operations.",
             () -> new PlanCommands(session)));
   }
 

@@ -6,7 +6,7 @@ import java.util.regex.Pattern;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
-/// The size of a classic snapshot's store as people write it: `5G`, or `20%` of the origin.
+/// Parses the store size of a classic snapshot: `5G`, or `20%` of the origin.
 final class StoreOption implements ITypeConverter<StoreSize> {
   private static final Pattern PERCENT = Pattern.compile("([0-9]{1,3})%");
 
@@ -19,7 +19,7 @@ final class StoreOption implements ITypeConverter<StoreSize> {
     int share = Integer.parseInt(percent.group(1));
     if (share < 1 || share > 100) {
       throw new TypeConversionException(
-          "'%s' is no share of the origin; give 1%% to 100%%".formatted(text));
+          "invalid percentage '%s'; expected 1%% to 100%%".formatted(text));
     }
     return new StoreSize.OfOrigin(share);
   }

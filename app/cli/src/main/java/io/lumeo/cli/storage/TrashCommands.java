@@ -16,12 +16,12 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/// `lumeo trash …`
+/// `lumeo trash`: lists, restores and purges deleted volumes.
 
 @Command(name = "trash", synopsisSubcommandLabel = "COMMAND")
 final class TrashCommands {
   private static final String NAME =
-      "Its address, with the name it had or the one it has in the trash.";
+      "Address, with the original name or the name in the trash.";
 
   private final CliSession session;
 
@@ -31,7 +31,7 @@ final class TrashCommands {
 
   @Command(
       name = "list",
-      description = "Lists what is in the trash of every system you have, and until when.")
+      description = "List the trash of all systems, with expiry times.")
   void list(
       @Mixin ListOptions options,
       @Parameters(
@@ -45,7 +45,7 @@ final class TrashCommands {
 
   @Command(
       name = "restore",
-      description = "Takes a volume or snapshot out of the trash, under its old name.")
+      description = "Restore a volume or snapshot under its original name.")
   int restore(
       @Mixin ChangeOptions options,
       @Parameters(paramLabel = "NAME", description = NAME) Address address)
@@ -56,7 +56,7 @@ final class TrashCommands {
   @Command(
       name = "purge",
       description =
-          "Deletes something in the trash for good and frees its space, also before its time. Asks first.")
+          "Permanently delete a volume or snapshot from the trash.")
   int purge(
       @Mixin DestroyOptions options,
       @Parameters(arity = "0..1", paramLabel = "NAME", description = NAME)
@@ -64,12 +64,12 @@ final class TrashCommands {
       @Option(
               names = "--all",
               description =
-                  "Empty the trash of one system: the default one, or the SYSTEM: that is named.")
+                  "Empty the trash of the default system, or of the given SYSTEM:.")
           boolean all)
       throws StorageFailure, IOException {
     var path = address == null ? "" : address.path();
     if (all != path.isEmpty()) {
-      throw new StorageException.InvalidArgument("say either what to purge, or --all");
+      throw new StorageException.InvalidArgument("specify either a name or --all");
     }
     var trash = new TrashService(session.context(options));
     var named = StorageCommands.orDefault(address);

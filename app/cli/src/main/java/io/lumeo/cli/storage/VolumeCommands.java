@@ -27,7 +27,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/// `lumeo volume …`
+/// `lumeo volume`: creates, lists, changes and deletes volumes.
 
 @Command(name = "volume", synopsisSubcommandLabel = "COMMAND")
 final class VolumeCommands {
@@ -40,20 +40,20 @@ final class VolumeCommands {
   @Command(
       name = "create",
       description = {
-        "Makes an empty volume. In a thin pool it takes space when it is written.",
-        "A name has letters, digits and + _ . -, 127 at most, and does not begin with a hyphen."
+        "Create an empty volume.",
+        "A name has up to 127 letters, digits and + _ . -, and cannot start with a hyphen."
       })
   int create(
       @Mixin ChangeOptions options,
       @Parameters(
               paramLabel = "NAME",
               description =
-                  "[SYSTEM:][POOL/]NAME; the pool can be left out where there is only one.")
+                  "[SYSTEM:][POOL/]NAME; POOL is optional if there is only one.")
           Address address,
       @Parameters(
               arity = "0..1",
               paramLabel = "SIZE",
-              description = "Its size: 10G, 512MiB, 4096s, …")
+              description = "Volume size, such as 10G, 512MiB or 4096s.")
           @Nullable Size sizeArgument,
       @Option(names = "--size", paramLabel = "SIZE", description = "The same as SIZE.")
           @Nullable Size sizeOption,
@@ -62,13 +62,13 @@ final class VolumeCommands {
       @Option(
               names = "--quota",
               paramLabel = "SIZE",
-              description = "The most of the pool it may take.")
+              description = "Maximum pool space that the volume may use.")
           @Nullable Size quota,
       @Option(
               names = "--external-origin",
               paramLabel = "FILE",
               description =
-                  "A file or device, never written, that shows through where the volume has not been written.")
+                  "Read-only file or device that supplies the unwritten blocks.")
           @Nullable Path externalOrigin,
       @ArgGroup(exclusive = false) @Nullable Encryption encryption)
       throws StorageFailure, IOException {
@@ -104,22 +104,22 @@ final class VolumeCommands {
 
   /// Both or none.
   static final class Encryption {
-    @Option(names = "--encrypt", required = true, description = "Encrypt it, with LUKS2.")
+    @Option(names = "--encrypt", required = true, description = "Encrypt the volume with LUKS2.")
     boolean encrypt;
 
     @Option(
         names = "--key-file",
         required = true,
         paramLabel = "FILE",
-        description = "The file on the host that its key is in.")
+        description = "Key file on the host.")
     String keyFile = "";
   }
 
   @Command(
       name = "list",
       description = {
-        "Lists the volumes and clones of every system you have.",
-        "FREES is what deleting one for good would give back, COUNTED how old that figure is."
+        "List the volumes and clones of all systems.",
+        "FREES is the space that permanent deletion would free; COUNTED is the age of that value."
       })
   void list(
       @Mixin ListOptions options,
@@ -142,7 +142,7 @@ final class VolumeCommands {
 
   @Command(
       name = "show",
-      description = "Shows a volume, with what deleting it would free (exclusive).")
+      description = "Show the details of a volume, including its exclusive space.")
   void show(
       @Mixin SystemOptions options,
       @Parameters(paramLabel = "VOLUME", description = StorageCommands.VOLUME) Address address)
@@ -153,8 +153,8 @@ final class VolumeCommands {
   @Command(
       name = "explain",
       description = {
-        "Says what a volume or snapshot costs and why, and what a snapshot, a clone, its deletion or a lost disk would change.",
-        "Nothing is changed. Only some systems can tell, such as a cluster."
+        "Explain the space usage of a cluster volume or snapshot.",
+        "Also shows the effect of a snapshot, a clone, a deletion and a disk failure."
       })
   void explain(
       @Mixin SystemOptions options,
@@ -169,7 +169,7 @@ final class VolumeCommands {
   @Command(
       name = "export",
       description =
-          "Prints where a client reaches a volume or snapshot, and how to give it to qemu or libvirt.")
+          "Print a volume's address, with QEMU and libvirt settings.")
   void export(
       @Mixin SystemOptions options,
       @Parameters(paramLabel = "VOLUME", description = StorageCommands.VOLUME) Address address)
@@ -182,7 +182,7 @@ final class VolumeCommands {
   @Command(
       name = "set",
       description =
-          "Changes the tags of a volume or snapshot, or the limit of what it may take of the pool.")
+          "Change the tags or quota of a volume or snapshot.")
   int set(
       @Mixin ChangeOptions options,
       @Parameters(paramLabel = "VOLUME", description = StorageCommands.VOLUME) Address address,
@@ -190,12 +190,12 @@ final class VolumeCommands {
       @Option(
               names = "--quota",
               paramLabel = "SIZE",
-              description = "The most of the pool it may take; 0 for no limit.")
+              description = "Maximum pool space that the volume may use; 0 for no limit.")
           @Nullable Size quota)
       throws StorageFailure, IOException {
     if (tags.isEmpty() && quota == null) {
       throw new StorageException.InvalidArgument(
-          "say what to set: --tag, --add-tag, --remove-tag or --quota");
+          "specify --tag, --add-tag, --remove-tag or --quota");
     }
     var quotaBytes = quota == null ? null : quota.bytes();
     return session.print(
@@ -208,18 +208,18 @@ final class VolumeCommands {
         names = "--tag",
         paramLabel = "TAG",
         description = {
-          "All the tags it is to have; may be repeated.",
-          "An empty one, --tag '', leaves it none."
+          "Replace all tags; repeatable.",
+          "--tag '' removes all tags."
         })
     List<String> all = new ArrayList<>();
 
-    @Option(names = "--add-tag", paramLabel = "TAG", description = "A tag to add; may be repeated.")
+    @Option(names = "--add-tag", paramLabel = "TAG", description = "Add a tag; repeatable.")
     List<String> add = new ArrayList<>();
 
     @Option(
         names = "--remove-tag",
         paramLabel = "TAG",
-        description = "A tag to take away; may be repeated.")
+        description = "Remove a tag; repeatable.")
     List<String> remove = new ArrayList<>();
 
     boolean isEmpty() {
@@ -232,7 +232,7 @@ final class VolumeCommands {
     }
   }
 
-  @Command(name = "rename", description = "Gives a volume another name.")
+  @Command(name = "rename", description = "Rename a volume.")
   int rename(
       @Mixin ChangeOptions options,
       @Parameters(paramLabel = "VOLUME", description = StorageCommands.VOLUME) Address address,
@@ -245,8 +245,9 @@ final class VolumeCommands {
   @Command(
       name = "resize",
       description = {
-        "Gives a volume another size; its data stays. With --no-shrink also called grow and extend.",
-        "An ext4 or XFS that the system can see grows with it. What lies beyond a smaller end is lost, so that is asked about."
+        "Grow or shrink a volume.",
+        "A detected ext4 or XFS file system grows with it. Shrinking discards data and"
+            + " requires confirmation. The aliases grow and extend imply --no-shrink."
       })
   int resize(
       @Mixin DestroyOptions options,
@@ -255,16 +256,16 @@ final class VolumeCommands {
               arity = "0..1",
               paramLabel = "SIZE",
               description = {
-                "The new size, or with a plus how much is added.",
-                "How much less is written last, after two dashes: -- -1G.",
+                "New size, or +SIZE to add.",
+                "To subtract, end the command with: -- -1G.",
                 "Without it, only the file system grows to fill the volume."
               })
           @Nullable SizeChange sizeArgument,
       @Option(names = "--size", paramLabel = "SIZE", description = "The same as SIZE.")
           @Nullable SizeChange sizeOption,
-      @Option(names = "--volume-only", description = "Leave what lies on the volume as it is.")
+      @Option(names = "--volume-only", description = "Do not resize the file system.")
           boolean volumeOnly,
-      @Option(names = "--no-shrink", description = "Refuse a size that is less than it has.")
+      @Option(names = "--no-shrink", description = "Refuse to shrink the volume.")
           boolean noShrink)
       throws StorageFailure, IOException {
     var wanted =
@@ -279,8 +280,8 @@ final class VolumeCommands {
   @Command(
       name = "delete",
       description = {
-        "Moves volumes to the trash, or with --now deletes them for good. Also called rm.",
-        "Their snapshots stay. In the trash they keep their space."
+        "Move volumes to the trash, or delete them with --now.",
+        "Their snapshots are kept. Volumes in the trash still use space. Alias: rm."
       })
   int delete(
       @Mixin DeleteOptions options,
@@ -293,7 +294,7 @@ final class VolumeCommands {
   @Command(
       name = "trim",
       description =
-          "Gives unused blocks back to the pool: what its file system has freed, or blocks of zeroes.")
+          "Return a volume's unused or zeroed blocks to the pool.")
   int trim(
       @Mixin ChangeOptions options,
       @Parameters(paramLabel = "VOLUME", description = StorageCommands.VOLUME) Address address)

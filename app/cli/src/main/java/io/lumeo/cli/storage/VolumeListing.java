@@ -30,10 +30,10 @@ final class VolumeListing {
   private final CliSession session;
   private final SystemOptions options;
 
-  /// The sizes that were put into words: thousands of volumes have few different ones.
+  /// Cache of formatted sizes: thousands of volumes have few distinct ones.
   private final Map<Long, String> sizes = new HashMap<>();
 
-  /// The same for ages, by their minutes.
+  /// Cache of formatted ages, by minutes.
   private final Map<Long, String> ages = new HashMap<>();
 
   /// When the first system was read; ages are counted up to it.
@@ -98,7 +98,7 @@ final class VolumeListing {
         time,
         last,
         Column.<VolumeRow>number("QUOTA", row -> size(row.quotaBytes())).ifWide(),
-        Column.text("BEHIND IT", VolumeRow::externalOrigin).ifWide(),
+        Column.text("EXTERNAL ORIGIN", VolumeRow::externalOrigin).ifWide(),
         Column.text("UUID", VolumeRow::uuid).ifWide());
   }
 

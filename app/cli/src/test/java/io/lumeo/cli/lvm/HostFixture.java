@@ -153,7 +153,7 @@ public final class HostFixture {
     others.put(
         "nowhere",
         ScriptedCommands.answering(_ -> {
-          throw new CommandFailure.TimedOut("it does not answer");
+          throw new CommandFailure.TimedOut("I/O timed out");
         }));
     var file = directory.resolve("lumeo.yaml");
     Files.writeString(

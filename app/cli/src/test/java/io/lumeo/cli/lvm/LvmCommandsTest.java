@@ -113,11 +113,11 @@ class LvmCommandsTest {
             """
             vg/data: 200 MiB → 240 MiB
             vg: 10 extents (40 MiB) taken
-            the file system fills it
+            the file system fills the volume
             vg: 10 extents (40 MiB) less free than before
             """);
     assertThat(lumeo.ok("volume resize vg/data 240M"))
-        .isEqualTo("nothing to do: vg/data is as large already\n");
+        .isEqualTo("nothing to do: vg/data already has this size\n");
     assertThat(lumeo.fields("volume rename vg/home house"))
         .containsEntry("result", "done")
         .containsEntry("pending", List.of());
@@ -135,7 +135,7 @@ class LvmCommandsTest {
   void aMergeThatHasToWaitSaysForWhat() {
     host.thin("mail-snap", "pool", 100).tagged("lumeo.managed").of("mail");
     assertThat(lumeo.ok("snapshot rollback vg/mail-snap --yes --safety mail-before-mail-snap"))
-        .contains("not yet: the merge into vg/mail waits until vg/mail is not in use");
+        .contains("pending: the merge into vg/mail waits until vg/mail is not in use");
     assertThat(host.find("mail-before-mail-snap")).isPresent();
   }
 
@@ -150,10 +150,10 @@ class LvmCommandsTest {
 
   @Test
   void whatIsRemovedGoesThroughTheTrash() throws IOException {
-    lumeo.fails(2, "say --yes", "volume delete vg/old --now");
+    lumeo.fails(2, "use --yes", "volume delete vg/old --now");
     var declined = lumeo.answering("n", "volume", "delete", "vg/old", "--now");
     assertThat(declined.exitCode()).isEqualTo(1);
-    assertThat(declined.err()).contains("Go on? [y/N] ").contains("nothing was changed");
+    assertThat(declined.err()).contains("Continue? [y/N] ").contains("nothing was changed");
 
     lumeo.ok("volume delete vg/old --yes --keep-for 1d");
     assertThat(lumeo.ok("trash list"))
@@ -163,7 +163,7 @@ class LvmCommandsTest {
     assertThat(host.named("old").name()).isEqualTo("old");
 
     lumeo.ok("volume delete vg/old --yes --keep-for 1d");
-    lumeo.fails(2, "say --yes", "trash purge vg/old");
+    lumeo.fails(2, "use --yes", "trash purge vg/old");
     lumeo.now = lumeo.now.plus(Duration.ofDays(2));
     lumeo.ok("trash purge vg/old --yes");
     assertThat(lumeo.json("trash list")).isEqualTo(List.of());
@@ -197,7 +197,7 @@ class LvmCommandsTest {
                   }
                 })
             .answering("y", "volume", "delete", "vg/old", "--now", "--wait", "1m");
-    assertThat(removed.err()).containsOnlyOnce("Go on?");
+    assertThat(removed.err()).containsOnlyOnce("Continue?");
     assertThat(removed.exitCode()).isZero();
   }
 
@@ -225,7 +225,7 @@ class LvmCommandsTest {
   @Test
   void whatHasTakenItsTimeIsStoppedBetweenTwoSteps() throws IOException {
     var before = host.shape();
-    lumeo.fails(9, "its time was over", "volume resize vg/data +40M --timeout 0s");
+    lumeo.fails(9, "timed out", "volume resize vg/data +40M --timeout 0s");
     assertThat(host.shape()).isEqualTo(before);
   }
 
@@ -234,7 +234,7 @@ class LvmCommandsTest {
     lumeo.ok("volume delete vg/old --yes");
     host.thick("old", 10).tagged("lumeo.managed");
     lumeo.ok("volume delete vg/old --yes");
-    lumeo.fails(4, "name one of: vg/lumeo-trash-", "trash restore vg/old");
+    lumeo.fails(4, "specify one of: vg/lumeo-trash-", "trash restore vg/old");
     var items = (List<?>) lumeo.json("trash list");
     lumeo.ok("trash restore " + ((Map<?, ?>) items.getLast()).get("address"));
     assertThat(host.find("old")).isPresent();
@@ -257,22 +257,22 @@ class LvmCommandsTest {
       delimiter = '|',
       textBlock =
           """
-          3  | there is no volume vg/nothing on local | volume trim vg/nothing
+          3  | volume vg/nothing does not exist on local | volume trim vg/nothing
           3  | did you mean data?                     | volume trim dat
           3  | on local is a pool, not a volume       | volume resize vg/pool +1G
-          3  | there is no volume group other         | lvm group extend other /dev/sdc
-          3  | there is no thin pool vg               | pool extend vg --data 1G
+          3  | volume group other does not exist         | lvm group extend other /dev/sdc
+          3  | thin pool vg does not exist               | pool extend vg --data 1G
           4  | for itself                             | volume rename vg/home snapshot1
-          4  | is Lumeo's own record                  | volume set vg/data --add-tag lumeo.managed
-          4  | was not made by Lumeo                  | volume delete vg/data --yes
+          4  | is reserved by Lumeo                   | volume set vg/data --add-tag lumeo.managed
+          4  | was not created by Lumeo               | volume delete vg/data --yes
           12 | free                                   | volume create vg/v 1T
           2  | 1% to 100%                             | snapshot create vg/data s --store 200%
           2  | is not a size                          | snapshot create vg/data s --store much
           2  | give --data or --metadata              | pool extend vg/pool
-          4  | name one of: vg, vg/pool | volume create v 1G
+          4  | specify one of: vg, vg/pool | volume create v 1G
           2  | not one of passdown, no-passdown         | pool set vg/pool --discard all
-          2  | is no span of time                     | volume delete vg/old --keep-for long
-          2  | there is no command 'snapsot'          | lvm snapsot create vg/data s
+          2  | invalid duration                       | volume delete vg/old --keep-for long
+          2  | unknown command 'snapsot'          | lvm snapsot create vg/data s
           """)
   void whatCannotBeIsSaidInOneLine(int exitCode, String message, String line) {
     var before = host.shape();
@@ -324,7 +324,7 @@ class LvmCommandsTest {
     assertThat(lumeo.fields("host show"))
         .containsKeys("system", "takenAt", "pools", "volumes", "devices", "warnings");
     assertThat(lumeo.ok("host usage")).contains("NAME");
-    lumeo.fails(3, "nothing is known of the use of vg/data", "host usage vg/data");
+    lumeo.fails(3, "no usage data for vg/data", "host usage vg/data");
   }
 
   @Test
@@ -365,7 +365,7 @@ class LvmCommandsTest {
           .contains(" for database\n");
     }
     assertThat(lumeo.connections).containsExactly("admin@db1", "admin@db1", "db1");
-    lumeo.fails(3, "there is no pool in /srv/images", "host show --host images");
+    lumeo.fails(3, "no pool found in /srv/images", "host show --host images");
     assertThat(lumeo.ok("volume rename vg/house home --dry-run --config none"))
         .contains(" for local\n");
 
@@ -398,18 +398,18 @@ class LvmCommandsTest {
         .containsPattern(
             id + " +extend-volume +2026-03-01T12:00:00Z +\\d/4 +vg/data: 200 MiB → 240");
     assertThat(lumeo.ok("plan show " + id)).contains("lvextend").contains("of 4 steps are known");
-    lumeo.fails(4, "cannot be taken back", "plan undo --yes " + id);
-    lumeo.fails(2, "say --yes", "plan undo " + id);
+    lumeo.fails(4, "cannot be rolled back", "plan undo --yes " + id);
+    lumeo.fails(2, "use --yes", "plan undo " + id);
     assertThat(lumeo.ok("plan finish --dry-run " + id)).contains("resize2fs /dev/vg/data");
-    assertThat(lumeo.ok("plan finish " + id)).contains("the file system fills it");
+    assertThat(lumeo.ok("plan finish " + id)).contains("the file system fills the volume");
     assertThat(lumeo.json("plan list")).isEqualTo(List.of());
-    lumeo.fails(3, "there is no unfinished plan " + id, "plan finish " + id);
+    lumeo.fails(3, "unfinished plan " + id, "plan finish " + id);
 
     breakBefore("old, lumeo-trash-", "volume delete vg/old --yes");
     id = String.valueOf(((Map<?, ?>) ((List<?>) lumeo.json("plan list")).getFirst()).get("id"));
     assertThat(lumeo.ok("plan undo --dry-run " + id)).contains("undone by");
     assertThat(lumeo.ok("plan undo --yes " + id))
-        .isEqualTo("plan %s has ended: it was taken back\n".formatted(id));
+        .isEqualTo("plan %s has ended: the plan was rolled back\n".formatted(id));
     assertThat(host.shape()).doesNotContain("lumeo.trash");
   }
 
@@ -505,7 +505,7 @@ class LvmCommandsTest {
       })
   void whoIsNotRootIsToldSoByTheExitCodeToo(String complaint) {
     for (var line : List.of("host show", "volume create vg/new 1G")) {
-      new HostFixture(directory, new Closed(complaint)).fails(8, "be root", line);
+      new HostFixture(directory, new Closed(complaint)).fails(8, "run as root", line);
     }
   }
 

@@ -110,9 +110,9 @@ class AuditCommandsTest {
 
   @Test
   void aRecordThatWasChangedIsFound() throws IOException {
-    assertThat(lumeo.ok("audit verify")).isEqualTo("all 0 records are as they were written\n");
+    assertThat(lumeo.ok("audit verify")).isEqualTo("all 0 records are intact\n");
     write();
-    assertThat(lumeo.ok("audit verify")).isEqualTo("all 3 records are as they were written\n");
+    assertThat(lumeo.ok("audit verify")).isEqualTo("all 3 records are intact\n");
     assertThat(lumeo.fields("audit verify")).containsEntry("records", 3L);
     Files.writeString(record, Files.readString(record).replace("no room", "a room"));
     lumeo.fails(14, "audit.jsonl:2: was changed", "audit verify");

@@ -69,7 +69,7 @@ class ConfigurationCommandsTest {
   void aRightConfigurationIsCounted() throws IOException {
     assertThat(lumeo.ok("config check"))
         .isEqualTo(
-            "%s is right: 1 hosts, 1 policies, 0 growth rules, 1 channels, 0 reports\n"
+            "%s is valid: 1 hosts, 1 policies, 0 growth rules, 1 channels, 0 reports\n"
                 .formatted(file));
     assertThat(lumeo.fields("config check"))
         .containsEntry("hosts", 1L)
@@ -83,15 +83,15 @@ class ConfigurationCommandsTest {
     assertThat(checked.exitCode()).isEqualTo(2);
     assertThat(checked.out()).contains("lumeo.yaml:1:1").contains("lumeo.yaml:4:");
     assertThat(checked.err().lines()).hasSize(1);
-    assertThat(checked.err()).contains("is refused for ").contains("the first is lumeo.yaml:1:1");
-    lumeo.fails(2, "is refused", "config apply");
+    assertThat(checked.err()).contains(" errors; the first is ").contains("the first is lumeo.yaml:1:1");
+    lumeo.fails(2, " errors; the first is ", "config apply");
     assertThat(directory.resolve("state")).doesNotExist();
   }
 
   @Test
   void aFileThatIsNotThereIsNamed() {
     lumeo.fails(2, "(did you mean '--config other.yaml'?)", "config check other.yaml");
-    lumeo.fails(3, "there is no", "config check --config " + directory.resolve("other.yaml"));
+    lumeo.fails(3, "does not exist", "config check --config " + directory.resolve("other.yaml"));
     lumeo.environment.put("LUMEO_CONFIG", directory.resolve("third.yaml").toString());
     lumeo.fails(3, "third.yaml", "config check");
   }
@@ -99,12 +99,12 @@ class ConfigurationCommandsTest {
   @Test
   void versionsAreKeptComparedAndGoneBackTo() throws IOException {
     assertThat(lumeo.json("config history")).isEqualTo(List.of());
-    lumeo.fails(3, "there is no version yet", "config diff");
-    lumeo.fails(3, "there is no version yet", "config rollback 1 --yes");
+    lumeo.fails(3, "the configuration history is empty", "config diff");
+    lumeo.fails(3, "the configuration history is empty", "config rollback 1 --yes");
     assertThat(lumeo.ok("config apply --dry-run")).startsWith("would put ");
     assertThat(directory.resolve("state")).doesNotExist();
-    assertThat(lumeo.ok("config apply --reason first")).isEqualTo("version 1 is in force\n");
-    assertThat(lumeo.ok("config apply")).isEqualTo("version 1 is in force\n");
+    assertThat(lumeo.ok("config apply --reason first")).isEqualTo("version 1 is active\n");
+    assertThat(lumeo.ok("config apply")).isEqualTo("version 1 is active\n");
     write("14");
     assertThat(lumeo.ok("config diff")).contains("-      daily: 7").contains("+      daily: 14");
     lumeo.ok("config apply --reason longer");
@@ -114,10 +114,10 @@ class ConfigurationCommandsTest {
         .doesNotContain("very-secret");
     assertThat(lumeo.ok("config history")).contains("longer").contains("first");
 
-    lumeo.fails(2, "say --yes", "config rollback 1");
-    lumeo.fails(3, "there is no version 9", "config rollback 9 --yes");
-    assertThat(lumeo.ok("config rollback 1 --dry-run")).contains("would go back to version 1");
-    assertThat(lumeo.ok("config rollback 1 --yes")).isEqualTo("version 3 is in force\n");
+    lumeo.fails(2, "use --yes", "config rollback 1");
+    lumeo.fails(3, "version 9 does not exist", "config rollback 9 --yes");
+    assertThat(lumeo.ok("config rollback 1 --dry-run")).contains("would roll back to version 1");
+    assertThat(lumeo.ok("config rollback 1 --yes")).isEqualTo("version 3 is active\n");
     assertThat(Files.readString(file)).contains("daily: 7");
     assertThat(ran).isEmpty();
   }
@@ -135,19 +135,19 @@ class ConfigurationCommandsTest {
       agent.reload("agent", "start");
       onSignal = () -> agent.reload("agent", "told");
       write("14");
-      assertThat(lumeo.ok("config apply --reason longer")).isEqualTo("version 2 is in force\n");
+      assertThat(lumeo.ok("config apply --reason longer")).isEqualTo("version 2 is active\n");
       assertThat(lumeo.ok("config history"))
           .as("whose change it was, and not who read it")
           .containsPattern(" 2 +\\S+ +%s +longer\n".formatted(lumeo.surroundings().author()));
       assertThat(ran).containsExactly("kill -URG " + ProcessHandle.current().pid());
 
-      assertThat(lumeo.ok("config rollback 1 --yes")).isEqualTo("version 3 is in force\n");
+      assertThat(lumeo.ok("config rollback 1 --yes")).isEqualTo("version 3 is active\n");
       assertThat(Files.readString(file)).contains("daily: 7");
 
       write("30");
       lumeo.fails(7, "'lumeo config apply' first", "config rollback 1 --yes");
       onSignal = () -> {};
-      lumeo.fails(15, "was told and has not put the files in force", "config apply");
+      lumeo.fails(15, "did not activate the configuration", "config apply");
     }
   }
 
@@ -175,6 +175,6 @@ class ConfigurationCommandsTest {
     var half = lumeo.run("config", "import", old.toString());
     assertThat(half.exitCode()).isEqualTo(2);
     assertThat(half.err()).contains("old.json:1:");
-    lumeo.fails(3, "there is no", "config import " + directory.resolve("nothing"));
+    lumeo.fails(3, "does not exist", "config import " + directory.resolve("nothing"));
   }
 }

@@ -84,7 +84,7 @@ class EverydayListsTest {
     var partly = lumeo.run("volume", "list");
     assertThat(partly.exitCode()).isZero();
     assertThat(partly.out()).isEqualTo(list);
-    assertThat(partly.err()).startsWith("lumeo: silent is left out: ").hasLineCount(1);
+    assertThat(partly.err()).startsWith("lumeo: skipping silent: ").hasLineCount(1);
     lumeo.fails(9, "does not answer", "volume list silent:");
     lumeo.fails(9, "does not answer", "trash list"); // or it would say that all trash is empty
   }
@@ -142,12 +142,12 @@ class EverydayListsTest {
     lumeo.now = Instant.now(); // the pool dates its snapshots by the machine's clock
 
     var images = directory.resolve("images");
-    lumeo.fails(15, "no server runs for " + images, "volume mount images:base " + directory);
+    lumeo.fails(15, "no server is running for " + images, "volume mount images:base " + directory);
     lumeo.fails(3, "'base' is not mounted", "volume umount images:base");
     lumeo.ok("snapshot create images:base@monday");
     lumeo.fails(3, "'monday' is not mounted", "volume umount images:base@latest");
-    lumeo.fails(3, "there is no snapshot web@monday", "volume umount images:web@monday");
-    assertThat(lumeo.run("volume", "umount", "local:vg/home").err()).contains("only a directory");
+    lumeo.fails(3, "snapshot web@monday does not exist", "volume umount images:web@monday");
+    assertThat(lumeo.run("volume", "umount", "local:vg/home").err()).contains("mounting requires a pool, cluster or gateway directory");
   }
 
   @Test
@@ -171,8 +171,8 @@ class EverydayListsTest {
 
   @Test
   void growingAWrittenVolumeRemindsOfItsFileSystem() {
-    assertThat(lumeo.ok("volume grow photos +1G")).contains("has 2 GiB now", "grow that too");
-    assertThat(lumeo.ok("volume grow images:base +1G")).doesNotContain("grow that too");
+    assertThat(lumeo.ok("volume grow photos +1G")).contains("resized to 2 GiB", "grow it with");
+    assertThat(lumeo.ok("volume grow images:base +1G")).doesNotContain("grow it with");
   }
 
   @Test
@@ -191,7 +191,7 @@ class EverydayListsTest {
     }
     assertThat(lumeo.ok("audit list --target %s/lumeo-data:photos@monday".formatted(directory)))
         .isEqualTo(lumeo.ok("audit list --target monday"));
-    lumeo.fails(3, "no configuration has the system far", "audit list --target far:base");
+    lumeo.fails(3, "system far is not in any known configuration", "audit list --target far:base");
     lumeo.fails(2, "names only a system", "audit list --target images:");
   }
 
@@ -206,17 +206,17 @@ class EverydayListsTest {
     var report = lumeo.run("report", "--config", file.toString());
 
     assertThat(report.out()).contains("### lumeo-data");
-    assertThat(report.err()).contains("no agent runs");
+    assertThat(report.err()).contains("no agent is running");
 
     var pool =
         "hosts:\n  - {name: images, kind: pool, directory: %s/images}\n".formatted(directory);
     Files.writeString(file, Files.readString(file).replace("hosts:\n", pool));
     for (var system : List.of("images:", directory + "/images:")) {
       assertThat(lumeo.run("report", system, "--config", file.toString()).out())
-          .contains("### images", "hosts answer: 1 of 1")
+          .contains("### images", "hosts reachable: 1 of 1")
           .doesNotContain("### lumeo-data");
     }
-    lumeo.fails(3, "no configuration has the system far", "report far:");
+    lumeo.fails(3, "system far is not in any known configuration", "report far:");
   }
 
   @Test
@@ -247,7 +247,7 @@ class EverydayListsTest {
     }
     var stopped = lumeo.run(command.split(" ", -1));
     assertThat(stopped.out()).contains("95 %");
-    assertThat(stopped.err()).hasLineCount(1).contains("no agent runs", HostFixture.NOW.toString());
+    assertThat(stopped.err()).hasLineCount(1).contains("no agent is running", HostFixture.NOW.toString());
 
     Files.writeString(
         directory.resolve("lumeo.yaml"),

@@ -127,7 +127,7 @@ class EverydayTest {
     assertThat(lumeo.ok("snapshot restore photos@yesterday --file note"))
         .startsWith("photos@yesterday is vg/photos@tuesday, taken at 2026-03-03T12:00:00Z.")
         .contains("copied to /var/admin/restored-tuesday/note");
-    lumeo.fails(4, "is a link or another user's", "snapshot restore photos@wednesday --file note");
+    lumeo.fails(4, "is a symbolic link or belongs to another user", "snapshot restore photos@wednesday --file note");
     lumeo.ok("snapshot restore photos@monday --file note --to /srv/back");
     assertThat(copiedOut)
         .containsExactly(
@@ -159,16 +159,16 @@ class EverydayTest {
   void aCopyToADirectoryMakesAPoolAndTheNextCarriesTheDifference() throws IOException {
     var backup = directory.resolve("backup");
     assertThat(lumeo.ok("snapshot copy photos@monday " + backup + " --dry-run"))
-        .contains("would make a pool");
+        .contains("would create a pool");
     assertThat(backup).doesNotExist();
     assertThat(lumeo.ok("snapshot copy photos@monday " + backup))
-        .contains("made a pool of", "1 MiB carried, all that it holds");
+        .contains("created a pool of", "1 MiB transferred, a full copy");
 
     write(64 << 10, 2);
     var second = lumeo.ok("volume copy photos " + backup);
     assertThat(second)
-        .contains("took snapshot photos@photos-", "64 KiB carried, what differs from monday")
-        .doesNotContain("made a pool");
+        .contains("took snapshot photos@photos-", "64 KiB transferred, incremental from monday")
+        .doesNotContain("created a pool");
 
     assertThat(paste(second, "snapshot copy")).contains("already");
     paste(second, "--to NAME");
@@ -207,11 +207,11 @@ class EverydayTest {
     var device = directory.resolve("device");
     lumeo.addHost("db1", ScriptedCommands.answering(command -> onFile(device, command, db1)));
     assertThat(lumeo.ok("snapshot copy photos@monday db1:vg/pool --dry-run"))
-        .contains("would carry 1 MiB");
+        .contains("would transfer 1 MiB");
     assertThat(device).doesNotExist();
 
     assertThat(lumeo.ok("snapshot copy photos@monday db1:vg/pool"))
-        .contains("1 MiB carried", "restore db1:vg/photos@monday --file PATH");
+        .contains("1 MiB transferred", "restore db1:vg/photos@monday --file PATH");
     assertThat(lumeo.connections).contains("db1");
     var carried = new byte[MIB];
     Arrays.fill(carried, (byte) 1);
@@ -263,7 +263,7 @@ class EverydayTest {
   void theFullestComesFirstAndItsRemedyRunsWhenPasted() throws IOException {
     write(11 * MIB / 4, 2);
     var forecast = lumeo.ok("forecast");
-    assertThat(forecast).contains("too little history", "local:vg/pool");
+    assertThat(forecast).contains("Not enough history", "local:vg/pool");
     assertThat(forecast.lines().skip(1).findFirst().orElseThrow())
         .startsWith(pool + " ")
         .matches(".* pool +data +3.75 MiB +4 MiB .*");

@@ -39,7 +39,7 @@ class FirstGuessesTest {
       var outcome = lumeo.run(list);
       assertThat(outcome.exitCode()).as(list).isZero();
       assertThat(outcome.out()).as(list).hasLineCount(1);
-      assertThat(outcome.err()).as(list).hasLineCount(1).contains("make one with 'lumeo up'");
+      assertThat(outcome.err()).as(list).hasLineCount(1).contains("create one with 'lumeo up'");
       lumeo.ok(list + " -o json");
     }
   }
@@ -56,13 +56,13 @@ class FirstGuessesTest {
 
     lumeo.ok("create a 4M");
     lumeo.ok("create b 4M");
-    lumeo.fails(3, "no volume typo", "rm a typo");
-    lumeo.fails(2, "name different systems", "rm a local:b");
+    lumeo.fails(3, "volume typo does not exist", "rm a typo");
+    lumeo.fails(2, "are on different systems", "rm a local:b");
     lumeo.fails(3, "no volume -f", "rm -- -f");
     assertThat(lumeo.ok("rm a b a"))
-        .startsWith("volume 'a' is in the trash, volume 'b' is in the trash\n");
+        .startsWith("volume 'a' moved to the trash, volume 'b' moved to the trash\n");
     assertThat(lumeo.ok("rm -f --now photos")).contains("'photos' deleted");
-    lumeo.fails(2, "lost for good: 'a', 'b'; nobody is there to be asked", "trash empty");
+    lumeo.fails(2, "'a', 'b'; use --yes", "trash empty");
     assertThat(lumeo.ok("trash empty --yes")).contains("'a', 'b' purged");
   }
 
@@ -70,7 +70,7 @@ class FirstGuessesTest {
   void aSizeCanBeAnOption() {
     makePhotos();
     assertThat(lumeo.ok("volume create data --size 1G")).contains("of 1 GiB created");
-    assertThat(lumeo.ok("volume resize data --size 2G")).contains("has 2 GiB now");
+    assertThat(lumeo.ok("volume resize data --size 2G")).contains("resized to 2 GiB");
     lumeo.fails(2, "the size is missing", "volume create other");
     lumeo.fails(2, "given twice", "volume create other 1G --size 2G");
   }
@@ -79,10 +79,10 @@ class FirstGuessesTest {
   void wrongWordsNameTheRightCommand() {
     lumeo.fails(2, "with: lumeo snapshot create photos", "snapshot photos");
     lumeo.fails(2, "did you mean 'list'?", "snapshot lst");
-    lumeo.fails(2, "'lumeo volume export' gives", "volume attach photos");
+    lumeo.fails(2, "'lumeo volume export' shows", "volume attach photos");
     lumeo.fails(2, "'lumeo pool list' lists", "host list");
     lumeo.fails(2, "did you mean '--file'?", "snapshot restore photos@monday --path /etc");
-    lumeo.fails(2, "a URL names no system", "ls https://db1:8443/photos");
+    lumeo.fails(2, "URLs can name a system", "ls https://db1:8443/photos");
   }
 
   @Test
@@ -102,9 +102,9 @@ class FirstGuessesTest {
     lumeo.ok("snapshot create photos tuesday");
     assertThat(lumeo.ok("volume clone photos@latest try")).contains("a clone of 'tuesday'");
     assertThat(lumeo.ok("ls -a photos@latest")).hasLineCount(2).contains("photos@tuesday");
-    lumeo.fails(15, "no client can reach photos@tuesday", "volume export photos@latest");
+    lumeo.fails(15, "photos@tuesday is not currently exported", "volume export photos@latest");
     lumeo.fails(2, "becomes what pool/tuesday is", "snapshot rollback photos@latest");
-    lumeo.fails(2, "tuesday is lost for good", "rm --now photos@latest");
+    lumeo.fails(2, "tuesday will be permanently deleted", "rm --now photos@latest");
     for (var unasked :
         List.of(
             "rm photos@latest",
@@ -113,10 +113,10 @@ class FirstGuessesTest {
             "snapshot rollback photos --to photos@latest --yes",
             "snapshot rename photos@latest old",
             "volume rename photos@latest old")) {
-      lumeo.fails(3, "if you mean photos@tuesday, write that", unasked);
+      lumeo.fails(3, "did you mean photos@tuesday?", unasked);
     }
     lumeo.ok("snapshot rename photos@monday latest");
-    assertThat(lumeo.ok("rm photos@latest")).contains("'latest' is in the trash");
+    assertThat(lumeo.ok("rm photos@latest")).contains("'latest' moved to the trash");
   }
 
   @Test
@@ -135,7 +135,7 @@ class FirstGuessesTest {
     lumeo.ok("policy add photos mail --hourly");
     assertThat(lumeo.ok("rm mail")).doesNotContain("policy");
     assertThat(lumeo.ok("rm photos"))
-        .contains("trash restore photos", "policy 'photos' now protects nothing");
+        .contains("trash restore photos", "policy 'photos' no longer matches");
   }
 
   @Test
@@ -157,6 +157,6 @@ class FirstGuessesTest {
         "volume copy photos " + image);
     assertThat(image).doesNotExist();
     lumeo.fails(2, "-O raw", "volume copy photos photos.img");
-    lumeo.fails(2, "is a URL", "volume copy photos https://db1:9000/backups");
+    lumeo.fails(2, "unsupported URL", "volume copy photos https://db1:9000/backups");
   }
 }

@@ -96,32 +96,32 @@ class ForecastCommandTest {
     lumeo.addSilentHost();
     var outcome = lumeo.run("forecast");
     assertThat(outcome.out()).contains("vg/pool");
-    assertThat(outcome.err()).startsWith("lumeo: host silent is left out: ");
+    assertThat(outcome.err()).startsWith("lumeo: skipping host silent: ");
     assertThat(outcome.exitCode()).isEqualTo(6);
   }
 
   @Test
   void eachThingThatFillsHasItsLineAndTheFirstIsNamed() {
     assertThat(lumeo.ok("forecast"))
-        .containsPattern("HOST +OBJECT +FULL +USED +LIMIT +A DAY +EARLY +LIKELY +LATE +CONFIDENCE")
+        .containsPattern("HOST +OBJECT +FULL +USED +LIMIT +PER DAY +EARLY +LIKELY +LATE +CONFIDENCE")
         .containsPattern(
             "here +vg/pool +data +400 MiB +800 MiB +\\+(9.9\\d*|10) MiB +2026-04-\\d\\d"
                 + " +2026-04-1\\d")
         .containsPattern("here +vg/pool +metadata +.* - +- +- +- +insufficient data")
-        .contains("First on here: the data of vg/pool.\n")
-        .containsPattern("To make room for the data of vg/pool:\n  lumeo .*extend vg/pool");
+        .contains("First to fill on here: the data of vg/pool.\n")
+        .containsPattern("To add space for the data of vg/pool:\n  lumeo .*extend vg/pool");
   }
 
   @Test
   void oneObjectIsToldWithItsThresholdsAndHowTheyWereFound() throws IOException {
     assertThat(lumeo.ok("forecast vg/pool"))
-        .contains("straight line through 39 d", "it was off by", "Confidence: high.")
+        .contains("straight line fitted to 39 d", "the backtest error was", "Confidence: high.")
         .containsPattern("warning +80 % +2026-03-\\d\\d +2026-03-2\\d +2026")
         .containsPattern("critical +90 % +2026-0\\d-\\d\\d +2026-0")
         .containsPattern("full +100 % +2026-04-\\d\\d +2026-04-1\\d +2026")
-        .contains("Nothing was measured of it yet.")
+        .contains("No measurements yet.")
         .containsPattern("Promised: volumes may grow to [0-9.]+ times the pool \\([0-9.]+ with")
-        .doesNotContain("First on");
+        .doesNotContain("First to fill on");
     var data = (Map<?, ?>) ((List<?>) lumeo.json("forecast vg/pool")).getFirst();
     assertThat(((Map<?, ?>) data.get("forecast")).get("target")).isEqualTo("data");
     assertThat(data.get("first")).isEqualTo(true);
@@ -129,7 +129,7 @@ class ForecastCommandTest {
     assertThat((Long) data.get("windowSeconds")).isEqualTo(39 * 86_400L);
     assertThat((Long) data.get("errorAfterSeconds")).isEqualTo(7 * 86_400L);
     assertThat((List<?>) data.get("levels")).hasSize(4);
-    lumeo.fails(3, "nothing that fills is called vg/x", "forecast vg/x");
+    lumeo.fails(3, "no forecast exists for vg/x", "forecast vg/x");
   }
 
   @Test
@@ -140,9 +140,9 @@ class ForecastCommandTest {
                 + " +2026-03-2\\d +-(19|20) days");
     var lines = (List<?>) lumeo.json("forecast vg/pool --what-if volume=100M --what-if volume=1G");
     assertThat(lines).hasSize(2);
-    lumeo.fails(2, "write volume=200G", "forecast --what-if more");
+    lumeo.fails(2, "such as volume=200G", "forecast --what-if more");
     lumeo.fails(2, "is not a size", "forecast --what-if volume=much");
-    lumeo.fails(3, "nothing that fills is called vg/x", "forecast vg/x --what-if volume=1G");
+    lumeo.fails(3, "no forecast exists for vg/x", "forecast vg/x --what-if volume=1G");
   }
 
   /// 400 MiB and 10 more each day, in a pool of 800.
@@ -155,7 +155,7 @@ class ForecastCommandTest {
     var later = needs("forecast vg --months 12");
     assertThat(later - soon).isBetween(3500L * MIB, 5500L * MIB);
     lumeo.fails(2, "write 1 to 24", "forecast --months 25");
-    lumeo.fails(3, "nothing that fills is called vg/x", "forecast vg/x --months 3");
+    lumeo.fails(3, "no forecast exists for vg/x", "forecast vg/x --months 3");
   }
 
   private long needs(String line) throws IOException {
@@ -186,13 +186,13 @@ class ForecastCommandTest {
                   couldDo("read-random", "read_iops"), couldDo("overwrite-random", "write_iops")));
     }
     assertThat(lumeo.ok("forecast --load"))
-        .containsPattern("HOST +VOLUME +MEASURED +ASKED FOR +EARLY +LIKELY +LATE +CONFIDENCE")
+        .containsPattern("HOST +VOLUME +MEASURED +LOAD +EARLY +LIKELY +LATE +CONFIDENCE")
         .containsPattern(
             "here +vg/home +thin +80 % +2026-03-\\d\\d +2026-03-0[78] +2026-03-\\d\\d");
     assertThat(lumeo.ok("forecast"))
         .containsPattern(
-            "On here, vg/home is asked for 80 % of the random reads and writes that a thin volume"
-                + " could do on this machine, and likely for all of it on 2026-03-0[78]\\.");
+            "On here, vg/home uses 80 % of the random IOPS that a thin volume can deliver"
+                + " on this machine, and will likely reach the limit on 2026-03-0[78]\\.");
     var line = (Map<?, ?>) ((List<?>) lumeo.json("forecast vg/home --load")).getFirst();
     assertThat(line.get("percent")).isEqualTo(80L);
   }

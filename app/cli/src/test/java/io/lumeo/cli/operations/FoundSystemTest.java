@@ -173,9 +173,9 @@ class FoundSystemTest {
   void listsHaveItAndRefusalsNameIt() {
     assertThat(lumeo.ok("pool list")).contains("rack:upper");
     assertThat(lumeo.ok("volume list")).contains("rack:upper/books");
-    lumeo.fails(3, "begin with its prefix ('rack:')", "volume create upper/mine 32M");
+    lumeo.fails(3, "add its prefix ('rack:')", "volume create upper/mine 32M");
     lumeo.fails(3, "did you mean rack:?", "volume list rack");
-    lumeo.fails(3, "there is no pool or volume nope on rack", "volume list rack:nope");
+    lumeo.fails(3, "pool or volume nope does not exist on rack", "volume list rack:nope");
   }
 
   @Test

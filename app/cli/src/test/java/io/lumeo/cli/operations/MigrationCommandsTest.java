@@ -121,13 +121,13 @@ class MigrationCommandsTest {
     write("old", 0, 1);
     write("old", 1, 2);
     assertThat(stepwise("migration start old:photos new"))
-        .contains("2 MiB carried", "no agent runs", "lumeo migration finish old:photos");
+        .contains("2 MiB transferred", "no agent is running", "lumeo migration finish old:photos");
     assertThat(lumeo.ok("migration list")).containsPattern("new:photos +copying +2.* 0 B");
     write("old", 2, 3);
 
     assertThat(stepwise("migration finish old:photos"))
-        .contains("is now %s/new:photos; 1 MiB carried".formatted(directory))
-        .contains("policy 'daily' took snapshots of the old volume");
+        .contains("is now %s/new:photos; 1 MiB transferred".formatted(directory))
+        .contains("policy 'daily' selected the old volume");
     assertThat(content("new")).containsExactly(1, 2, 3, 0);
     assertThat(lumeo.ok("volume show new:photos")).contains("family");
     assertThat(lumeo.ok("policy list")).doesNotContain("move-");
@@ -135,7 +135,7 @@ class MigrationCommandsTest {
 
     write("new", 0, 4);
     assertThat(stepwise("migration start new:photos " + directory.resolve("old")))
-        .contains("1 MiB carried");
+        .contains("1 MiB transferred");
     var back = stepwise("migration finish new:photos");
     assertThat(content("old")).containsExactly(4, 2, 3, 0);
     back.lines()
@@ -148,7 +148,7 @@ class MigrationCommandsTest {
   void aStartSaysItsStepsWithoutATerminalToo() {
     var started = lumeo.run("migration", "start", "old:photos", "new", "--output", "json");
 
-    assertThat(started.err()).containsSubsequence("adding the policy 'move-", "and carrying it");
+    assertThat(started.err()).containsSubsequence("adding policy 'move-", "and transferring a snapshot");
     assertThat(started.out()).startsWith("{");
   }
 
@@ -162,13 +162,13 @@ class MigrationCommandsTest {
         .as("what keeps an agent of the target from taking the copies for its own")
         .contains(OwnTags.installation(""));
     write("old", 1, 2);
-    assertThat(stepwise(start)).contains("1 MiB carried");
+    assertThat(stepwise(start)).contains("1 MiB transferred");
 
     assertThat(stepwise("migration finish %s/old:photos".formatted(directory)))
         .contains("is now %s/new:photos".formatted(directory));
     assertThat(content("new")).containsExactly(1, 2, 0, 0);
     assertThat(stepwise("migration start %1$s/new:photos %1$s/old".formatted(directory)))
-        .contains("0 B carried");
+        .contains("0 B transferred");
   }
 
   @Test
@@ -182,7 +182,7 @@ class MigrationCommandsTest {
     var underWay = Files.readString(policies);
     assertThat(lumeo.run("migration", "finish", directory + "/old:photos").err())
         .as("without a terminal too")
-        .containsSubsequence("checking both pools", "carrying the last", "making the new volume");
+        .containsSubsequence("checking both pools", "transferring the final", "creating the new volume");
     Files.writeString(policies, underWay); // as if it was killed before its last step
 
     var refusal =
@@ -209,10 +209,10 @@ class MigrationCommandsTest {
     lumeo.fails(3, "write ./elsewhere for a directory", "migration start old:photos elsewhere");
     lumeo.ok("migration start old:photos %s/elsewhere --dry-run".formatted(directory));
     assertThat(directory.resolve("elsewhere")).doesNotExist();
-    lumeo.fails(4, "in that pool already", "migration start old:photos old");
+    lumeo.fails(4, "already in that pool", "migration start old:photos old");
     lumeo.fails(11, "vg/home", "migration start old:photos here --as home");
     assertThat(lumeo.run("migration", "start", "here:data", "new").err()).contains("is not thin");
-    lumeo.fails(3, "no migration under way", "migration finish old:photos");
+    lumeo.fails(3, "no migration of", "migration finish old:photos");
     assertThat(lumeo.ok("migration start old:photos new --dry-run")).startsWith("would");
 
     assertThat(directory.resolve("conf.d/policies.yaml")).doesNotExist();
@@ -226,7 +226,7 @@ class MigrationCommandsTest {
     assertThat(lumeo.ok("migration finish old:photos --dry-run")).startsWith("would");
     var id = lumeo.ok("migration list").replaceAll("(?s).*(move-\\S+).*", "$1");
     lumeo.fails(4, "is a migration", "policy remove %s --yes".formatted(id));
-    lumeo.fails(2, "say --yes", "migration cancel old:photos");
+    lumeo.fails(2, "use --yes", "migration cancel old:photos");
     assertThat(lumeo.ok("migration list")).contains("copying");
 
     lumeo.ok("migration cancel old:photos --yes");

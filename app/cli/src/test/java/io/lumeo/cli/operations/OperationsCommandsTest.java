@@ -152,7 +152,7 @@ class OperationsCommandsTest {
         .containsEntry("volumes", List.of("*:vg/home"));
     assertThat(String.valueOf(shown.get("keeps"))).contains("2 daily");
     assertThat(lumeo.ok("policy show homes")).contains("verification:").doesNotContain("hush");
-    lumeo.fails(3, "there is no policy 'x'; the configuration has homes, mails", "policy show x");
+    lumeo.fails(3, "policy 'x' does not exist; configured policies: homes, mails", "policy show x");
   }
 
   @Test
@@ -189,7 +189,7 @@ class OperationsCommandsTest {
         .doesNotContain("schedule");
     assertThat(lumeo.ok("policy list"))
         .containsPattern("Europe/Berlin +1 +2026-\\S+ +2026-03-01T12:00:00Z");
-    assertThat(lumeo.ok("audit verify")).contains("are as they were written");
+    assertThat(lumeo.ok("audit verify")).contains("are intact");
   }
 
   @Test
@@ -198,7 +198,7 @@ class OperationsCommandsTest {
     var file = directory.resolve("lumeo.yaml");
     Files.writeString(file, Files.readString(file).replace("name: home\n", "name: hmoe\n"));
     lumeo.fails(3, "policy 'homes' selects no volume", "policy run homes --dry-run");
-    lumeo.fails(3, "correct what 'lumeo policy show homes' lists", "policy run homes");
+    lumeo.fails(3, "check its volumes with 'lumeo policy show homes'", "policy run homes");
     assertThat(lumeo.ok("policy list")).containsPattern("Europe/Berlin +0 +2026");
   }
 
@@ -248,7 +248,7 @@ class OperationsCommandsTest {
               "begin.volume.rename done",
               "volume.rename done",
               "agent.stop done");
-      assertThat(lumeo.ok("audit verify")).contains("are as they were written");
+      assertThat(lumeo.ok("audit verify")).contains("are intact");
       assertThat(record.verify()).isInstanceOf(Verification.Intact.class);
       assertThat(problems.all()).as("those are the agent's to say").isEmpty();
     }
@@ -263,11 +263,11 @@ class OperationsCommandsTest {
     lumeo.ok("volume rename vg/mail post");
     assertThat(verbs()).containsExactly("begin.volume.rename done", "volume.rename done");
     assertThat(Files.readString(directory.resolve("audit.jsonl")))
-        .contains("\"system\":\"here\"", "by hand, by anna: ")
+        .contains("\"system\":\"here\"", "requested by anna: ")
         .contains("\"uid:")
         .contains("\"lvrename\"");
     assertThat(backups()).hasSize(1).allMatch(backup -> backup.contains(".rename."));
-    assertThat(lumeo.ok("audit verify")).contains("are as they were written");
+    assertThat(lumeo.ok("audit verify")).contains("are intact");
   }
 
   /// As what policies make does, once an agent has begun with the state.
@@ -298,13 +298,13 @@ class OperationsCommandsTest {
     assertThat(Files.readString(directory.resolve("audit.jsonl"))).contains("warning: the pool's");
     var file = directory.resolve("lumeo.yaml");
     Files.writeString(file, Files.readString(file) + "overProvisioning: {action: refuse}\n");
-    lumeo.fails(4, "2.00 is the limit", "volume create vg/pool/bigger 20G");
+    lumeo.fails(4, "the limit of 2.00", "volume create vg/pool/bigger 20G");
     assertThat(verbs()).endsWith("volume.create refused");
     assertThat(host.find("bigger")).isEmpty();
-    lumeo.fails(4, "2.00 is the limit", "volume resize vg/small 20G --volume-only");
+    lumeo.fails(4, "the limit of 2.00", "volume resize vg/small 20G --volume-only");
     assertThat(verbs()).endsWith("volume.extend refused");
     assertThat(lumeo.run("snapshot", "restore", "vg/home-snap", "--to", "again").out())
-        .contains("refused", "2.00 is the limit");
+        .contains("refused", "the limit of 2.00");
   }
 
   @Test
@@ -347,8 +347,8 @@ class OperationsCommandsTest {
     assertThat(lumeo.ok("retention explain homes"))
         .containsPattern("home-new +\\S+ +keep +newest of day")
         .containsPattern("home-snap +\\S+ +keep +it belongs to policy p");
-    lumeo.fails(3, "there is no policy 'x'", "retention explain x");
-    lumeo.fails(3, "the configuration has no host 'y'; it has here", "retention explain --host y");
+    lumeo.fails(3, "policy 'x' does not exist", "retention explain x");
+    lumeo.fails(3, "host 'y' is not configured; configured hosts: here", "retention explain --host y");
   }
 
   @Test
@@ -356,7 +356,7 @@ class OperationsCommandsTest {
     host.thin("home-old", "pool", 100)
         .tagged("lumeo.managed", "lumeo.policy=gone", "lumeo.scheduled=1772000000", "lumeo.of=h")
         .of("home");
-    lumeo.fails(3, "nothing was left by one", "snapshot prune other --yes");
+    lumeo.fails(3, "has no leftover snapshots", "snapshot prune other --yes");
     assertThat(lumeo.ok("snapshot prune --yes")).doesNotContain("home-old");
     assertThat(lumeo.ok("snapshot prune gone --dry-run")).containsPattern("home-old +would ");
     assertThat(lumeo.ok("snapshot prune gone --yes")).containsPattern("home-old +done ");
@@ -428,8 +428,8 @@ class OperationsCommandsTest {
     });
     assertThat(lumeo.ok("trim weekly"))
         .containsPattern("here +vg/mail +done +")
-        .containsPattern("here +weekly +done +120 MiB given back");
-    lumeo.fails(3, "has no trim 'x'", "trim x");
+        .containsPattern("here +weekly +done +120 MiB reclaimed");
+    lumeo.fails(3, "trim schedule 'x' does not exist", "trim x");
   }
 
   @Test
@@ -447,9 +447,9 @@ class OperationsCommandsTest {
 
   @Test
   void aSnapshotIsRestoredInPlaceOrToANewVolume() throws IOException {
-    lumeo.fails(2, "say one of --file", "snapshot restore vg/home-snap");
-    lumeo.fails(2, "say what with --file", "snapshot restore vg/home-snap --to ./directory");
-    lumeo.fails(2, "say --yes", "snapshot restore vg/home-snap --in-place");
+    lumeo.fails(2, "specify one of --file", "snapshot restore vg/home-snap");
+    lumeo.fails(2, "add --file", "snapshot restore vg/home-snap --to ./directory");
+    lumeo.fails(2, "use --yes", "snapshot restore vg/home-snap --in-place");
     assertThat(lumeo.ok("snapshot restore vg/home-snap --in-place --dry-run"))
         .containsPattern("here +vg/home@home-snap +would +");
     assertThat(lumeo.ok("snapshot restore vg/home-snap --to again")).contains("done");
@@ -484,7 +484,7 @@ class OperationsCommandsTest {
   void aVerificationIsRecorded() throws IOException {
     var unknown = lumeo.run("snapshot", "verify", "vg/home-snap", "--sentinel", "/etc/hostname");
     assertThat(unknown.out())
-        .containsPattern("here +vg/home@home-snap +failed +.*nothing that Lumeo knows is on it");
+        .containsPattern("here +vg/home@home-snap +failed +.*no known signature was found");
     assertThat(unknown.exitCode()).isEqualTo(14);
     host.find("home-snap").orElseThrow().with("ext4", "");
     assertThat(lumeo.ok("snapshot verify vg/home-snap"))
@@ -530,7 +530,7 @@ class OperationsCommandsTest {
   void aTargetThatCannotHoldCopiesIsRefusedWithWhatToDo() {
     var copy = "snapshot copy home@home-snap";
     lumeo.fails(2, "TARGET", copy);
-    lumeo.fails(3, "write ./backup for a directory, or backup: for a machine", copy + " backup");
+    lumeo.fails(3, "use ./backup for a directory, or backup: for an SSH host", copy + " backup");
     lumeo.fails(3, "no thin pool vg/other to hold copies; it has vg/pool", copy + " here:vg/other");
     lumeo.fails(4, "is in that pool itself", copy + " here");
     lumeo.fails(2, "mkfs.ext4 /dev/sdc && ", copy + " /dev/sdc");
@@ -562,13 +562,13 @@ class OperationsCommandsTest {
     assertThat(lumeo.run("doctor", "--config", "none").out())
         .contains("lumeo pool set vg/pool --auto-extend-at 70 --auto-extend-by 20 --config none");
     assertThat(lumeo.run("doctor", "--config", "none", "--output", "json").out())
-        .contains("\"set-self-extension\"", "\"thresholdPercent\"");
+        .contains("\"set-auto-extend\"", "\"thresholdPercent\"");
     assertThat(lumeo.run("doctor").out())
         .doesNotContain("autoextend vg/pool")
-        .contains("Start the service lumeo-agent");
+        .contains("Start the lumeo-agent service");
     lumeo.ok("config apply");
     try (var _ = Database.open(state())) {
-      assertThat(lumeo.run("doctor").out()).doesNotContain("has promised", "lumeo-agent");
+      assertThat(lumeo.run("doctor").out()).doesNotContain("its volumes total", "lumeo-agent");
     }
     var file = directory.resolve("lumeo.yaml");
     var elsewhere = "database: postgresql://lumeo@127.0.0.1:1/gone\n";
@@ -576,7 +576,7 @@ class OperationsCommandsTest {
         file, elsewhere + Files.readString(file).replaceAll("(?m)^database:.*\n", ""));
     assertThat(lumeo.run("doctor").out())
         .as("a state that cannot be reached hides nothing")
-        .contains("no agent is seen to run here");
+        .contains("no running agent was detected");
   }
 
   @Test
@@ -590,40 +590,40 @@ class OperationsCommandsTest {
   }
 
   private void expectNothingMeasured() {
-    lumeo.fails(3, "nothing was measured yet", "forecast --months 3");
-    lumeo.fails(3, "nothing was measured yet", "report");
-    lumeo.fails(3, "no agent has ever looked", "alerts list");
+    lumeo.fails(3, "no usage samples exist yet", "forecast --months 3");
+    lumeo.fails(3, "no usage samples exist yet", "report");
+    lumeo.fails(3, "no agent has run yet", "alerts list");
     lumeo.fails(3, "has no report 'x'", "report x");
     lumeo.fails(3, "the configuration has no channels", "alerts test");
     lumeo.fails(3, "the configuration has no channel 'pager'", "alerts test pager");
-    lumeo.fails(2, "say either --group or --device", "tune layout");
-    lumeo.fails(2, "that measures nothing", "tune layout --group vg --rounds 0");
+    lumeo.fails(2, "specify either --group or --device", "tune layout");
+    lumeo.fails(2, "must be at least", "tune layout --group vg --rounds 0");
   }
 
   @Test
   void aSilenceIsWrittenAndPutInForce() throws IOException {
-    lumeo.fails(2, "say --on, --object or --rule", "alerts silence --for 2h --reason x");
-    lumeo.fails(2, "say why", "alerts silence --for 2h --on here");
+    lumeo.fails(2, "at least one of --on, --object and --rule", "alerts silence --for 2h --reason x");
+    lumeo.fails(2, "requires --reason", "alerts silence --for 2h --on here");
     assertThat(lumeo.ok("alerts silence --for 2h --on here --reason moving --dry-run"))
-        .isEqualTo("would be silent until 2026-03-01T14:00:00Z\n");
+        .isEqualTo("would silence alerts until 2026-03-01T14:00:00Z\n");
     var file = directory.resolve("conf.d/silences.yaml");
     assertThat(file).doesNotExist();
     assertThat(lumeo.ok("alerts silence --for 2h --on here --object vg/* --reason it's-moving"))
-        .isEqualTo("silent until 2026-03-01T14:00:00Z\n");
+        .isEqualTo("silenced until 2026-03-01T14:00:00Z\n");
     lumeo.ok("alerts silence --for 1d --rule pool-data-full --reason again");
     assertThat(Files.readString(file))
         .contains("    - host: 'here'\n      object: 'vg/*'\n")
         .contains("reason: 'it''s-moving'")
         .contains("rule: 'pool-data-full'");
-    assertThat(lumeo.ok("config check")).contains("is right");
+    assertThat(lumeo.ok("config check")).contains("is valid");
     assertThat((List<?>) lumeo.json("config history")).hasSize(2);
     lumeo.fails(2, "silences.yaml:", "alerts silence --for 2h --rule no-such-rule --reason x");
-    assertThat(lumeo.ok("config check")).contains("is right");
+    assertThat(lumeo.ok("config check")).contains("is valid");
   }
 
   @Test
   void aSilenceIsEndedByWhatItIsFor() throws IOException {
-    lumeo.fails(3, "has silenced nothing", "alerts unsilence --on here");
+    lumeo.fails(3, "no silences were added", "alerts unsilence --on here");
     lumeo.ok("alerts silence --for 2h --on here --reason moving");
     lumeo.ok("alerts silence --for 3h --on here --reason still-moving");
     lumeo.ok("alerts silence --for 2h --on here --rule pool-data-full --reason x");
@@ -638,17 +638,17 @@ class OperationsCommandsTest {
     assertThat(file).content().contains("rule: 'pool-data-full'").doesNotContain("moving");
     lumeo.ok("alerts unsilence --on here --rule pool-data-full");
     assertThat(file).doesNotExist();
-    assertThat(lumeo.ok("config check")).contains("is right");
+    assertThat(lumeo.ok("config check")).contains("is valid");
   }
 
   @Test
   void anAgentOfThisStateIsNotStartedTwice() throws IOException {
     Files.createDirectories(directory.resolve("state"));
     try (var _ = Database.open(state())) {
-      lumeo.fails(7, "an agent looks after this already, process ", "agent");
-      lumeo.fails(7, "would be measured too", "tune layout --group vg");
+      lumeo.fails(7, "an agent is already running for this configuration (process ", "agent");
+      lumeo.fails(7, "would distort the results", "tune layout --group vg");
     }
-    lumeo.fails(3, "there is no configuration", "agent --config " + directory.resolve("no.yaml"));
+    lumeo.fails(3, "does not exist", "agent --config " + directory.resolve("no.yaml"));
   }
 
   @Test
@@ -657,7 +657,7 @@ class OperationsCommandsTest {
     var enough = "hosts: [{name: here, kind: lvm}]";
     lumeo.fails(3, "'%s' is enough".formatted(enough), "config check --config " + first);
     Files.writeString(first, enough);
-    assertThat(lumeo.ok("config check --config " + first)).contains("is right");
+    assertThat(lumeo.ok("config check --config " + first)).contains("is valid");
   }
 
   @Test
@@ -687,7 +687,7 @@ class OperationsCommandsTest {
       assertThat(outcome.out())
           .contains("here")
           .isEqualTo(lumeo.run(what, "explain", "--host", "here").out());
-      assertThat(outcome.err()).startsWith("lumeo: host silent is left out: ");
+      assertThat(outcome.err()).startsWith("lumeo: skipping host silent: ");
       assertThat(outcome.exitCode()).isEqualTo(6);
       lumeo.fails(9, "does not answer", what + " explain --host silent");
     }

@@ -37,8 +37,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// A pool of Lumeo's own is looked after as the volume groups of a host are. It is a real one, in
-/// files that nobody serves.
+/// Policies, auditing and auto-extension on a real Lumeo pool that no server has open.
 class OwnPoolTest {
   private static final int MIB = 1 << 20;
 
@@ -173,7 +172,7 @@ class OwnPoolTest {
         .containsPattern(" volume.create +photos +done")
         .containsPattern(" snapshot.create +photos \\(\\+1\\) +done")
         .containsPattern(" begin.volume.delete +scratch +done")
-        .contains("'scratch' is in the trash until", "'scratch' is back")
+        .contains("'scratch' is in the trash until", "'scratch' is restored")
         .doesNotContain("lumeo-trash-")
         .doesNotContainPattern("[0-9a-f-]{36}");
     assertThat(lumeo.ok("audit list --target photos"))
@@ -190,9 +189,9 @@ class OwnPoolTest {
   void theForecastDoesNotAdviseGrowingWhatIsNearlyEmpty() throws IOException {
     assertThat(lumeo.ok("forecast --host images"))
         .contains("metadata")
-        .doesNotContain("To make room");
+        .doesNotContain("To add space");
     write(0, 20, 1);
-    assertThat(lumeo.ok("forecast --host images")).contains("To make room for the data");
+    assertThat(lumeo.ok("forecast --host images")).contains("To add space for the data");
   }
 
   @Test
@@ -201,7 +200,7 @@ class OwnPoolTest {
     Files.createDirectory(directory.resolve("audit.jsonl"));
 
     assertThat(lumeo.run("volume", "delete", "scratch", "--yes", "--dir", pool.toString()).err())
-        .contains("nothing was done, as it could not be recorded");
+        .contains("nothing was changed because the audit log cannot be written");
     assertThat(lumeo.ok("volume list --dir " + pool)).contains("scratch");
   }
 
@@ -215,7 +214,7 @@ class OwnPoolTest {
               AuditEntry.of("uid:0", "local", "volume.delete", AuditResult.DONE, "")
                   .about(List.of("volumes/web"), ""));
       assertThat(lumeo.ok("audit verify"))
-          .contains("without an outcome: record 1 (volume.delete volumes/web by uid:");
+          .contains("without a recorded outcome: record 1 (volume.delete volumes/web by uid:");
 
       pending.end(List.of());
     }
@@ -269,7 +268,7 @@ class OwnPoolTest {
     assertThat(lumeo.ok("trash list --host images")).contains(first);
     lumeo.ok("trash restore pool/" + first + " --host images");
     assertThat(snapshots()).hasSize(2).contains(first);
-    assertThat(lumeo.ok("audit verify")).contains("are as they were written");
+    assertThat(lumeo.ok("audit verify")).contains("are intact");
   }
 
   @Test
@@ -291,7 +290,7 @@ class OwnPoolTest {
     write(0, 8, 0);
     assertThat(lumeo.ok("trim weekly"))
         .containsPattern("images +pool/web +done ")
-        .contains("8 MiB given back");
+        .contains("8 MiB reclaimed");
   }
 
   @Test
@@ -300,7 +299,7 @@ class OwnPoolTest {
     var record = Files.createDirectory(pool.resolve("mounts")).resolve("web.json");
     Files.writeString(record, "unreadable");
 
-    lumeo.fails(2, "uses the snapshot up", "snapshot restore images:web@old --in-place");
+    lumeo.fails(2, "consume the snapshot", "snapshot restore images:web@old --in-place");
     assertThat(lumeo.run("snapshot", "restore", "images:web@old", "--in-place", "-y").out())
         .contains("whether 'web' is mounted");
     Files.move(record, record.resolveSibling("old.json"));

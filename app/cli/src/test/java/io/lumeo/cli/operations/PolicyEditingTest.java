@@ -37,7 +37,7 @@ class PolicyEditingTest {
     assertThat(lumeo.ok("policy add photos --hourly --keep 24"))
         .startsWith("policy 'photos' takes snapshots hourly and keeps the last 24");
     var main = Files.readString(pool.resolve("lumeo.yaml"));
-    lumeo.fails(4, "takes these snapshots already", "policy add photos --hourly");
+    lumeo.fails(4, "already has the same volumes and schedule", "policy add photos --hourly");
     lumeo.ok("policy run photos");
     lumeo.ok("policy pause photos");
     assertThat(lumeo.ok("policy list")).containsPattern("photos .* paused");
@@ -46,7 +46,7 @@ class PolicyEditingTest {
     lumeo.ok("policy resume photos");
     assertThat(lumeo.ok("policy set photos --daily --keep 7")).contains("daily", "the last 7");
     lumeo.fails(2, "schedule", "policy set photos --schedule often");
-    lumeo.fails(2, "stay until 'lumeo snapshot prune photos'", "policy remove photos");
+    lumeo.fails(2, "remain until you delete them with 'lumeo snapshot prune photos'", "policy remove photos");
     lumeo.ok("policy remove photos --yes");
 
     assertThat(lumeo.ok("policy list")).doesNotContain("photos");
@@ -104,7 +104,7 @@ class PolicyEditingTest {
     lumeo.ok("policy run photos");
     lumeo.ok("policy remove photos --yes");
 
-    lumeo.fails(4, "has left snapshots", "policy add photos --hourly --name photos");
+    lumeo.fails(4, "snapshots of the removed policy", "policy add photos --hourly --name photos");
     assertThat(lumeo.ok("policy add photos --hourly --keep 1")).startsWith("policy 'photos-2' ");
   }
 
@@ -114,7 +114,7 @@ class PolicyEditingTest {
         directory.resolve("lumeo.yaml"),
         "state: %s/state\nhosts: [{name: here, kind: lvm}]\n".formatted(directory));
 
-    lumeo.fails(2, "another configuration", "policy add photos local:home --daily");
+    lumeo.fails(2, "different configurations", "policy add photos local:home --daily");
     lumeo.ok("policy add local:home here:vg/mail --daily");
 
     assertThat(directory.resolve("conf.d/policies.yaml"))

@@ -84,7 +84,7 @@ class StateCommandsTest {
   @Test
   void whatWasBackedUpIsThereAgainAndWhatWasInTheWayToo() throws IOException {
     note("before");
-    assertThat(lumeo.ok("state backup " + archive)).contains("files are in " + archive);
+    assertThat(lumeo.ok("state backup " + archive)).contains("files backed up to " + archive);
     assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(archive)))
         .isEqualTo("rw-------");
     note("after");
@@ -92,7 +92,7 @@ class StateCommandsTest {
 
     assertThat(lumeo.ok("state restore --yes " + archive)).contains("*.replaced-*");
     assertThat(reasons()).containsExactly("before");
-    assertThat(lumeo.ok("audit verify")).contains("all 1 records are as they were written");
+    assertThat(lumeo.ok("audit verify")).contains("all 1 records are intact");
     assertThat(directory.resolve("conf.d/hosts.yaml")).content().contains("name: here");
     try (var files = Files.list(directory.resolve("log"))) {
       assertThat(files.filter(file -> file.toString().contains(".replaced-")))
@@ -121,8 +121,8 @@ class StateCommandsTest {
   void nothingIsReplacedByWhatIsNotWholeOrWhileSomebodyUsesIt() throws IOException {
     note("before");
     lumeo.ok("state backup " + archive);
-    lumeo.fails(11, "there is a", "state backup " + archive);
-    lumeo.fails(3, "there is no", "state restore --yes " + directory.resolve("missing.zip"));
+    lumeo.fails(11, "already exists", "state backup " + archive);
+    lumeo.fails(3, "does not exist", "state restore --yes " + directory.resolve("missing.zip"));
 
     var bytes = Files.readAllBytes(archive);
     bytes[60] ^= 1;
@@ -151,7 +151,7 @@ class StateCommandsTest {
     assertThat(reasons()).isEmpty();
 
     assertThat(lumeo.ok("state restore --yes --keep-configuration " + archive))
-        .contains("files are back");
+        .contains("files restored");
     assertThat(reasons()).containsExactly("before");
     assertThat(main).content().contains("/elsewhere").doesNotContain("database");
     assertThat(directory.resolve("elsewhere/state.db")).exists();

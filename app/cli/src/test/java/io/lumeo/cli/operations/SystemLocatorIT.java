@@ -46,7 +46,7 @@ class SystemLocatorIT {
     lumeo.environment.put("PWD", directory.toString());
     Files.setAttribute(pool, "unix:uid", 4711);
 
-    assertThatThrownBy(() -> locator().locate("")).hasMessageContaining("only if it is named");
+    assertThatThrownBy(() -> locator().locate("")).hasMessageContaining("must be selected explicitly");
     var warnings = new ArrayList<String>();
     assertThat(locator().all(warnings::add)).map(LocatedSystem::prefix).containsExactly("local");
     assertThat(warnings).hasSize(1);

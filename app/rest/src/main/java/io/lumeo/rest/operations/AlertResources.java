@@ -35,7 +35,7 @@ public record AlertResources(MonitoringService monitoring, ServedSystems systems
   @Override
   public List<Route> routes() {
     return List.of(
-        Route.of("GET", "/api/v1/alerts", "what is wrong, the gravest first", this::alerts)
+        Route.of("GET", "/api/v1/alerts", "lists the alerts, most severe first", this::alerts)
             .narrowedBy(NARROWED)
             .giving(Shape.many(AlertView.class)),
         Route.of(
@@ -47,27 +47,26 @@ public record AlertResources(MonitoringService monitoring, ServedSystems systems
             .asking(ChangeResources.SEQUENCE, "integer")
             .giving(Shape.one(RemedyResult.class))
             .changingStorage(),
-        Route.of("GET", SILENCES, "what is not announced for a while", _ -> silences())
+        Route.of("GET", SILENCES, "lists the silences", _ -> silences())
             .giving(Shape.many(SilenceView.class)),
-        Route.of("POST", SILENCES, "announces nothing that matches for a while", this::silence)
+        Route.of("POST", SILENCES, "creates a silence", this::silence)
             .taking(Shape.one(SilenceRequest.class))
             .making(Shape.one(SilenceView.class)),
         Route.of("DELETE", SILENCES + "/{silence}", "ends a silence", this::end));
   }
 
-  /// Something that is wrong, is about to be, or was lately.
+  /// A pending, firing or recently resolved alert.
   ///
-  /// @param id the same for the same problem, for ever
-  /// @param system whose it is; empty when it is none's
-  /// @param subject the uuid of the pool or volume that it is about, or null
-  /// @param object as people name it, or empty
-  /// @param detail what it means
-  /// @param next what to do
-  /// @param remedies what of that the server can do, the best first
-  /// @param silencedBy the silence that keeps it from being announced, or null
-  /// @param value what its rule looks at: a share of 1, seconds or a number; null when it has no
-  ///   end
-  /// @param status what its condition amounts to now; `state` follows after the hold time
+  /// @param id a stable fingerprint of the problem
+  /// @param system the affected system, or empty
+  /// @param subject the UUID of the affected pool or volume, or null
+  /// @param object its display name, or empty
+  /// @param detail an explanation
+  /// @param next the suggested next steps
+  /// @param remedies the remedies that the server can apply, best first
+  /// @param silencedBy the ID of the matching silence, or null
+  /// @param value the rule's measurement: a ratio, seconds or a count; null if infinite
+  /// @param status the current condition; `state` follows after the hold time
   public record AlertView(
       String id,
       String rule,
@@ -122,14 +121,14 @@ public record AlertResources(MonitoringService monitoring, ServedSystems systems
 
   // --- remedies
 
-  /// What a button of an alert does.
+  /// A remedy that the server can apply.
   ///
-  /// @param id changes when the target or the size does
-  /// @param change its kind, such as `extend-pool-data`; null for the run of a policy
-  /// @param volume the uuid of what is trimmed or deleted, or null
-  /// @param sizeBytes what the target has afterwards, or null
-  /// @param policy the one that is run, or null
-  /// @param command does the same in a shell
+  /// @param id changes with the target or the size
+  /// @param change its kind, such as `extend-pool-data`; null for a policy run
+  /// @param volume the UUID of the volume to trim or delete, or null
+  /// @param sizeBytes the target's new size, or null
+  /// @param policy the policy to run, or null
+  /// @param command the equivalent shell command
   public record RemedyView(
       String id,
       AlertFix.Action action,
@@ -151,10 +150,10 @@ public record AlertResources(MonitoringService monitoring, ServedSystems systems
     }
   }
 
-  /// What came of a remedy, or would.
+  /// The result of a remedy or its dry run.
   ///
-  /// @param change with its plan; null for the run of a policy
-  /// @param runs what the policy did; empty for a change
+  /// @param change the change and its plan; null for a policy run
+  /// @param runs the policy's results; empty for a change
   public record RemedyResult(@Nullable ChangeView change, List<RunView> runs) {}
 
   private Answer applyRemedy(Call call) throws StorageFailure, IOException, InterruptedException {
@@ -162,7 +161,8 @@ public record AlertResources(MonitoringService monitoring, ServedSystems systems
     var system = alert.system();
     if (!call.caller().reaches(List.of("systems", system))) {
       throw new StorageException.Denied(
-          "the token of %s is not for systems/%s, which a remedy changes; ask an administrator for one that is"
+          ("token %s lacks the scope systems/%s, which this remedy requires; ask an"
+              + " administrator for access")
               .formatted(call.caller().name(), system));
     }
     var begun = systems.now();
@@ -174,11 +174,11 @@ public record AlertResources(MonitoringService monitoring, ServedSystems systems
 
   // --- silences
 
-  /// A time in which certain alerts are not announced.
+  /// A period in which matching alerts send no notifications.
   ///
-  /// @param matchers as Alertmanager writes them: `host="db1"`
-  /// @param isActive whether it holds now
-  /// @param isConfigured whether it stands in the configuration, and is ended there
+  /// @param matchers in Alertmanager syntax: `host="db1"`
+  /// @param isActive whether it applies now
+  /// @param isConfigured whether it is defined in the configuration and must be removed there
   public record SilenceView(
       String id,
       List<String> matchers,

@@ -46,7 +46,8 @@ public record CallRequester(Call call, boolean dryRun, Optional<Long> expectedSe
     var caller = call.caller();
     if (!caller.reaches(List.of("systems", call.segment("system"), "snapshots", snapshot))) {
       throw new StorageException.Denied(
-          "%s is a snapshot of another volume, and the token of %s is not for it; ask an administrator for one that is"
+          ("snapshot %s belongs to another volume and is outside the scope of token %s; ask"
+              + " an administrator for access")
               .formatted(Words.printable(snapshot), caller.name()));
     }
   }

@@ -56,12 +56,12 @@ record ChangeResources(ServedSystems systems) implements ResourceGroup {
   private static final String TRASH = SYSTEM + "/trash";
   private static final String TRASHED = TRASH + "/{volume}";
 
-  /// Of the pool, as a dry run showed it.
+  /// The query parameter with the pool's sequence number from a dry run.
   static final String SEQUENCE = "sequence";
 
   private static final String KEEP_HOURS = "keepHours";
 
-  /// Deletes for good and at once.
+  /// The query parameter that bypasses the trash.
   private static final String NOW = "now";
 
   private static final long MOST_HOURS = 10 * 8760;
@@ -73,35 +73,35 @@ record ChangeResources(ServedSystems systems) implements ResourceGroup {
   @Override
   public List<Route> routes() {
     return List.of(
-        change("POST", VOLUMES, "makes a volume, empty or of a snapshot", this::volume)
+        change("POST", VOLUMES, "creates an empty volume or a clone", this::volume)
             .taking(Shape.one(VolumeRequest.class)),
-        change("PATCH", VOLUME, "renames, resizes, tags or limits a volume", this::update)
+        change("PATCH", VOLUME, "changes a volume's name, size, tags or quota", this::update)
             .taking(Shape.one(VolumeChange.class)),
-        change("DELETE", VOLUME, "puts a volume into the trash", this::delete)
+        change("DELETE", VOLUME, "moves a volume to the trash", this::delete)
             .asking(KEEP_HOURS, "integer")
             .asking(NOW, "boolean"),
-        change("POST", VOLUME + "/rollback", "makes it what a snapshot of it is", this::rollBack)
+        change("POST", VOLUME + "/rollback", "rolls a volume back to a snapshot", this::rollBack)
             .taking(Shape.one(RestoreRequest.class)),
         change(
             "POST",
             VOLUME + "/trim",
-            "returns what its file system has freed",
+            "returns a volume's unused blocks to the pool",
             (context, call) -> new VolumeService(context).trim(ref(call))),
         change(
             "POST",
             VOLUME + "/unlock",
-            "lets what is on an encrypted volume be read",
+            "unlocks an encrypted volume",
             (context, call) -> new VolumeService(context).unlock(ref(call), null)),
         change(
             "POST",
             VOLUME + "/lock",
-            "ends that what is on an encrypted volume can be read",
+            "locks an encrypted volume",
             (context, call) -> new VolumeService(context).lock(ref(call))),
-        change("POST", SNAPSHOTS, "takes a snapshot, or several at one instant", this::snapshots)
+        change("POST", SNAPSHOTS, "creates a snapshot, or several atomically", this::snapshots)
             .taking(Shape.oneOrMany(SnapshotRequest.class)),
         change("PATCH", SNAPSHOT, "renames or tags a snapshot, or extends its store", this::update)
             .taking(Shape.one(VolumeChange.class)),
-        change("DELETE", SNAPSHOT, "puts a snapshot into the trash", this::delete)
+        change("DELETE", SNAPSHOT, "moves a snapshot to the trash", this::delete)
             .asking(KEEP_HOURS, "integer")
             .asking(NOW, "boolean"),
         change(
@@ -114,7 +114,7 @@ record ChangeResources(ServedSystems systems) implements ResourceGroup {
         change(
                 "POST",
                 SYSTEM + "/pools/{pool}/messages",
-                "sends a pool one of the kernel's messages",
+                "sends a dm-thin message to a pool",
                 (context, call) ->
                     new PoolService(context)
                         .sendMessage(pool(call), call.body(PoolMessage.class).message()))
@@ -122,12 +122,12 @@ record ChangeResources(ServedSystems systems) implements ResourceGroup {
         change(
             "POST",
             TRASHED + "/restore",
-            "gives something in the trash its name back",
+            "restores an item from the trash",
             (context, call) -> new TrashService(context).restore(ref(call).address())),
         change(
                 "DELETE",
                 TRASHED,
-                "removes for good what has had its time in the trash",
+                "permanently deletes an item in the trash",
                 (context, call) ->
                     new TrashService(context).purge(ref(call).address(), call.flag(NOW)))
             .asking(NOW, "boolean"));
@@ -169,9 +169,9 @@ record ChangeResources(ServedSystems systems) implements ResourceGroup {
                   wanted.optionsAsText()));
     }
     if (wanted.externalOrigin() != null && !call.caller().role().includes(Role.ADMINISTRATOR)) {
-      // Through the volume one reads what the server can, the token of its owner too.
+      // The volume could expose any file that the server can read, including the owner's token.
       throw new StorageException.Denied(
-          "only an administrator makes a volume over a file of the server; leave out externalOrigin, or ask one");
+          "only an administrator can set externalOrigin; omit it, or ask an administrator");
     }
     var pool =
         wanted.pool() == null
@@ -194,7 +194,7 @@ record ChangeResources(ServedSystems systems) implements ResourceGroup {
     var pools = inventory.pools();
     if (pools.size() != 1) {
       throw new StorageFailure.InvalidArgument(
-          "%s has %d pools; give 'pool', one of: %s"
+          "%s has %d pools; set 'pool' to one of: %s"
               .formatted(
                   inventory.system(),
                   pools.size(),
@@ -203,12 +203,12 @@ record ChangeResources(ServedSystems systems) implements ResourceGroup {
     return pools.getFirst();
   }
 
-  /// Policies and holds go by Lumeo's own tags, so no request sets one.
+  /// Policies and holds depend on Lumeo's reserved tags, so requests cannot set them.
   private static SortedSet<String> tags(Collection<String> wanted) throws StorageFailure {
     for (var tag : wanted) {
       if (OwnTags.isRecord(tag)) {
         throw new StorageFailure.InvalidArgument(
-            "the tag %s is one of Lumeo's own records; choose another that does not begin with lumeo."
+            "tag %s is reserved; choose one that does not start with 'lumeo.'"
                 .formatted(Words.printable(tag)));
       }
     }
@@ -233,7 +233,7 @@ record ChangeResources(ServedSystems systems) implements ResourceGroup {
               tags(wanted.tags())));
     }
     if (snapshots.isEmpty()) {
-      throw new StorageFailure.InvalidArgument("the array is empty; name at least one snapshot");
+      throw new StorageFailure.InvalidArgument("the array is empty; specify at least one snapshot");
     }
     return new SnapshotService(context).create(call.segment("system"), snapshots);
   }
@@ -270,13 +270,13 @@ record ChangeResources(ServedSystems systems) implements ResourceGroup {
     if (call.flag(NOW)) {
       if (hours.isPresent()) {
         throw new StorageException.InvalidArgument(
-            "now=true keeps nothing; leave out either it or keepHours");
+            "now=true and keepHours are mutually exclusive");
       }
       return trash.delete(List.of(ref(call)));
     }
     if (hours.orElse(0L) > MOST_HOURS) {
       throw new StorageException.InvalidArgument(
-          "nothing lies in the trash for %d hours; ask for %d at most, which are ten years"
+          "invalid keepHours %d: expected at most %d (ten years)"
               .formatted(hours.get(), MOST_HOURS));
     }
     return trash.trash(List.of(ref(call)), hours.map(Duration::ofHours).orElse(null));

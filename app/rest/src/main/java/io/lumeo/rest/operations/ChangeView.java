@@ -10,12 +10,11 @@ import java.util.List;
 
 /// The result of a change to a system, or of its dry run.
 ///
-/// @param plan the steps with their exact commands, what takes them back, and what is lost; the
-///   same as the command line's `--dry-run` prints
-/// @param volumes the uuids of what was made or changed
-/// @param created those of them that are new
-/// @param effects what is different now
-/// @param pending what will only happen later, and what brings it about
+/// @param plan the steps with their commands, undo steps and data loss, as printed by `--dry-run`
+/// @param volumes the UUIDs of the created or changed volumes
+/// @param created the UUIDs of the new volumes
+/// @param effects the completed effects
+/// @param pending the deferred effects and their triggers
 public record ChangeView(
     PlanView plan,
     Result result,
@@ -24,16 +23,16 @@ public record ChangeView(
     List<String> effects,
     List<String> pending) {
 
-  /// How it went.
+  /// The outcome of a change.
   public enum Result {
-    /// It was only asked what would be done.
+    /// The change was only planned.
     WOULD,
     DONE,
-    /// It was so already.
+    /// The system was already in the requested state.
     UNCHANGED,
-    /// Done as far as can be: the rest waits for something.
+    /// Part of the change is deferred.
     DELAYED,
-    /// Begun, and taken back.
+    /// The change was rolled back.
     UNDONE
   }
 
@@ -45,7 +44,8 @@ public record ChangeView(
       var notes = new ArrayList<>(plan.notes());
       for (var lost : report.deselections()) {
         notes.add(
-            "policy '%s' selects by name, and takes no snapshots of '%s'; change the volumes of that policy"
+            ("policy '%s' selects volumes by name and will not snapshot '%s'; update the"
+                + " policy's volumes")
                 .formatted(lost.policy(), lost.newName()));
       }
       plan = Records.with(plan, "notes", notes);

@@ -21,17 +21,17 @@ import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// The resources that only a system of several nodes has: its state, its nodes, and what operators
-/// do to them. Changes return at once; their progress is in the state.
+/// The REST routes for a cluster's status and nodes. Changes return immediately; the status shows
+/// their progress.
 record ClusterResources(ServedSystems systems) implements ResourceGroup {
   private static final String CLUSTER = SYSTEM + "/cluster";
   private static final String NODES = SYSTEM + "/nodes";
   private static final String NODE = NODES + "/{node}";
 
-  /// What to change of a cluster. What is null stays as it is.
+  /// A request to update a cluster; null fields are unchanged.
   ///
-  /// @param rebalancing whether replicas are moved until the datanodes are evenly full
-  /// @param repairBytesPerSecond the most that repair copies to one datanode; 0 for no limit
+  /// @param rebalancing whether to move replicas until the datanodes are evenly full
+  /// @param repairBytesPerSecond the repair rate limit per datanode; 0 for none
   public record ClusterChange(@Nullable Boolean rebalancing, @Nullable Long repairBytesPerSecond) {}
 
   @Override
@@ -40,35 +40,35 @@ record ClusterResources(ServedSystems systems) implements ResourceGroup {
         Route.of(
                 "GET",
                 CLUSTER,
-                "its nodes, space and healing",
+                "returns a cluster's nodes, space and repair status",
                 call -> Answer.ok(cluster(call).status()))
             .versionedBy("uuid", "rebalancing", "repairBytesPerSecond")
             .giving(Shape.one(ClusterView.class)),
         Route.of("PATCH", CLUSTER, "starts or stops a rebalance, or limits repair", this::change)
             .taking(Shape.one(ClusterChange.class))
             .giving(Shape.one(ClusterView.class)),
-        Route.of("POST", CLUSTER + "/scan", "counts its space now", this::scan)
+        Route.of("POST", CLUSTER + "/scan", "recomputes a cluster's space usage", this::scan)
             .giving(Shape.one(ClusterView.class)),
         Route.of(
                 "GET",
                 NODES,
-                "its masters, datanodes and gateways",
+                "lists the masters, datanodes and gateways",
                 call -> Answer.ok(cluster(call).status().nodes()))
             .giving(Shape.many(NodeView.class)),
         Route.of(
                 "GET",
                 NODE,
-                "one of them",
+                "returns a node",
                 call -> Answer.ok(cluster(call).status().node(call.segment("node"))))
             .versionedBy("name", "role", "mode")
             .giving(Shape.one(NodeView.class)),
-        mode("maintenance", "lets a datanode be stopped for a while", NodeMode.MAINTENANCE),
-        mode("decommission", "moves its replicas to other datanodes", NodeMode.DECOMMISSIONING)
+        mode("maintenance", "puts a datanode into maintenance", NodeMode.MAINTENANCE),
+        mode("decommission", "decommissions a datanode", NodeMode.DECOMMISSIONING)
             .needs(Role.ADMINISTRATOR),
-        mode("resume", "ends its maintenance or decommission", NodeMode.IN_SERVICE),
-        scrub("GET", ScrubAction.NONE, "how far its scrub is"),
-        scrub("POST", ScrubAction.START, "has a datanode prove every checksum"),
-        scrub("DELETE", ScrubAction.STOP, "stops its scrub"),
+        mode("resume", "returns a datanode to service", NodeMode.IN_SERVICE),
+        scrub("GET", ScrubAction.NONE, "returns a datanode's scrub progress"),
+        scrub("POST", ScrubAction.START, "starts a scrub of a datanode"),
+        scrub("DELETE", ScrubAction.STOP, "stops a datanode's scrub"),
         Route.of("DELETE", NODE, "removes a node from the cluster", this::remove)
             .needs(Role.ADMINISTRATOR));
   }

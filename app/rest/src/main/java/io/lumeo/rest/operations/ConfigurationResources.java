@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
 
 /// The REST routes for the configuration and its history.
 ///
-/// The text may hold secret URLs, so only administrators see it; everybody sees diffs, with secrets
-/// masked.
+/// The text may contain secret URLs, so only administrators can read it. All users can read diffs,
+/// with secrets masked.
 record ConfigurationResources(ServedSystems systems) implements ResourceGroup {
   private static final String CONFIGURATION = "/api/v1/configuration";
   private static final String VERSIONS = CONFIGURATION + "/versions";
@@ -34,47 +34,47 @@ record ConfigurationResources(ServedSystems systems) implements ResourceGroup {
         Route.of(
                 "GET",
                 CONFIGURATION,
-                "what operations are told",
+                "returns the configuration",
                 call -> Answer.ok(service(call).current()))
             .needs(Role.ADMINISTRATOR)
             .giving(Shape.one(ConfigurationView.class)),
-        Route.of("PUT", CONFIGURATION, "tells them something else", this::replace)
+        Route.of("PUT", CONFIGURATION, "replaces the configuration", this::replace)
             .needs(Role.ADMINISTRATOR)
             .taking(Shape.one(ConfigurationRequest.class))
             .giving(Shape.one(ConfigurationView.class)),
-        Route.of("POST", CONFIGURATION + "/check", "what would be wrong with a text", this::check)
+        Route.of("POST", CONFIGURATION + "/check", "validates a configuration", this::check)
             .harmless()
             .taking(Shape.one(CheckRequest.class))
             .giving(Shape.many(Mistake.class)),
-        Route.of("GET", VERSIONS, "what they were told, the latest first", this::versions)
+        Route.of("GET", VERSIONS, "lists the configuration versions, newest first", this::versions)
             .giving(Shape.many(VersionView.class)),
-        Route.of("GET", VERSION, "one version, with its text", this::version)
+        Route.of("GET", VERSION, "returns a configuration version", this::version)
             .needs(Role.ADMINISTRATOR)
             .giving(Shape.one(ConfigurationView.class)),
-        Route.of("GET", VERSION + "/diff", "what a version changed, as 'diff -u' does", this::diff)
+        Route.of("GET", VERSION + "/diff", "returns a version's changes as a unified diff", this::diff)
             .asking("from", "integer")
             .giving(Shape.one(DiffView.class)),
-        Route.of("POST", VERSION + "/rollback", "puts a version in force again", this::rollBack)
+        Route.of("POST", VERSION + "/rollback", "rolls the configuration back to a version", this::rollBack)
             .needs(Role.ADMINISTRATOR)
             .giving(Shape.one(ConfigurationView.class)));
   }
 
-  /// Another text for the main file.
+  /// A request to replace the main file.
   ///
-  /// @param comment why, for the history
+  /// @param comment the reason, for the history
   public record ConfigurationRequest(String text, @Nullable String comment) {}
 
-  /// A text to be looked through.
+  /// A configuration text to validate.
   public record CheckRequest(String text) {}
 
-  /// A configuration that was in force.
+  /// An entry in the configuration history.
   public record VersionView(int number, String author, Instant at, String comment) {
     static VersionView of(Version version) {
       return new VersionView(version.number(), version.author(), version.time(), version.reason());
     }
   }
 
-  /// What changed, secrets masked.
+  /// A diff between two versions, with secrets masked.
   public record DiffView(int from, int to, String diff) {}
 
   private Answer check(Call call) throws IOException {
@@ -92,7 +92,7 @@ record ConfigurationResources(ServedSystems systems) implements ResourceGroup {
   private static int number(Call call) throws StorageException {
     var text = call.segment("version");
     if (!text.matches("\\d{1,9}")) {
-      throw new StorageException.NotFound("there is no version '%s'".formatted(text));
+      throw new StorageException.NotFound("version '%s' does not exist".formatted(text));
     }
     return Integer.parseInt(text);
   }
@@ -101,12 +101,12 @@ record ConfigurationResources(ServedSystems systems) implements ResourceGroup {
     return Answer.ok(service(call).version(number(call)));
   }
 
-  /// Since the version before, if no other is named.
+  /// Compares with the previous version by default.
   private Answer diff(Call call) throws StorageFailure, IOException {
     var to = number(call);
     var from = call.query("from").orElse(Integer.toString(Math.max(1, to - 1)));
     if (!from.matches("\\d{1,9}")) {
-      throw new StorageException.InvalidArgument("'%s' is no version".formatted(from));
+      throw new StorageException.InvalidArgument("invalid version '%s': expected a number".formatted(from));
     }
     var first = Integer.parseInt(from);
     return Answer.ok(new DiffView(first, to, service(call).diff(first, to)));
@@ -114,7 +114,7 @@ record ConfigurationResources(ServedSystems systems) implements ResourceGroup {
 
   private Answer rollBack(Call call) throws StorageFailure, IOException {
     var service = service(call);
-    var active = service.rollBack(number(call), "back to version " + number(call));
+    var active = service.rollBack(number(call), "roll back to version " + number(call));
     return Answer.ok(service.version(active.orElseThrow().number()));
   }
 

@@ -25,11 +25,12 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/// The served pool's `StorageSystem` over HTTP, for commands and agents in other processes.
+/// The REST routes that expose the served pool's `StorageSystem` to commands and agents in other
+/// processes.
 ///
-/// They can ask for any [Change], also one that reads the server's files or sets Lumeo's own tags,
-/// so all of this is for administrators. A client never sends a plan, only the id of one that the
-/// server has made; and the driver makes that again before it applies it.
+/// They accept any [Change], including those that read the server's files or set reserved tags, so
+/// they require an administrator. A client sends only the ID of a server-created plan, and the
+/// driver recomputes that plan before applying it.
 final class DriverResources implements ResourceGroup {
   private static final String INVENTORY = SystemResources.SYSTEM + "/inventory";
   private static final String PLANS = SystemResources.SYSTEM + "/plans";
@@ -45,22 +46,22 @@ final class DriverResources implements ResourceGroup {
   @Override
   public List<Route> routes() {
     return Stream.of(
-            Route.of("GET", INVENTORY, "all that it holds, as its driver sees it", this::inventory)
+            Route.of("GET", INVENTORY, "returns the driver's inventory", this::inventory)
                 .paged()
                 .giving(Shape.one(InventoryPage.class)),
             Route.of(
                     "GET",
                     INVENTORY + "/{uuid}",
-                    "what only its driver knows of a pool or volume",
+                    "returns the driver-specific details of a pool or volume",
                     call -> Answer.ok(driver.details(system(call), call.segment("uuid"))))
                 .giving(Shape.one(Details.class)),
             Route.of(
                     "GET",
                     INVENTORY + "/{uuid}/unmodified",
-                    "the ranges of a snapshot that are unchanged since its creation",
+                    "lists the ranges of a snapshot that are unchanged since its creation",
                     call -> Answer.ok(driver.unmodified(system(call), call.segment("uuid"))))
                 .giving(Shape.one(UnmodifiedExtents.class)),
-            Route.of("GET", PLANS, "the plans that were begun and not ended", this::unfinished)
+            Route.of("GET", PLANS, "lists the interrupted plans", this::unfinished)
                 .giving(Shape.one(UnfinishedPlans.class)),
             Route.of("POST", PLANS, "plans a change", this::plan)
                 .harmless()
@@ -69,8 +70,8 @@ final class DriverResources implements ResourceGroup {
             change("apply", "applies a plan", this::apply)
                 .asking("verb", "string")
                 .asking("reason", "string"),
-            change("finish", "finishes a plan that was cut", call -> settle(call, true)),
-            change("undo", "takes back a plan that was cut", call -> settle(call, false)))
+            change("finish", "resumes an interrupted plan", call -> settle(call, true)),
+            change("undo", "rolls back an interrupted plan", call -> settle(call, false)))
         .map(route -> route.needs(Role.ADMINISTRATOR))
         .toList();
   }
@@ -96,7 +97,7 @@ final class DriverResources implements ResourceGroup {
     return Answer.ok(driver.plan(system(call), call.body(Change.class)));
   }
 
-  /// The owner's rules are the client's to apply: it has made them part of its plan.
+  /// The client has already enforced the owner's rules.
   private Answer apply(Call call) throws StorageFailure, IOException {
     var context =
         new ServerContext(
@@ -108,7 +109,7 @@ final class DriverResources implements ResourceGroup {
         driver.apply(context, system(call), call.segment("plan"), claim(call, "verb")));
   }
 
-  /// The actor is always the authenticated caller; whom it acts for stands in the reason.
+  /// The actor is always the authenticated caller; the reason names the user that it acts for.
   private static Author author(Call call) {
     var caller = CallRequester.author(call.caller());
     return claim(call, "reason")
@@ -116,7 +117,8 @@ final class DriverResources implements ResourceGroup {
         .orElse(caller);
   }
 
-  /// Only the owner is believed, who can write the record anyway. Others could disguise a change.
+  /// Trusts only the owner, who can write the audit log anyway. Other callers could disguise a
+  /// change.
   private static Optional<String> claim(Call call, String name) {
     return call.query(name).filter(_ -> call.caller().via() == Caller.Via.OWNER);
   }

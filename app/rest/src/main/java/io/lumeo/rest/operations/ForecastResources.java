@@ -32,7 +32,7 @@ import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/// The REST routes for measurements, forecasts and what needs attention.
+/// The REST routes for the overview, forecasts and time series.
 record ForecastResources(
     ManagedSystems managed, ServedSystems systems, MonitoringService monitoring, String version)
     implements ResourceGroup {
@@ -45,13 +45,13 @@ record ForecastResources(
         Route.of(
                 "GET",
                 "/api/v1/overview",
-                "what needs a person, and how much is left",
+                "returns current problems and remaining capacity",
                 _ -> overview())
             .giving(Shape.one(Overview.class)),
-        Route.of("GET", "/api/v1/forecasts", "when things are full", this::forecasts)
+        Route.of("GET", "/api/v1/forecasts", "lists the capacity forecasts", this::forecasts)
             .asking("system", "string")
             .giving(Shape.many(ForecastView.class)),
-        Route.of("GET", "/api/v1/series", "what was measured, and where it leads", this::series)
+        Route.of("GET", "/api/v1/series", "returns a time series and its forecast", this::series)
             .asking("system", "string")
             .asking("object", "string")
             .asking("measure", "string")
@@ -61,13 +61,13 @@ record ForecastResources(
             .giving(Shape.one(Series.class)));
   }
 
-  // --- the first page
+  // --- overview
 
-  /// All at one glance.
+  /// A summary of all systems.
   ///
-  /// @param status that of the worst alert or system
-  /// @param needs what needs a person, worst first
-  /// @param earliestFull what is full first of all, if anything will be
+  /// @param status the worst status of any alert or system
+  /// @param needs the problems that require action, worst first
+  /// @param earliestFull the resource that fills first, if any
   public record Overview(
       Status status,
       List<Need> needs,
@@ -75,11 +75,11 @@ record ForecastResources(
       @Nullable ForecastView earliestFull,
       String version) {}
 
-  /// Something that needs a person.
+  /// A problem that requires action.
   ///
-  /// @param system whose it is; empty when it is none's
-  /// @param command what to do first, or null
-  /// @param alert with its subject and remedies; null until an alert tells of it
+  /// @param system the affected system, or empty
+  /// @param command the first suggested step, or null
+  /// @param alert the corresponding alert; null until one exists
   public record Need(
       Severity severity,
       String title,
@@ -115,10 +115,10 @@ record ForecastResources(
     }
   }
 
-  /// The usable space of all systems together.
+  /// The total usable space of all systems.
   ///
-  /// @param usedBytes what holds data
-  /// @param reservedBytes what is set aside for pools and volumes, and holds none yet
+  /// @param usedBytes space that contains data
+  /// @param reservedBytes space allocated to pools and volumes but still empty
   public record Capacity(long sizeBytes, long usedBytes, long reservedBytes, long freeBytes) {}
 
   private Answer overview() {
@@ -157,7 +157,7 @@ record ForecastResources(
   private static Need unreachable(SystemView view, Instant now) {
     return new Need(
         Severity.WARNING,
-        "%s cannot be looked at".formatted(view.name()),
+        "cannot poll %s".formatted(view.name()),
         String.valueOf(view.problem()),
         view.name(),
         Objects.requireNonNullElse(view.lookedAt(), now),
@@ -166,7 +166,7 @@ record ForecastResources(
         null);
   }
 
-  /// What a thin pool or a volume takes from its group is used as far as it holds data.
+  /// Space that a thin pool takes from its volume group counts as used only where it contains data.
   private static Capacity capacity(List<Inventory> inventories) {
     long size = 0;
     long given = 0;
@@ -197,7 +197,7 @@ record ForecastResources(
         .orElse(null);
   }
 
-  // --- when things are full
+  // --- forecasts
 
   private Answer forecasts(Call call) throws IOException {
     return Answer.ok(monitoring.forecasts(managed.inventories(call.query("system"))));
@@ -206,7 +206,7 @@ record ForecastResources(
   private Answer series(Call call) throws IOException {
     var system = wanted(call, "system");
     var uuid = monitoring.uuidOf(system, wanted(call, "object"));
-    var measure = call.word("measure", Measure.class, "'%s' is not measured; it is one of %s");
+    var measure = call.word("measure", Measure.class, "invalid measure '%s': expected one of %s");
 
     var now = managed.now();
     var to = instant(call, "to").orElse(now);
@@ -233,7 +233,7 @@ record ForecastResources(
     var text = call.query("points").orElse(Integer.toString(USUAL_POINTS));
     if (!text.matches("[1-9]\\d{0,3}") || Integer.parseInt(text) > MOST_POINTS) {
       throw new StorageException.InvalidArgument(
-          "'%s' points are not possible; ask for 1 to %d".formatted(text, MOST_POINTS));
+          "invalid points '%s': expected 1 to %d".formatted(text, MOST_POINTS));
     }
     return Integer.parseInt(text);
   }

@@ -45,8 +45,8 @@ final class MigrationResources implements ResourceGroup {
   private final ManagedSystems managed;
   private final ServedSystems systems;
 
-  /// By the id of the migration. Viewers must not load the hosts, so a status is found out once for
-  /// each poll of the host that has the volume.
+  /// Keyed by migration ID. A status is read once per poll of the source host, so that viewers
+  /// cause no load.
   private final Map<String, Known> known = new ConcurrentHashMap<>();
 
   /// The ids of the migrations that requests are finishing, one for each request.
@@ -59,14 +59,14 @@ final class MigrationResources implements ResourceGroup {
     this.systems = systems;
   }
 
-  /// The body that starts a migration.
+  /// A request to start a migration.
   ///
-  /// @param system that has the volume
-  /// @param volume its name or uuid
-  /// @param to a configured system
-  /// @param pool a thin pool of that; null for the only one
-  /// @param name what it is to be called there; null for its present name
-  /// @param schedule when what has changed is carried, as cron has it; null for every 15 minutes
+  /// @param system the source system
+  /// @param volume a name or UUID
+  /// @param to a configured target system
+  /// @param pool the target thin pool; null for the only one
+  /// @param name the new name; null to keep the name
+  /// @param schedule a cron expression for incremental transfers; null for every 15 minutes
   public record MigrationRequest(
       String system,
       String volume,
@@ -77,7 +77,7 @@ final class MigrationResources implements ResourceGroup {
     public MigrationRequest {
       if (Stream.of(name, schedule)
           .anyMatch(text -> text != null && text.chars().anyMatch(Character::isISOControl))) {
-        throw new IllegalArgumentException("a policy's texts cannot have control characters");
+        throw new IllegalArgumentException("policy fields must not contain control characters");
       }
     }
   }
@@ -86,20 +86,20 @@ final class MigrationResources implements ResourceGroup {
   public List<Route> routes() {
     var status = Shape.one(MigrationStatus.class);
     return List.of(
-        Route.of("GET", MIGRATIONS, "the migrations, and how far behind each is", this::list)
+        Route.of("GET", MIGRATIONS, "lists the migrations and their lag", this::list)
             .giving(Shape.many(MigrationStatus.class)),
-        Route.of("GET", MIGRATION, "one migration", this::show).giving(status),
-        Route.of("POST", MIGRATIONS, "begins to move a volume", this::start)
+        Route.of("GET", MIGRATION, "returns a migration", this::show).giving(status),
+        Route.of("POST", MIGRATIONS, "starts a migration", this::start)
             .needs(Role.ADMINISTRATOR)
             .taking(Shape.one(MigrationRequest.class))
             .making(status)
             .rehearsedAs(RunView.class),
-        Route.of("POST", MIGRATION + "/finish", "carries the last difference", this::finish)
+        Route.of("POST", MIGRATION + "/finish", "transfers the final changes and cuts over", this::finish)
             .asking(WAIT, "integer")
             .giving(Shape.one(MovedVolume.class))
             .rehearsedAs(RunView.class)
             .changingStorage(),
-        Route.of("POST", MIGRATION + "/cancel", "gives a migration up", this::cancel)
+        Route.of("POST", MIGRATION + "/cancel", "cancels a migration", this::cancel)
             .giving(Shape.one(CancelledMigration.class))
             .rehearsedAs(RunView.class)
             .changingStorage());
@@ -148,7 +148,7 @@ final class MigrationResources implements ResourceGroup {
     try {
       return service(call).status(migration);
     } catch (StorageFailure _) {
-      return MigrationStatus.of(migration, State.UNKNOWN); // the alert about its copy says why
+      return MigrationStatus.of(migration, State.UNKNOWN); // the replication alert reports the cause
     }
   }
 

@@ -82,7 +82,7 @@ record ObjectStorageResources(ServedSystems systems) implements ResourceGroup {
         Route.of(
                 "GET",
                 FILES + "/{file}",
-                "shows a file, by its id",
+                "returns a file's metadata by ID",
                 call -> Answer.ok(FileView.of(objects(call).file(fileId(call)))))
             .giving(Shape.one(FileView.class)),
         Route.of("GET", FILES + "/{file}/download", "downloads a file", this::download)
@@ -93,7 +93,7 @@ record ObjectStorageResources(ServedSystems systems) implements ResourceGroup {
         Route.of(
             "DELETE",
             FILES + "/{file}",
-            "deletes a file, by the rule of its directory",
+            "deletes a file according to its directory's rule",
             this::deleteFile),
         Route.of("GET", KEYS, "lists the S3 access keys", call -> Answer.ok(keys(call).list()))
             .needs(Role.ADMINISTRATOR)
@@ -172,7 +172,7 @@ record ObjectStorageResources(ServedSystems systems) implements ResourceGroup {
   private static long fileId(Call call) throws IOException {
     var text = call.segment("file");
     if (!text.matches("\\d{1,18}")) {
-      throw new StorageException.InvalidArgument("name a file by the id that its listing shows");
+      throw new StorageException.InvalidArgument("invalid file ID: expected a number from the directory listing");
     }
     return Long.parseLong(text);
   }

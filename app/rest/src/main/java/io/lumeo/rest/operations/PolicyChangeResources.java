@@ -33,7 +33,7 @@ record PolicyChangeResources(ServedSystems systems, PolicyResources policies)
             .versionedBy(SETTINGS.toArray(String[]::new))
             .taking(Shape.one(PolicyRequest.class))
             .giving(Shape.one(PolicyView.class)),
-        Route.of("DELETE", POLICY, "removes a policy; its snapshots stay", this::remove));
+        Route.of("DELETE", POLICY, "removes a policy but keeps its snapshots", this::remove));
   }
 
   private Answer add(Call call) throws StorageFailure, IOException {
@@ -53,7 +53,7 @@ record PolicyChangeResources(ServedSystems systems, PolicyResources policies)
     var id = call.segment("policy");
     if (wanted.id() != null && !wanted.id().equals(id)) {
       throw new StorageException.InvalidArgument(
-          "a policy keeps its id, by which it knows its snapshots; change its title");
+          "a policy's id identifies its snapshots and cannot be changed; change its title instead");
     }
     boolean isAdministrator = call.caller().role().includes(Role.ADMINISTRATOR);
     service(call, wanted.system())

@@ -7,14 +7,14 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// The body that adds or changes a policy. A change leaves what is not given as it is.
+/// A request to add or change a policy. A change leaves omitted fields unchanged.
 ///
-/// @param id of a new policy; its first volume if not given
-/// @param system of the volumes whose address names none; not needed where there is only one
-/// @param volumes addresses, uuids, or patterns such as `vg0/db-*`
-/// @param schedule as cron has it, or `@hourly`, `@daily`, `@weekly`
-/// @param keep keeps just so many of the latest snapshots
-/// @param retention the counts to set, in place of `keep`
+/// @param id the ID of a new policy; derived from its first volume by default
+/// @param system the system for addresses without one; optional if there is only one
+/// @param volumes addresses, UUIDs, or patterns such as `vg0/db-*`
+/// @param schedule a cron expression, or `@hourly`, `@daily`, `@weekly`
+/// @param keep the number of latest snapshots to keep
+/// @param retention the retention counts, instead of `keep`
 public record PolicyRequest(
     @Nullable String id,
     @Nullable String title,
@@ -28,14 +28,14 @@ public record PolicyRequest(
 
   public PolicyRequest {
     if (keep != null && retention != null) {
-      throw new IllegalArgumentException("give 'keep' or 'retention', not both");
+      throw new IllegalArgumentException("specify 'keep' or 'retention', not both");
     }
     if (keep != null && keep < 1) {
-      throw new IllegalArgumentException("'keep' is at least 1");
+      throw new IllegalArgumentException("'keep' must be at least 1");
     }
     if (Stream.of(id, title, schedule, zone)
         .anyMatch(text -> text != null && text.chars().anyMatch(Character::isISOControl))) {
-      throw new IllegalArgumentException("a policy's texts cannot have control characters");
+      throw new IllegalArgumentException("policy fields must not contain control characters");
     }
   }
 

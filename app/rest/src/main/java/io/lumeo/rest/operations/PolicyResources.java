@@ -44,9 +44,9 @@ record PolicyResources(ManagedSystems managed, ServedSystems systems) implements
   static final String POLICIES = "/api/v1/policies";
   static final String POLICY = POLICIES + "/{policy}";
 
-  /// The fields of a policy that people change; the others change by themselves.
+  /// The user-editable fields of a policy.
   static final List<String> SETTINGS =
-      List.of("title", "enabled", "schedule", "zone", "retention", "selects");
+      List.of("title", "enabled", "schedule", "zone", "retention", "selectors");
 
   private static final int RUNS_SHOWN = 10;
   private static final int USUAL_DAYS = 30;
@@ -55,29 +55,29 @@ record PolicyResources(ManagedSystems managed, ServedSystems systems) implements
   @Override
   public List<Route> routes() {
     return List.of(
-        Route.of("GET", POLICIES, "the policies", this::policies)
+        Route.of("GET", POLICIES, "lists the policies", this::policies)
             .giving(Shape.many(PolicyView.class)),
         Route.of(
                 "POST",
                 POLICIES + "/preview",
-                "what a schedule and a retention would do",
+                "previews a schedule and retention rules",
                 this::preview)
             .harmless()
             .taking(Shape.one(PreviewRequest.class))
             .giving(Shape.one(PreviewView.class)),
-        Route.of("GET", POLICY, "one policy", call -> Answer.ok(view(call, call.segment("policy"))))
+        Route.of("GET", POLICY, "returns a policy", call -> Answer.ok(view(call, call.segment("policy"))))
             .versionedBy(SETTINGS.toArray(String[]::new))
             .giving(Shape.one(PolicyView.class)),
         Route.of(
-                "POST", POLICY + "/run", "runs a policy now, or says what that would do", this::run)
+                "POST", POLICY + "/run", "runs a policy now", this::run)
             .asking(Route.DRY_RUN, "boolean")
             .giving(Shape.many(RunView.class)),
-        Route.of("GET", "/api/v1/retention", "which snapshots are kept, and why", this::retention)
+        Route.of("GET", "/api/v1/retention", "explains which snapshots are kept", this::retention)
             .asking("policy", "string")
             .asking("system", "string")
             .paged()
             .giving(Shape.many(RetentionLine.class)),
-        Route.of("GET", "/api/v1/growth", "what grows, and why or why not", this::growth)
+        Route.of("GET", "/api/v1/growth", "explains the decisions of the growth rules", this::growth)
             .giving(Shape.many(GrowthView.class)));
   }
 
@@ -155,14 +155,14 @@ record PolicyResources(ManagedSystems managed, ServedSystems systems) implements
     return views;
   }
 
-  // --- a policy that is thought about
+  // --- preview
 
   private Answer preview(Call call) throws IOException {
     var wanted = call.body(PreviewRequest.class);
     var days = wanted.days() == null ? USUAL_DAYS : wanted.days();
     if (days < 1 || days > MOST_DAYS) {
       throw new StorageException.InvalidArgument(
-          "a calendar of %d days is not possible; ask for 1 to %d".formatted(days, MOST_DAYS));
+          "invalid days %d: expected 1 to %d".formatted(days, MOST_DAYS));
     }
     try {
       var timetable = timetable(wanted);
@@ -225,25 +225,25 @@ record PolicyResources(ManagedSystems managed, ServedSystems systems) implements
   private static int count(String key, int count) {
     if (count > RetentionPolicy.MAX_KEPT) {
       throw new IllegalArgumentException(
-          "'%s' is %d, more than a policy can keep; give at most %d"
+          "'%s' is %d, but must be at most %d"
               .formatted(key, count, RetentionPolicy.MAX_KEPT));
     }
     return count;
   }
 
-  // --- a policy that runs now
+  // --- manual runs
 
   private Answer run(Call call) throws StorageFailure, IOException, InterruptedException {
     var runs = new PolicyRunService(CallRequester.context(systems, call));
     return Answer.ok(RunView.ofPolicy(runs.run(call.segment("policy")).results()));
   }
 
-  // --- what becomes of snapshots
+  // --- retention
 
-  /// What becomes of one snapshot.
+  /// The retention decision for one snapshot.
   ///
-  /// @param volume what it was taken of, as people name it
-  /// @param policy whose it is, or null
+  /// @param volume the origin's display name
+  /// @param policy the owning policy, or null
   public record RetentionLine(
       String system,
       String volume,
@@ -265,7 +265,7 @@ record PolicyResources(ManagedSystems managed, ServedSystems systems) implements
           line.reasons());
     }
 
-    /// The snapshots of a volume stand together, in the order in which they were taken.
+    /// Sorts by volume, then by creation time.
     String place() {
       return String.join(" ", system, volume, String.valueOf(createdAt), uuid);
     }
@@ -283,15 +283,15 @@ record PolicyResources(ManagedSystems managed, ServedSystems systems) implements
     return Page.of(call, lines, RetentionLine::place, Comparator.naturalOrder());
   }
 
-  // --- what grows
+  // --- growth
 
-  /// Something that a rule lets grow, and what is decided about it now.
+  /// An object covered by a growth rule, and the current decision.
   ///
   /// @param threshold in percent
-  /// @param step as people write it: `20 %`
+  /// @param step formatted, such as `20 %`
   /// @param maximum in bytes, or null
   /// @param decision `nothing`, `grow`, `add-devices`, `blocked` or `delegated`
-  /// @param hints what would help, or is in the way
+  /// @param hints suggestions and obstacles
   public record GrowthView(
       String system,
       String object,

@@ -6,13 +6,13 @@ import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// A policy, what it selects and when it runs.
+/// A policy with its volumes and schedule.
 ///
-/// @param title or its id if it has none
-/// @param selects what says which volumes: `db*:vg0/pg-* [production]`
-/// @param volumes those that it selects now: `db1: vg0/pg-main`
-/// @param lastRun the latest on any system, or null when there was none
-/// @param next the ten runs to come
+/// @param title defaults to the ID
+/// @param selects the volume selectors, such as `db*:vg0/pg-* [production]`
+/// @param volumes the currently selected volumes, such as `db1: vg0/pg-main`
+/// @param lastRun the latest run on any system, or null
+/// @param next the next ten runs
 public record PolicyView(
     String id,
     String title,
@@ -27,13 +27,13 @@ public record PolicyView(
     List<CopyView> copies,
     List<NextRun> next) {
 
-  /// The snapshots of one system on another host too.
+  /// The replication status from one system to another.
   ///
-  /// @param upTo everything up to then is there; null if nothing is yet
+  /// @param upTo the time up to which all snapshots are replicated; null if none is
   public record CopyView(
       String system, String target, @Nullable String pool, @Nullable Instant upTo) {}
 
-  /// How many of each are kept; 0 turns a rule off.
+  /// The number of snapshots that each rule keeps; 0 disables a rule.
   public record RetentionView(
       @Nullable Integer hourly,
       @Nullable Integer daily,

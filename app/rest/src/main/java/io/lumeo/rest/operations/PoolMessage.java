@@ -1,4 +1,4 @@
 package io.lumeo.rest.operations;
 
-/// One of the kernel's message strings, such as `create_thin 0`.
+/// A request to send a dm-thin message, such as `create_thin 0`.
 public record PoolMessage(String message) {}

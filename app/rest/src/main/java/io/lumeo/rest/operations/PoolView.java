@@ -16,21 +16,20 @@ import org.jspecify.annotations.Nullable;
 
 /// A pool or volume group of any system.
 ///
-/// @param path as people name it: `vg0/thin`
-/// @param kind what its system calls it, for display: `volume-group`, `thin-pool`, `lumeo-pool`
-/// @param thin whether its volumes take space when they are written, so that it can be
-///   over-provisioned
-/// @param pool the name of the group that it draws from, or null
-/// @param usable in bytes of client data; null unless the other sizes count replicas and reserves
-/// @param metadataSizeBytes null where there is no metadata
-/// @param unitBytes what space is given out in
-/// @param virtualBytes what its volumes come to, snapshots included
-/// @param promisedBytes the same without snapshots
-/// @param healthReason what is wrong, or empty
-/// @param status the worst of its health, its usage and its own alerts
-/// @param thresholds of its data; null where being full is no trouble, as in a volume group
-/// @param options the settings of a thin pool; null for a volume group
-/// @param volumeOptions what its new volumes take as `options`
+/// @param path the display name, such as `vg0/thin`
+/// @param kind the system's term: `volume-group`, `thin-pool`, `lumeo-pool`
+/// @param thin whether space is allocated on write, which allows over-provisioning
+/// @param pool the parent volume group's name, or null
+/// @param usable in bytes of client data; null unless the other sizes include replicas and reserves
+/// @param metadataSizeBytes null if there is no metadata
+/// @param unitBytes the allocation unit
+/// @param virtualBytes the total size of its volumes and snapshots
+/// @param promisedBytes the total size of its volumes only
+/// @param healthReason the problem, or empty
+/// @param status the worst of its health, usage and alerts
+/// @param thresholds for data usage; null if being full is harmless, as in a volume group
+/// @param options a thin pool's settings; null for a volume group
+/// @param volumeOptions the `options` that new volumes accept
 public record PoolView(
     String name,
     String path,

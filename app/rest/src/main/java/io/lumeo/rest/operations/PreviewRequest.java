@@ -2,12 +2,12 @@ package io.lumeo.rest.operations;
 
 import org.jspecify.annotations.Nullable;
 
-/// A schedule and a retention to preview.
+/// A request to preview a schedule and retention rules.
 ///
-/// @param zone whose clocks are meant; UTC if it is not said
-/// @param jitterSeconds by how much runs may be late
-/// @param retention what is kept; as a policy that does not say
-/// @param days how many days the calendar has; 30 if it is not said
+/// @param zone the time zone; UTC by default
+/// @param jitterSeconds the maximum delay of a run
+/// @param retention null for the default rules
+/// @param days the length of the calendar; 30 by default
 public record PreviewRequest(
     String schedule,
     @Nullable String zone,

@@ -6,8 +6,8 @@ import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// The preview of a schedule and a retention.
+/// The preview of a schedule and retention rules.
 ///
-/// @param truncatedAt from when on the calendar knows nothing; null if it is complete
+/// @param truncatedAt the time at which the calendar was cut off; null if it is complete
 public record PreviewView(
     List<NextRun> next, List<RetentionCalendar.Day> calendar, @Nullable Instant truncatedAt) {}

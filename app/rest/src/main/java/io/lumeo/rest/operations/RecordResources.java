@@ -25,7 +25,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
-/// The REST routes for the audit record and reports.
+/// The REST routes for the audit log and reports.
 public final class RecordResources implements ResourceGroup {
   private static final String AUDIT = "/api/v1/audit";
   private static final String REPORTS = "/api/v1/reports";
@@ -33,7 +33,7 @@ public final class RecordResources implements ResourceGroup {
   private static final int MOST = 1000;
   private static final Duration USUAL_PERIOD = Duration.ofDays(7);
 
-  /// A report holds all it needs, and no script.
+  /// Reports are self-contained and have no scripts.
   private static final String REPORT_POLICY =
       "default-src 'none'; style-src 'unsafe-inline'; img-src data:; frame-ancestors 'none'";
 
@@ -46,7 +46,7 @@ public final class RecordResources implements ResourceGroup {
   @Override
   public List<Route> routes() {
     return List.of(
-        Route.of("GET", AUDIT, "what was decided and done, the latest first", this::audit)
+        Route.of("GET", AUDIT, "searches the audit log, newest first", this::audit)
             .asking("after", "integer")
             .asking("limit", "integer")
             .asking("actor", "string")
@@ -55,28 +55,28 @@ public final class RecordResources implements ResourceGroup {
             .asking("text", "string")
             .giving(Shape.many(AuditView.class)),
         Route.of(
-                "POST", AUDIT + "/verify", "whether somebody has changed the record", _ -> verify())
+                "POST", AUDIT + "/verify", "verifies the audit log's hash chain", _ -> verify())
             .harmless()
             .within(Route.LONG_DEADLINE)
             .giving(Shape.one(VerificationView.class)),
-        Route.of("GET", REPORTS, "the reports that were made, the latest first", _ -> reports())
+        Route.of("GET", REPORTS, "lists the reports, newest first", _ -> reports())
             .giving(Shape.many(ReportView.class)),
-        Route.of("POST", REPORTS, "makes a report of this moment", this::report)
+        Route.of("POST", REPORTS, "creates a report", this::report)
             .taking(Shape.one(ReportRequest.class))
             .making(Shape.one(ReportView.class)),
-        Route.of("GET", REPORTS + "/{report}", "a report, as a page", this::page)
+        Route.of("GET", REPORTS + "/{report}", "returns a report's content", this::page)
             .giving(Shape.other("text/html")));
   }
 
-  // --- the record
+  // --- audit log
 
-  /// One line of the record.
+  /// An audit record.
   ///
-  /// @param via where it came from: an address, `local`, `schedule`
-  /// @param object what it was about, as its path names it; else the uuids
-  /// @param before what was measured before
-  /// @param after the same afterwards
-  /// @param commands what was run, each as an argument vector
+  /// @param via the source: an address, `local` or `schedule`
+  /// @param object the target's path, otherwise its UUIDs
+  /// @param before the values before the change
+  /// @param after the values after it
+  /// @param commands the executed commands, as argument vectors
   public record AuditView(
       long sequence,
       Instant at,
@@ -110,7 +110,7 @@ public final class RecordResources implements ResourceGroup {
     }
   }
 
-  /// People know a thing by its path or name; the uuid is shown of what has neither.
+  /// Prefers a path or name, and falls back to the UUIDs.
   private static String nameIn(AuditEntry entry) {
     return entry.targets().stream()
         .filter(target -> target.contains("/"))
@@ -125,7 +125,7 @@ public final class RecordResources implements ResourceGroup {
     long limit = call.number("limit").orElse(USUAL_LIMIT);
     if (limit < 1 || limit > MOST) {
       throw new StorageException.InvalidArgument(
-          "a page of %d lines is not possible; ask for 1 to %d".formatted(limit, MOST));
+          "invalid limit %d: expected 1 to %d".formatted(limit, MOST));
     }
     var query =
         new AuditQuery(
@@ -134,7 +134,7 @@ public final class RecordResources implements ResourceGroup {
             call.query("actor"),
             call.query("verb").stream().toList(),
             Optional.empty(),
-            call.word("result", AuditResult.class, "'%s' is no result; it is one of %s"),
+            call.word("result", AuditResult.class, "invalid result '%s': expected one of %s"),
             call.number("after").map(OptionalLong::of).orElse(OptionalLong.empty()),
             call.query("text"),
             (int) limit);
@@ -147,10 +147,9 @@ public final class RecordResources implements ResourceGroup {
 
   /// The result of verifying the hash chain.
   ///
-  /// @param entries how many lines there are, as far as it was followed
-  /// @param problem what is wrong, and in which line; null when nothing is
-  /// @param withoutOutcome the intents that no outcome follows: changes that are under way, or were
-  ///   cut off
+  /// @param entries the number of records checked
+  /// @param problem the error and its line, or null
+  /// @param withoutOutcome the intents of running or interrupted changes
   public record VerificationView(
       boolean valid, long entries, @Nullable String problem, List<AuditView> withoutOutcome) {}
 
@@ -170,19 +169,19 @@ public final class RecordResources implements ResourceGroup {
 
   // --- reports
 
-  /// A report that was made.
+  /// A stored report.
   ///
-  /// @param from the beginning of the time it is about
+  /// @param from the start of the reporting period
   public record ReportView(String id, String title, Instant from, Instant to, Instant createdAt) {
     static ReportView of(MadeReport report) {
       return new ReportView(report.id(), report.report(), report.from(), report.at(), report.at());
     }
   }
 
-  /// A report that is wanted.
+  /// A request to create a report.
   ///
-  /// @param report one of the configuration; all of everything if it is not said
-  /// @param days how far back it goes; 7 if it is not said
+  /// @param report the name of a configured report; null for a full report
+  /// @param days the length of the period; 7 by default
   public record ReportRequest(@Nullable String report, @Nullable Integer days) {}
 
   private Answer reports() {
@@ -194,7 +193,7 @@ public final class RecordResources implements ResourceGroup {
     var period = wanted.days() == null ? USUAL_PERIOD : Duration.ofDays(wanted.days());
     if (period.isNegative() || period.isZero() || period.toDays() > 731) {
       throw new StorageException.InvalidArgument(
-          "a report of %d days is not possible; ask for 1 to 731".formatted(period.toDays()));
+          "invalid days %d: expected 1 to 731".formatted(period.toDays()));
     }
     try {
       var made = make(Optional.ofNullable(wanted.report()), period);
@@ -216,7 +215,7 @@ public final class RecordResources implements ResourceGroup {
             .filter(any -> any.id().equals(id))
             .findFirst()
             .orElseThrow(
-                () -> new StorageException.NotFound("there is no report '%s'".formatted(id)));
+                () -> new StorageException.NotFound("report '%s' does not exist".formatted(id)));
     var isPage = report.file().toString().endsWith(".html");
     try {
       return Answer.file(
@@ -224,7 +223,7 @@ public final class RecordResources implements ResourceGroup {
           .with("Content-Security-Policy", REPORT_POLICY);
     } catch (NoSuchFileException _) {
       throw new StorageException.NotFound(
-          "report '%s' was made, and its file %s is gone".formatted(id, report.file()));
+          "the file of report '%s' is missing: %s".formatted(id, report.file()));
     }
   }
 }

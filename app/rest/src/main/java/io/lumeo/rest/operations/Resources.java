@@ -31,9 +31,9 @@ public final class Resources {
             new DriverResources(systems));
   }
 
-  /// What only a server with an agent has.
+  /// The routes that require an agent.
   ///
-  /// @param version of this program
+  /// @param version the Lumeo version
   public static ResourceGroup ofAgent(
       ManagedSystems managed, ServedSystems systems, String version) {
     var policies = new PolicyResources(managed, systems);

@@ -2,11 +2,9 @@ package io.lumeo.rest.operations;
 
 import org.jspecify.annotations.Nullable;
 
-/// The body of a restore from a snapshot.
+/// A request to roll a volume back to a snapshot.
 ///
-/// @param keepSnapshot whether it is still wanted afterwards; if it is not said, it is kept where
-///   that is possible, which is not with a classic one
-/// @param keepContent whether what the volume holds now is kept in another snapshot first; true if
-///   it is not said
+/// @param keepSnapshot whether to keep the snapshot; true by default, except for classic snapshots
+/// @param keepContent whether to snapshot the current content first; true by default
 public record RestoreRequest(
     String snapshot, @Nullable Boolean keepSnapshot, @Nullable Boolean keepContent) {}

@@ -5,9 +5,9 @@ import java.util.List;
 
 /// The result of one operation.
 ///
-/// @param host the name of the system
-/// @param verb what was to be done: `snapshot.create`
-/// @param commands what would be run, each as an argument vector; empty for what was done
+/// @param host the system's name
+/// @param verb the audit verb, such as `snapshot.create`
+/// @param commands the argument vectors of a dry run; otherwise empty
 public record RunView(
     String host,
     String verb,
@@ -16,10 +16,10 @@ public record RunView(
     String reason,
     List<List<String>> commands) {
 
-  /// How it went.
+  /// The outcome of an operation.
   public enum Result {
     DONE,
-    /// It was only asked.
+    /// The operation was only planned.
     WOULD,
     REFUSED,
     FAILED

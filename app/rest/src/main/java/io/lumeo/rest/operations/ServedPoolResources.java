@@ -21,7 +21,7 @@ record ServedPoolResources(ServedPoolService served) implements ResourceGroup {
   private static final String POOL = SystemResources.SYSTEM + "/pools/{pool}";
   private static final String EXPORTS = SystemResources.SYSTEM + "/exports";
 
-  /// Of the map of a pool's data, unless it is asked for another.
+  /// The default resolution of the allocation map.
   private static final String USUAL_PARTS = "512";
 
   @Override
@@ -30,18 +30,18 @@ record ServedPoolResources(ServedPoolService served) implements ResourceGroup {
         Route.of(
                 "GET",
                 POOL + "/details",
-                "its files, mode and counters",
+                "returns a pool's files, mode and counters",
                 call -> Answer.ok(served.pool(call.segment("system"), call.segment("pool"))))
             .giving(Shape.one(io.lumeo.pools.PoolView.class)),
-        Route.of("GET", POOL + "/status", "the kernel's status line", this::status)
+        Route.of("GET", POOL + "/status", "returns a pool's dm-thin status line", this::status)
             .giving(Shape.one(StatusView.class)),
-        Route.of("GET", POOL + "/allocation", "where its data lies", this::allocation)
+        Route.of("GET", POOL + "/allocation", "returns a pool's allocation map", this::allocation)
             .asking("parts", "integer")
             .giving(Shape.one(AllocationView.class)),
         Route.of(
                 "GET",
                 EXPORTS,
-                "what is served",
+                "lists the NBD exports",
                 call ->
                     Page.of(
                         call,
@@ -50,7 +50,7 @@ record ServedPoolResources(ServedPoolService served) implements ResourceGroup {
                         Comparator.naturalOrder()))
             .paged()
             .giving(Shape.many(ExportView.class)),
-        Route.of("GET", EXPORTS + "/{export}", "one export, and who uses it", this::export)
+        Route.of("GET", EXPORTS + "/{export}", "returns an export and its clients", this::export)
             .giving(Shape.one(ExportView.class)));
   }
 
@@ -65,7 +65,7 @@ record ServedPoolResources(ServedPoolService served) implements ResourceGroup {
           served.allocation(call.segment("system"), call.segment("pool"), Integer.parseInt(parts)));
     } catch (NumberFormatException e) {
       throw new StorageException.InvalidArgument(
-          "'%s' parts are not possible; give a number".formatted(parts));
+          "invalid parts '%s': expected a number".formatted(parts));
     }
   }
 
@@ -79,6 +79,6 @@ record ServedPoolResources(ServedPoolService served) implements ResourceGroup {
     }
     var some = exports.stream().map(ExportView::name).limit(10).collect(Collectors.joining(", "));
     throw new StorageException.NotFound(
-        "there is no export '%s'; there are %s".formatted(name, some));
+        "export '%s' does not exist; available exports: %s".formatted(name, some));
   }
 }

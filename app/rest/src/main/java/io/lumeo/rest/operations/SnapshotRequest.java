@@ -3,12 +3,12 @@ package io.lumeo.rest.operations;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// A snapshot to be taken on a system.
+/// A request to create a snapshot.
 ///
-/// @param origin what it is taken of
-/// @param storeSizeBytes the store of a classic snapshot; a thin one has none
-/// @param storePercent the same as a share of the origin, 1 to 100
-/// @param readOnly whether nobody can write to it; false if it is not said
+/// @param origin the source volume or snapshot
+/// @param storeSizeBytes the store size of a classic snapshot; thin snapshots have none
+/// @param storePercent the store size as a percentage of the origin, 1 to 100
+/// @param readOnly false by default
 public record SnapshotRequest(
     String name,
     String origin,
@@ -19,11 +19,11 @@ public record SnapshotRequest(
 
   public SnapshotRequest {
     if (storeSizeBytes != null && storePercent != null) {
-      throw new IllegalArgumentException("give the store's size or its share, not both");
+      throw new IllegalArgumentException("specify storeSizeBytes or storePercent, not both");
     }
     if (storePercent != null && (storePercent < 1 || storePercent > 100)) {
       throw new IllegalArgumentException(
-          "a store of %d %% of the origin is not possible; give 1 to 100".formatted(storePercent));
+          "invalid storePercent %d: expected 1 to 100".formatted(storePercent));
     }
   }
 }

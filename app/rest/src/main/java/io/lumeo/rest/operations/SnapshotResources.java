@@ -47,7 +47,9 @@ final class SnapshotResources implements ResourceGroup {
     this.systems = systems;
   }
 
-  /// In whose name a snapshot is held.
+  /// A request to hold a snapshot.
+  ///
+  /// @param by the holder's name
   public record HoldRequest(String by) {}
 
   /// The file to download.
@@ -65,17 +67,17 @@ final class SnapshotResources implements ResourceGroup {
   public List<Route> routes() {
     var run = Shape.one(RunView.class);
     return List.of(
-        Route.of("POST", SNAPSHOT + "/holds", "holds a snapshot in somebody's name", this::hold)
+        Route.of("POST", SNAPSHOT + "/holds", "places a hold on a snapshot", this::hold)
             .taking(Shape.one(HoldRequest.class))
             .giving(run)
             .changingStorage(),
         Route.of("DELETE", SNAPSHOT + "/holds/{by}", "releases a hold", this::release)
             .giving(run)
             .changingStorage(),
-        Route.of("POST", SNAPSHOT + "/verify", "proves that it can be read", this::verify)
+        Route.of("POST", SNAPSHOT + "/verify", "verifies that a snapshot is readable", this::verify)
             .giving(run)
             .changingStorage(),
-        Route.of("POST", SNAPSHOT + "/copy", "copies it to another system", this::copy)
+        Route.of("POST", SNAPSHOT + "/copy", "copies a snapshot to another system", this::copy)
             .needs(Role.ADMINISTRATOR)
             .asking(Route.DRY_RUN, "boolean")
             .taking(Shape.one(CopyRequest.class))
@@ -84,7 +86,7 @@ final class SnapshotResources implements ResourceGroup {
         Route.of(
                 "POST",
                 SNAPSHOT + "/compare",
-                "compares the copies of its volume with their sources",
+                "compares replicated snapshots with their sources",
                 this::compare)
             .needs(Role.ADMINISTRATOR)
             .taking(Shape.one(CopyRequest.class))
@@ -92,7 +94,7 @@ final class SnapshotResources implements ResourceGroup {
             .changingStorage(),
         // A POST, so that no link starts it. As a computation it is never a task or replayed, an
         // account has two at most, and the response ends when the caller loses access.
-        Route.of("POST", SNAPSHOT + "/download", "gives one file that it holds", this::download)
+        Route.of("POST", SNAPSHOT + "/download", "downloads a file from a snapshot", this::download)
             .harmless()
             .needs(Role.ADMINISTRATOR)
             .within(Route.LONG_DEADLINE)
@@ -141,7 +143,7 @@ final class SnapshotResources implements ResourceGroup {
     var path = call.body(DownloadRequest.class).path();
     if (path.isEmpty() || path.length() > LONGEST_PATH || !UTF_8.newEncoder().canEncode(path)) {
       throw new StorageException.InvalidArgument(
-          "'path' is not the path of a file; give one such as /etc/fstab");
+          "invalid 'path': expected a file path such as /etc/fstab");
     }
 
     var file = Files.createTempFile("lumeo-download-", "").toAbsolutePath();

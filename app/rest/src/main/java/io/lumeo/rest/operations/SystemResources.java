@@ -48,35 +48,35 @@ record SystemResources(ServedSystems systems) implements ResourceGroup {
         Route.of(
                 "GET",
                 "/api/v1/systems",
-                "all systems",
+                "lists the systems",
                 _ -> Answer.ok(systems.members().stream().map(this::view).toList()))
             .giving(Shape.many(SystemView.class)),
         Route.of(
                 "GET",
                 SYSTEM,
-                "one system",
+                "returns a system",
                 call -> Answer.ok(view(systems.member(call.segment("system")))))
             .giving(Shape.one(SystemView.class)),
-        Route.of("GET", SYSTEM + "/pools", "its pools and volume groups", this::pools)
+        Route.of("GET", SYSTEM + "/pools", "lists the pools and volume groups", this::pools)
             .giving(Shape.many(PoolView.class)),
-        Route.of("GET", SYSTEM + "/pools/{pool}", "one of them", this::pool)
+        Route.of("GET", SYSTEM + "/pools/{pool}", "returns a pool or volume group", this::pool)
             .versionedBy("uuid", "name", "sizeBytes", "metadataSizeBytes", "tags", "options")
             .giving(Shape.one(PoolView.class)),
-        list(SYSTEM + "/volumes", "its volumes", false),
-        one(SYSTEM + "/volumes/{volume}", "one volume"),
+        list(SYSTEM + "/volumes", "lists the volumes", false),
+        one(SYSTEM + "/volumes/{volume}", "returns a volume"),
         explanation(SYSTEM + "/volumes/{volume}"),
         explanation(SNAPSHOT),
-        list(SYSTEM + "/snapshots", "its snapshots", true),
-        one(SNAPSHOT, "one snapshot"),
-        Route.of("GET", SNAPSHOT + "/changes", "where it differs from another", this::changes)
+        list(SYSTEM + "/snapshots", "lists the snapshots", true),
+        one(SNAPSHOT, "returns a snapshot"),
+        Route.of("GET", SNAPSHOT + "/changes", "lists the ranges that differ between two snapshots", this::changes)
             .asking("since", "string")
             .within(Route.LONG_DEADLINE)
             .paged()
             .giving(Shape.many(ChangedExtent.class)),
-        Route.of("GET", SYSTEM + "/trash", "what was deleted and can come back", this::trash)
+        Route.of("GET", SYSTEM + "/trash", "lists the trash", this::trash)
             .paged()
             .giving(Shape.many(TrashView.class)),
-        Route.of("POST", SYSTEM + "/usage", "counts what deleting would free", this::count)
+        Route.of("POST", SYSTEM + "/usage", "computes the exclusive space of volumes", this::count)
             .harmless()
             .within(Route.LONG_DEADLINE)
             .taking(Shape.one(UsageRequest.class))
@@ -102,7 +102,7 @@ record SystemResources(ServedSystems systems) implements ResourceGroup {
     return Route.of(
             "GET",
             object + "/explanation",
-            "what it costs, and what would change that",
+            "explains the space usage of a volume or snapshot",
             this::explain)
         .giving(Shape.one(SpaceExplanation.class));
   }
@@ -189,9 +189,9 @@ record SystemResources(ServedSystems systems) implements ResourceGroup {
     return Answer.ok(new UsageView(bytes));
   }
 
-  // --- what has changed between snapshots
+  // --- snapshot differences
 
-  /// A page goes on at the byte where the last one ended.
+  /// Each page starts at the byte offset where the previous one ended.
   private Answer changes(Call call) throws StorageFailure, IOException {
     var snapshots = new SnapshotService(CallRequester.context(systems, call));
     var since = call.query("since").orElse(null);
@@ -206,7 +206,7 @@ record SystemResources(ServedSystems systems) implements ResourceGroup {
       return Long.parseLong(after.orElse("0"));
     } catch (NumberFormatException e) {
       throw new StorageException.InvalidArgument(
-          "there is no byte '%s' to go on after; give the end of the last change"
+          "invalid 'after' value '%s': expected the end offset of the last change"
               .formatted(after.orElse("")));
     }
   }

@@ -16,15 +16,15 @@ import org.jspecify.annotations.Nullable;
 
 /// A summary of a system.
 ///
-/// @param kind as the configuration has it, for display: `lvm`, `pool`
-/// @param where its directory, or how `ssh` calls it; `this machine` for its own volume groups
-/// @param commandOptions the words that a command on the server needs to know it by its name
-/// @param status the worst of its pools, volumes and alerts; at least a warning while it does not
-///   answer
-/// @param served whether it is the pool that this server serves, which has exports and details
-/// @param problem why it could not be looked at, or that its answer may be old; or null
-/// @param lookedAt when it last answered, or null if it never did
-/// @param sizeBytes the usable space of its groups, and of its pools that draw from none
+/// @param kind the configured kind, such as `lvm` or `pool`
+/// @param where its directory or SSH destination; `this machine` for local LVM
+/// @param commandOptions the options that a command on the server needs to resolve its name
+/// @param status the worst of its pools, volumes and alerts; at least a warning while it is
+///     unreachable
+/// @param served whether it is the served pool, which has exports and details
+/// @param problem the poll error or a staleness warning, or null
+/// @param lookedAt when it last responded, or null
+/// @param sizeBytes the usable space of its volume groups and standalone pools
 public record SystemView(
     String name,
     String kind,
@@ -43,7 +43,7 @@ public record SystemView(
     long freeBytes,
     List<Capability> capabilities) {
 
-  /// Whether it answers.
+  /// The reachability of a system.
   public enum State {
     OK,
     FAILING,

@@ -13,12 +13,12 @@ import org.jspecify.annotations.Nullable;
 
 /// A volume or snapshot in the trash.
 ///
-/// @param name that it has in the trash
-/// @param was what it was called before
-/// @param pool the name of the pool that it draws from
-/// @param until when it may be removed for good; null when nobody can tell
-/// @param exclusiveBytes what purging it alone would free, as last counted; or null
-/// @param countedAt when that was counted, or null
+/// @param name its name in the trash
+/// @param was its name before deletion
+/// @param pool its pool's name
+/// @param until when it may be purged; null if unknown
+/// @param exclusiveBytes the space that purging it alone would free, as last computed; or null
+/// @param countedAt when that was computed, or null
 public record TrashView(
     String name,
     String was,

@@ -4,15 +4,14 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// What to change of a volume or snapshot: one thing at a time, as each is a plan of its own.
+/// A request to change one property of a volume or snapshot.
 ///
 /// @param name a new name
-/// @param sizeBytes a new size. Of a classic snapshot it is that of its store
-/// @param growFileSystem whether the file system grows with it; if it is not said, it does where
-///   the system sees one
-/// @param shrink must be true for a smaller size: what lies beyond it is lost
-/// @param tags all the tags it is to have, beside those that Lumeo itself keeps there
-/// @param quotaBytes the most it may take of its pool; 0 for no limit
+/// @param sizeBytes a new size; for a classic snapshot, the size of its store
+/// @param growFileSystem whether to grow the file system; by default, if one is detected
+/// @param shrink must be true to reduce the size; data beyond it is lost
+/// @param tags replaces all tags except Lumeo's reserved ones
+/// @param quotaBytes the limit on its pool usage; 0 for none
 public record VolumeChange(
     @Nullable String name,
     @Nullable Long sizeBytes,
@@ -26,7 +25,7 @@ public record VolumeChange(
             .count()
         != 1) {
       throw new IllegalArgumentException(
-          "one thing is changed at a time: name, sizeBytes, tags or quotaBytes");
+          "specify exactly one of name, sizeBytes, tags or quotaBytes");
     }
   }
 }

@@ -6,17 +6,16 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// A volume to be made: an empty one of `sizeBytes`, or a clone of `origin`.
+/// A request to create an empty volume of `sizeBytes`, or a clone of `origin`.
 ///
-/// @param pool a thin pool for a thin volume, a volume group for any other. May be left out where
-///   the system has only one; a clone lies where its origin does
+/// @param pool a thin pool, or a volume group for a thick volume; optional if the system has only
+///     one. A clone uses its origin's pool
 /// @param origin a thin snapshot or volume, or null
-/// @param keyFile where on the host the key is that an empty volume is to be encrypted with, or
-///   null
-/// @param quotaBytes the most it may take of its pool, or null
-/// @param externalOrigin a file or device of the host that is read where the volume has not been
-///   written, or null; for administrators only
-/// @param options values of the pool's `volumeOptions` by their names, or null
+/// @param keyFile the host path of the encryption key for an empty volume, or null
+/// @param quotaBytes the limit on its pool usage, or null
+/// @param externalOrigin a host file or device that backs unwritten blocks, or null; administrators
+///     only
+/// @param options values for the pool's `volumeOptions`, or null
 public record VolumeRequest(
     String name,
     @Nullable String pool,
@@ -30,15 +29,15 @@ public record VolumeRequest(
   public VolumeRequest {
     if ((sizeBytes == null) == (origin == null)) {
       throw new IllegalArgumentException(
-          "give either sizeBytes, for an empty volume, or origin, for a clone");
+          "specify either sizeBytes for an empty volume or origin for a clone");
     }
     if (origin != null && (pool != null || keyFile != null || externalOrigin != null)) {
       throw new IllegalArgumentException(
-          "a clone has the pool, the key and the external origin of its origin; leave them out");
+          "a clone inherits pool, keyFile and externalOrigin from its origin; omit them");
     }
   }
 
-  /// A value may be given as a string, a number or a truth value.
+  /// A value may be a string, a number or a boolean.
   SortedMap<String, String> optionsAsText() {
     var texts = new TreeMap<String, String>();
     if (options != null) {

@@ -25,32 +25,30 @@ import org.jspecify.annotations.Nullable;
 
 /// A volume or snapshot of any system.
 ///
-/// @param storedName the name that the system's own tools show
-/// @param path as people name it: `vg0/home`, `vg0/home@monday`
-/// @param pool the name of the pool that it draws from
-/// @param usedBytes of its own space, or null when the system does not say
-/// @param storeSizeBytes of a snapshot with a store of its own; else null
-/// @param origin the name of what it is a snapshot of, or null
-/// @param originUuid the uuid of the same, also when it is deleted; or null
-/// @param tags without those in which Lumeo keeps its records
-/// @param address where a client reaches it: an NBD URI or a device; or null
-/// @param quotaBytes the most it may take of its pool, or null
-/// @param externalOrigin the file that is read where it has not been written, or null
-/// @param exclusiveBytes what deleting it alone would free, as last counted; or null
-/// @param countedAt when that was counted, or null
-/// @param healthReason what is wrong, or empty
-/// @param status the worst of its health and its alerts
-/// @param thresholds of a classic snapshot's store, or of a mounted file system; else null
-/// @param isOurs whether a policy made it
-/// @param policy which one, or null
-/// @param held by whom it is held
+/// @param storedName the name in the system's own tools
+/// @param path the display name, such as `vg0/home@monday`
+/// @param pool its pool's name
+/// @param usedBytes null if the system does not report it
+/// @param storeSizeBytes the store size of a classic snapshot; otherwise null
+/// @param origin the origin's name, or null
+/// @param originUuid the origin's UUID, even if it was deleted; or null
+/// @param tags excludes Lumeo's reserved tags
+/// @param address its NBD URI or device, or null
+/// @param quotaBytes the limit on its pool usage, or null
+/// @param externalOrigin the file that backs unwritten blocks, or null
+/// @param exclusiveBytes the space that deleting it alone would free, as last computed; or null
+/// @param countedAt when that was computed, or null
+/// @param healthReason the problem, or empty
+/// @param status the worst of its health and alerts
+/// @param thresholds for a classic snapshot's store or a mounted file system; otherwise null
+/// @param isOurs whether a policy created it
+/// @param policy that policy's ID, or null
+/// @param held the names of its holds
 /// @param isIncompleteCopy whether it is a copy that can only be resumed or deleted
-/// @param isDivergedCopy whether it is a copy that was found to differ from its source
-/// @param fileSystem as `blkid` names it; of an encrypted volume what is behind that, as far as
-///   anybody can see it
-/// @param mountPoint where its file system is mounted, or null
-/// @param isUnlocked whether what an encrypted volume holds can be read now; null when it is not
-///   encrypted
+/// @param isDivergedCopy whether it is a copy that differs from its source
+/// @param fileSystem the `blkid` type; for an encrypted volume the inner type, if visible
+/// @param mountPoint null if it is not mounted
+/// @param isUnlocked null if it is not encrypted
 public record VolumeView(
     String system,
     String name,
@@ -91,7 +89,7 @@ public record VolumeView(
     @Nullable Long fileSystemUsedBytes,
     @Nullable Boolean isUnlocked) {
 
-  /// Makes the views of the volumes of one inventory.
+  /// Returns a function that creates views of an inventory's volumes.
   public static Function<Volume, VolumeView> in(
       Inventory inventory,
       StatusBoard statuses,

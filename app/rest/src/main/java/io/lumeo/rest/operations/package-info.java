@@ -1,6 +1,5 @@
-/// The resources of operations: the systems that are looked after, and what is decided, foreseen,
-/// told and recorded about them. They show what the agent of the process knows, and do by its
-/// means.
+/// The REST routes for storage systems, policies, forecasts, alerts and the audit log, backed by
+/// the agent in this process.
 @NullMarked
 package io.lumeo.rest.operations;
 

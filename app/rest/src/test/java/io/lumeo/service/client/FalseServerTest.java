@@ -20,7 +20,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Somebody else listens where a client expects its server, and wants the token.
+/// Tests that an impostor on the server's port cannot obtain the token.
 class FalseServerTest {
   private static final InetAddress LOOPBACK = InetAddress.getLoopbackAddress();
 
@@ -100,7 +100,7 @@ class FalseServerTest {
   private void assertRefused(int port) {
     assertThatThrownBy(() -> ask(port))
         .isInstanceOf(StorageException.Denied.class)
-        .hasMessageContaining("does not prove that it knows the token");
+        .hasMessageContaining("failed authentication");
   }
 
   private ServerRequests.Response ask(int port) throws IOException {

@@ -38,7 +38,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// A client whose server is silent, slow, gone or out of its mind.
+/// Tests the client against an unresponsive, slow, stopped or misbehaving server.
 class RemoteSystemTest {
   private static final Duration STEP = Duration.ofMillis(20);
   private static final Duration LIMIT = Duration.ofMillis(200);
@@ -60,7 +60,7 @@ class RemoteSystemTest {
   private final CountDownLatch end = new CountDownLatch(1);
   private ServerSocket listening;
 
-  /// What the server answers to a request line; with nothing it stays silent.
+  /// Maps a request line to a response; empty for no response.
   private interface Script {
     Optional<String> answer(String request) throws IOException;
   }
@@ -183,8 +183,8 @@ class RemoteSystemTest {
     assertThatThrownBy(client::inventory)
         .isInstanceOf(StorageFailure.Unreachable.class)
         .hasMessageMatching(
-            "the server does not answer \\(silent for \\d+ s, and whether it lives: silent for \\d+ s"
-                + "\\); see whether it still runs");
+            "the server is not responding \\(no response for \\d+ s, and the liveness"
+                + " check failed: no response for \\d+ s\\); check whether it is still running");
   }
 
   @Test
@@ -194,10 +194,11 @@ class RemoteSystemTest {
     assertThatThrownBy(client::inventory)
         .isInstanceOf(StorageFailure.Unreachable.class)
         .hasMessageMatching(
-            "the server does not answer \\(silent for \\d+ s\\); see whether it still runs");
+            "the server is not responding \\(no response for \\d+ s\\); check whether it"
+                + " is still running");
   }
 
-  /// Well beyond the time that who looks would wait.
+  /// Responds well after the query timeout.
   private Optional<String> afterLongWork(String answer) throws IOException {
     try {
       manyProbes.await();
@@ -216,7 +217,7 @@ class RemoteSystemTest {
 
   @Test
   void aChangeThatNobodyWatchesIsWaitedForAsWell() throws Exception {
-    var problem = ErrorResponse.of(ProblemCode.ALREADY_EXISTS, "there is a volume 'v' already");
+    var problem = ErrorResponse.of(ProblemCode.ALREADY_EXISTS, "volume 'v' already exists");
     var client =
         client(
             alive(_ -> afterLongWork(answer(Json.text(problem)).replace("200 OK", "409 Conflict"))),
@@ -224,7 +225,7 @@ class RemoteSystemTest {
 
     assertThatThrownBy(() -> client.apply(PLAN, Progress.none()))
         .isInstanceOf(StorageFailure.AlreadyExists.class)
-        .hasMessage("there is a volume 'v' already");
+        .hasMessage("volume 'v' already exists");
   }
 
   @Test
@@ -234,8 +235,9 @@ class RemoteSystemTest {
     assertThatThrownBy(() -> client.apply(PLAN, Progress.none()))
         .isInstanceOf(StorageFailure.Unreachable.class)
         .hasMessage(
-            "the server does not answer (the server closed the connection without an answer); see"
-                + " whether it still runs, and what it has done before you ask again");
+            "the server is not responding (the server closed the connection without a"
+                + " response); check whether it is still running, and whether the change was"
+                + " applied before you retry");
   }
 
   @Test
@@ -289,8 +291,8 @@ class RemoteSystemTest {
     assertThatThrownBy(question)
         .isInstanceOf(StorageFailure.Unreachable.class)
         .message()
-        .startsWith("the server's answer makes no sense (")
-        .endsWith("); see whether it is a Lumeo of this version")
-        .doesNotContain("give it");
+        .startsWith("invalid response from the server (")
+        .endsWith("); check that it runs the same Lumeo version")
+        .doesNotContain("specify it");
   }
 }

@@ -4,7 +4,7 @@ import io.lumeo.common.Progress;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Notes the progress that is reported, and cancels once so much is done.
+/// Records progress and cancels at a given point.
 public final class Watcher implements Progress {
   public final List<String> told = new ArrayList<>();
 

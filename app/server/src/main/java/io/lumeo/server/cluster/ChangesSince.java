@@ -31,7 +31,7 @@ public record ChangesSince(Volumes volumes, String snapshot, String since)
     gaps.fillTo(end, 0);
   }
 
-  /// Tells what lies between changes too.
+  /// Also reports the unchanged ranges between changes.
   private static final class Gaps {
     private final Visitor visitor;
     private long told;

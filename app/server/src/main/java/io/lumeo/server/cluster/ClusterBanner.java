@@ -10,10 +10,10 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.stream.Collectors;
 
-/// What `lumeo cluster up` says when the cluster is ready: what runs, where, and what to try.
+/// The start-up output of `lumeo cluster up`: the nodes, their addresses, and commands to try.
 ///
 /// @param directory as the user wrote it
-/// @param lumeo how the user calls the command
+/// @param lumeo the name by which the program was invoked
 record ClusterBanner(
     LocalCluster cluster, NodeProcesses nodes, Server server, Path directory, String lumeo) {
 
@@ -33,7 +33,7 @@ record ClusterBanner(
     Ctrl-C stops all of them.
     """
         .formatted(
-            isNew ? "Made a cluster" : "Started the cluster",
+            isNew ? "Created a cluster" : "Started the cluster",
             directory,
             processes(),
             nbd(volume.orElse("NAME")),
@@ -61,7 +61,7 @@ record ClusterBanner(
   private String nbd(String volume) {
     var lines =
         new StringBuilder(
-            "NBD    %s  (a gateway that runs)\n"
+            "NBD    %s  (any running gateway)\n"
                 .formatted(LocalCluster.nbdUri(cluster.directory().nbdSocket(), volume)));
     for (var socket : cluster.nbdSockets().values()) {
       lines.append("       ").append(LocalCluster.nbdUri(socket, volume)).append('\n');

@@ -38,20 +38,20 @@ public final class ClusterDrillCommand implements Callable<Integer> {
   @Parameters(
       paramLabel = "BACKUP",
       description =
-          "A backup of the data, or a directory or s3://BUCKET/PREFIX of which the latest is taken.")
+          "Data backup, or a directory or s3://BUCKET/PREFIX to take the latest from.")
   private String backup = "";
 
   @Option(
       names = "--report",
       paramLabel = "FILE",
-      description = "Where the result and the times go (default: dr_report.txt).")
+      description = "Report file (default: dr_report.txt).")
   private Path report = Path.of("dr_report.txt");
 
   @Option(
       names = "--scratch",
       paramLabel = "DIR",
       description =
-          "A directory with room for one replica of everything (default: that of the report).")
+          "Directory with space for one replica of all data (default: the report's directory).")
   private @Nullable Path scratch;
 
   public ClusterDrillCommand(ProcessEnvironment environment, Console console) {

@@ -22,7 +22,7 @@ import picocli.CommandLine.Parameters;
       "  1. Stop all masters. Leave the datanodes and their disks as they are.",
       "  2. On a master that has its directory, run this command as its user.",
       "  3. On every master, move the directory raft out of its data_dir, and run",
-      "     'lumeo cluster restore-master PLACE -config FILE'.",
+      "     'lumeo cluster restore-master TARGET -config FILE'.",
       "  4. Start the masters and all datanodes, and run 'lumeo cluster restore'.",
       "",
       "The restore recovers newer data from the datanodes. If you have a backup that is newer than the master's directory, skip step 2 and restore that backup.",
@@ -34,9 +34,9 @@ public final class ClusterExportMasterCommand implements Callable<Integer> {
   private final Console console;
 
   @Parameters(
-      paramLabel = "PLACE",
+      paramLabel = "TARGET",
       description =
-          "A directory or s3://BUCKET/PREFIX for the archive, apart from regular backups.")
+          "Directory or s3://BUCKET/PREFIX for the archive, separate from regular backups.")
   private String target = "";
 
   @Option(

@@ -14,12 +14,12 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/// `lumeo cluster init`: founds a cluster, without starting anything.
+/// `lumeo cluster init`: initializes a cluster without starting it.
 @Command(
     footer = {
       "",
-      "One master is enough to begin with; all other nodes join with a token from 'lumeo cluster"
-          + " token'. Whoever can read DIR can do anything to the cluster."
+      "One master is enough to start; other nodes join with a token from 'lumeo cluster"
+          + " token'. Read access to DIR gives full control of the cluster."
     })
 public final class ClusterInitCommand implements Callable<Integer> {
   private final Console console;
@@ -27,7 +27,7 @@ public final class ClusterInitCommand implements Callable<Integer> {
   @Parameters(
       paramLabel = "DIR",
       description =
-          "Gets an administrator's credentials; other commands take it as --dir or $LUMEO_DIR.")
+          "Directory for the administrator's credentials; pass it to other commands as --dir.")
   private Path directory = Path.of("");
 
   @Option(
@@ -35,8 +35,8 @@ public final class ClusterInitCommand implements Callable<Integer> {
       paramLabel = "FILE",
       required = true,
       description =
-          "The configuration of a first master. Given several times, it prepares each one's"
-              + " data_dir here, to be moved to its machine.")
+          "Configuration of an initial master; repeatable. Each data_dir is prepared"
+              + " locally; move it to its machine.")
   private List<Path> files = new ArrayList<>();
 
   public ClusterInitCommand(Console console) {
@@ -50,7 +50,7 @@ public final class ClusterInitCommand implements Callable<Integer> {
       masters.add(NodeConfiguration.read(file, Peer.Role.MASTER));
     }
     var uuid = new ClusterDirectory(directory).found(masters);
-    var text = new StringBuilder("Founded the cluster %s. Next:\n".formatted(uuid));
+    var text = new StringBuilder("Initialized cluster %s. Next:\n".formatted(uuid));
     for (var file : files) {
       text.append("  %s cluster master -config %s\n".formatted(console.command(), file));
     }

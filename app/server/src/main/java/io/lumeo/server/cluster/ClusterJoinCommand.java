@@ -21,7 +21,7 @@ public final class ClusterJoinCommand implements Callable<Integer> {
 
   @Parameters(
       paramLabel = "DIR",
-      description = "Gets the credentials; other commands take it as --dir or $LUMEO_DIR.")
+      description = "Directory for the credentials; pass it to other commands as --dir.")
   private Path directory = Path.of("");
 
   @Option(
@@ -35,7 +35,7 @@ public final class ClusterJoinCommand implements Callable<Integer> {
   @Option(
       names = "--name",
       paramLabel = "NAME",
-      description = "Whose certificate it is (default: admin).")
+      description = "Administrator name in the certificate (default: admin).")
   private String name = "admin";
 
   public ClusterJoinCommand(Console console) {

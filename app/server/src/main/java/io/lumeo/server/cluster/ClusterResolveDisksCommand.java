@@ -13,21 +13,21 @@ import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/// `lumeo cluster resolve-disks`: decides about the disks of a stopped datanode that were put back
-/// to an earlier time.
+/// `lumeo cluster resolve-disks`: accepts or sets aside the rolled-back disks of a stopped
+/// datanode.
 @Command(footer = {"", "It changes only disks that the datanode has refused, and deletes nothing."})
 public final class ClusterResolveDisksCommand implements Callable<Integer> {
   private static final class Choice {
     @Option(
         names = "--accept",
         required = true,
-        description = "Serve them as they are, old bytes too: if nothing newer is left.")
+        description = "Serve the old data as it is. Use this only if no newer replica exists.")
     boolean accept;
 
     @Option(
         names = "--set-aside",
         required = true,
-        description = "Keep their files apart, and let repair fill them from other datanodes.")
+        description = "Move the old data aside, and refill the disks from other datanodes.")
     boolean setAside;
 
     Decision decision() {
@@ -59,12 +59,12 @@ public final class ClusterResolveDisksCommand implements Callable<Integer> {
       console.print(
           disk.keptIn() == null
               ? "%s is accepted as it is\n".formatted(disk.disk())
-              : "%s is empty now; delete %s when the cluster is whole\n"
+              : "%s is empty now; delete %s when the cluster is fully replicated\n"
                   .formatted(disk.disk(), disk.keptIn()));
     }
     console.print(
         resolved.isEmpty()
-            ? "%s has found no disk that was put back; nothing is changed\n".formatted(node.id())
+            ? "%s has no rolled-back disk; nothing was changed\n".formatted(node.id())
             : "start %s\n".formatted(node.id()));
     return ExitCode.OK.code();
   }

@@ -19,8 +19,8 @@ import picocli.CommandLine.Parameters;
 @Command(
     footer = {
       "",
-      "While other replicas are left, repair does the same by itself. Nothing newer on the datanode"
-          + " is replaced, and it can be repeated after an interruption."
+      "This is unnecessary while other replicas exist. Newer data is never replaced, and"
+          + " the command is safe to repeat."
     })
 public final class ClusterRestoreDataCommand implements Callable<Integer> {
   private final ProcessEnvironment environment;
@@ -29,7 +29,7 @@ public final class ClusterRestoreDataCommand implements Callable<Integer> {
   @Parameters(
       paramLabel = "BACKUP",
       description =
-          "A backup of the data, or a directory or s3://BUCKET/PREFIX of which the latest is taken.")
+          "Data backup, or a directory or s3://BUCKET/PREFIX to take the latest from.")
   private String backup = "";
 
   @Option(
@@ -39,7 +39,7 @@ public final class ClusterRestoreDataCommand implements Callable<Integer> {
       description = "The configuration of the datanode.")
   private Path file = Path.of("");
 
-  @Option(names = "--all", description = "Every extent, not only those that this datanode had.")
+  @Option(names = "--all", description = "Restore all extents, not only those that this datanode held.")
   private boolean all;
 
   public ClusterRestoreDataCommand(ProcessEnvironment environment, Console console) {
@@ -56,7 +56,7 @@ public final class ClusterRestoreDataCommand implements Callable<Integer> {
       result = DatanodeRestore.run(place.data(), node, all, bar);
     }
     console.print(
-        "%d replicas are restored to %s from %s, and %d were there; start it\n"
+        "restored %d replicas to %s from %s (%d already present); start the datanode\n"
             .formatted(result.restored(), node.id(), result.backup(), result.kept()));
     return ExitCode.OK.code();
   }

@@ -18,8 +18,8 @@ import picocli.CommandLine.Parameters;
 @Command(
     footer = {
       "",
-      "Stop all masters, move the directory raft of each away, run this for each as its user, and"
-          + " start them. It deletes no state."
+      "Stop all masters. On each, move the raft directory away and run this command as the"
+          + " master's user. Then start them."
     })
 public final class ClusterRestoreMasterCommand implements Callable<Integer> {
   private final ProcessEnvironment environment;
@@ -28,7 +28,7 @@ public final class ClusterRestoreMasterCommand implements Callable<Integer> {
   @Parameters(
       paramLabel = "BACKUP",
       description =
-          "A backup of either kind, or a directory or s3://BUCKET/PREFIX of which the latest is taken.")
+          "Metadata or data backup, or a directory or s3://BUCKET/PREFIX to take the latest from.")
   private String backup = "";
 
   @Option(
@@ -50,7 +50,7 @@ public final class ClusterRestoreMasterCommand implements Callable<Integer> {
       var saved = place.metadata();
       MasterUnpacking.run(saved, node);
       console.print(
-          "%s will begin with the state of %s; start it when all masters have that\n"
+          "restored %s to the state of %s; start it when all masters are restored\n"
               .formatted(node.id(), saved.description().takenAt()));
     }
     return ExitCode.OK.code();

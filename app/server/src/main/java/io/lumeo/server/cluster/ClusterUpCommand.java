@@ -39,8 +39,8 @@ import picocli.CommandLine.Parameters;
 @Command(
     footer = {
       "",
-      "It is for trying and testing: all replicas are on one disk. Ctrl-C and SIGTERM stop all of"
-          + " it cleanly; started again it goes on."
+      "This is for evaluation and testing: all replicas are on one disk. Ctrl-C and"
+          + " SIGTERM stop all nodes cleanly, and the data is kept."
     })
 public final class ClusterUpCommand implements Callable<Integer> {
   private static final String LOOPBACK = "127.0.0.1";
@@ -63,19 +63,19 @@ public final class ClusterUpCommand implements Callable<Integer> {
   @Option(
       names = "--rest",
       paramLabel = "ADDRESS",
-      description = "Where the console and REST listen (default: a free port from 9000 on).")
+      description = "Listen address of the console and REST (default: the first free port from 9000).")
   private @Nullable String rest;
 
   @Option(
       names = "--address",
       paramLabel = "IP",
-      description = "Where the nodes of a new cluster listen (default: " + LOOPBACK + ").")
+      description = "Listen address of a new cluster's nodes (default: " + LOOPBACK + ").")
   private String address = LOOPBACK;
 
   @Option(
       names = "--restart-after",
       paramLabel = "TIME",
-      description = "How long a node that has ended stays away (default: 20s).")
+      description = "Delay before a stopped node is restarted (default: 20s).")
   private Duration restartAfter = Duration.ofSeconds(20);
 
   public ClusterUpCommand(ProcessEnvironment environment, Console console, StopSignal stop) {

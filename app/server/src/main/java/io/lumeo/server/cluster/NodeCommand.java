@@ -21,7 +21,7 @@ import picocli.CommandLine.Option;
 @Command(
     footer = {
       "",
-      "SIGTERM and Ctrl-C stop it cleanly. SIGUSR1 has it open its log file again, after rotation."
+      "SIGTERM and Ctrl-C stop the node cleanly. SIGUSR1 reopens its log file after rotation."
     })
 public final class NodeCommand implements Callable<Integer> {
   /// Set by `lumeo cluster up`, whose end closes the standard input of its children.
@@ -66,7 +66,7 @@ public final class NodeCommand implements Callable<Integer> {
     return ExitCode.OK.code();
   }
 
-  /// What `ps` shows and `killall` looks for.
+  /// Sets the process name for `ps` and `killall`.
   private void nameProcess() {
     var name =
         switch (role) {

@@ -72,7 +72,7 @@ final class NodeProcesses implements Closeable {
     return processes.values().stream().allMatch(Process::isAlive);
   }
 
-  /// Fails with the last words of a node that has ended.
+  /// Fails with the last log line of a node that has exited.
   synchronized void requireAllRun() throws IOException {
     for (var node : cluster.nodes()) {
       if (!process(node).isAlive()) {
@@ -134,14 +134,14 @@ final class NodeProcesses implements Closeable {
             ? "has stopped"
             : exitCode > SIGNALLED
                 ? "was killed by signal " + (exitCode - SIGNALLED)
-                : "has failed, as %s tells".formatted(log(node));
-    tell("%s %s; it is started again in %s".formatted(node.id(), how, Units.text(restartAfter)));
+                : "failed (see %s)".formatted(log(node));
+    tell("%s %s; restarting in %s".formatted(node.id(), how, Units.text(restartAfter)));
     try {
       // The number will be another process's.
       Files.deleteIfExists(node.dataDirectory().resolve("pid"));
       route();
     } catch (IOException e) {
-      console.warn("cannot tidy up after %s: %s".formatted(node.id(), e.getMessage()));
+      console.warn("cannot clean up after %s: %s".formatted(node.id(), e.getMessage()));
     }
     restartLater(node);
   }
@@ -162,12 +162,12 @@ final class NodeProcesses implements Closeable {
       restartLater(node);
       return;
     }
-    tell("%s is started again, as process %d".formatted(node.id(), pid(node)));
+    tell("%s restarted as process %d".formatted(node.id(), pid(node)));
     watch(node);
     try {
       route();
     } catch (IOException e) {
-      console.warn("cannot lead clients to %s: %s".formatted(node.id(), e.getMessage()));
+      console.warn("cannot redirect clients to %s: %s".formatted(node.id(), e.getMessage()));
     }
   }
 
@@ -182,7 +182,7 @@ final class NodeProcesses implements Closeable {
     }
     cluster.routeTo(running.getFirst());
     if (!routed.isEmpty()) {
-      tell("nbd.sock leads to %s now".formatted(running.getFirst()));
+      tell("nbd.sock now points to %s".formatted(running.getFirst()));
     }
     routed = running.getFirst();
   }
@@ -191,7 +191,7 @@ final class NodeProcesses implements Closeable {
     var process = process(node);
     try {
       if (!process.waitFor(STOP_TIMEOUT)) {
-        console.warn("%s does not stop, and is killed".formatted(node.id()));
+        console.warn("%s did not stop in time; killing it".formatted(node.id()));
         process.destroyForcibly().waitFor();
       }
     } catch (InterruptedException _) {

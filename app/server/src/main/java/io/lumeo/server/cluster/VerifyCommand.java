@@ -19,12 +19,14 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/// `lumeo cluster verify`, which `datanode-verify` is a thin name for: the check of the datanodes
-/// of this machine, for cron.
+/// `lumeo cluster verify`, also installed as `datanode-verify`: checks the datanodes on this
+/// machine, typically from cron.
 @Command(
     footer = {
       "",
-      "The exit code is 14 for damage, also if it has been mended meanwhile, and else 15 if a datanode could not be checked. After Ctrl-C the scrub goes on; 'lumeo cluster scrub --stop' ends it."
+      "The exit code is 14 if damage was found, even if it was repaired, and 15 if a"
+          + " datanode could not be checked. The scrub continues after Ctrl-C; 'lumeo cluster"
+          + " scrub --stop' stops it."
     })
 public final class VerifyCommand implements Callable<Integer> {
   private static final Path CONFIGURATIONS = Path.of("/etc/lumeofs");
@@ -43,7 +45,7 @@ public final class VerifyCommand implements Callable<Integer> {
   @Option(
       names = {"-checksum", "--checksum"},
       description =
-          "Read all data and prove every checksum. Without it, only known damage is told.")
+          "Read all data and verify its checksums (default: report only known damage).")
   private boolean checksum;
 
   public VerifyCommand(Console console) {
@@ -80,7 +82,8 @@ public final class VerifyCommand implements Callable<Integer> {
     console.print(
         damage.isEmpty()
             ? "%s: %s\n".formatted(node, sound)
-            : "%s: %s; the cluster mends from other replicas, see 'lumeo cluster status'\n"
+            : ("%s: %s; the cluster repairs this from other replicas, see 'lumeo cluster"
+                + " status'\n")
                 .formatted(node, String.join("; ", damage)));
     return damage.isEmpty();
   }
