@@ -9,7 +9,7 @@
   <version>0.1.0-SNAPSHOT</version>
   <packaging>pom</packaging>
   <name>Lumeo</name>
-  <description>Thin, snapshotting volumes for any machine, and one place to protect, grow and watch them.</description>
+  <description>Thin-provisioned volumes with snapshots, and one tool to protect, grow and monitor storage.</description>
   <licenses>
     <license>
       <name>Apache-2.0</name>

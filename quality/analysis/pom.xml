@@ -11,7 +11,7 @@
   </parent>
   <artifactId>analysis</artifactId>
   <packaging>pom</packaging>
-  <description>Error Prone and NullAway read every source, all at once: to begin with each module anew takes them thrice as long.</description>
+  <description>Runs Error Prone and NullAway on all sources in one pass, which is faster than one pass per module.</description>
   <properties>
     <!-- A check of a change names fewer. -->
     <analysis.sources>**/src/main/java/**/*.java</analysis.sources>

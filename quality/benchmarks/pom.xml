@@ -10,7 +10,7 @@
     <relativePath>../..</relativePath>
   </parent>
   <artifactId>benchmarks</artifactId>
-  <description>Each figure against a peer, in the same run.</description>
+  <description>Benchmarks against peers.</description>
   <properties>
     <jacoco.skip>true</jacoco.skip>
   </properties>

@@ -1,6 +1,6 @@
 import org.jspecify.annotations.NullMarked;
 
-/// What tests are made of: seeded tests, crashing disks, simulated clocks, the real-kernel rig.
+/// Test support: seeded tests, crashing disks, simulated clocks, and real kernels.
 @NullMarked
 module io.lumeo.testing {
   requires transitive io.lumeo.block;

@@ -13,7 +13,7 @@ import java.nio.file.Path;
 import java.util.concurrent.Executors;
 import java.util.regex.Pattern;
 
-/// What a running server answers its owner over HTTP.
+/// A REST client that authenticates as the server's owner.
 final class Api {
   private static final Pattern PORT = Pattern.compile("\"restPort\"\\s*:\\s*(\\d+)");
 
@@ -65,7 +65,7 @@ final class Api {
     return send(request, BodyHandlers.ofString());
   }
 
-  /// What changes, as it does.
+  /// Subscribes to server-sent events.
   InputStream events() throws IOException, InterruptedException {
     return send(request("/api/v1/events").GET().build(), BodyHandlers.ofInputStream());
   }

@@ -53,7 +53,7 @@ public class BTreeLookupBenchmark {
           ValueType.plain(Long.BYTES));
     } catch (IOException e) {
       throw new IllegalStateException(
-          "memory has room for %d blocks".formatted(METADATA_BLOCKS), e);
+          "memory is limited to %d blocks".formatted(METADATA_BLOCKS), e);
     }
   }
 

@@ -37,7 +37,7 @@ public final class Benchmarks {
   private record Chapter(String title, List<String> parts) {}
 
   private static final Chapter HOSTS =
-      new Chapter("Looking after hosts", List.of("digest", "doctor", "agent", "ssh", "carry"));
+      new Chapter("Host management", List.of("digest", "doctor", "agent", "ssh", "transfer"));
 
   private static final List<Chapter> CHAPTERS =
       List.of(
@@ -47,7 +47,7 @@ public final class Benchmarks {
           new Chapter("The cluster, beside Ceph and HDFS", List.of("cluster-volumes")),
           new Chapter("Files, beside HDFS and MooseFS", List.of("cluster-files")),
           new Chapter("Listing files, beside HDFS and MooseFS", List.of("cluster-listing")),
-          new Chapter("Erasure coding", List.of("coding")),
+          new Chapter("Erasure coding", List.of("erasure")),
           new Chapter("In process", List.of("reads", "trees", "snapshots", "open")),
           new Chapter("The process", List.of("process")),
           new Chapter("Check and dump", List.of("metadata")),
@@ -76,7 +76,7 @@ public final class Benchmarks {
             switch (name) {
               case "hosts" -> HOSTS.parts().stream();
               case "cluster" ->
-                  Stream.of("cluster-volumes", "cluster-files", "cluster-listing", "coding");
+                  Stream.of("cluster-volumes", "cluster-files", "cluster-listing", "erasure");
               case "peers" -> Stream.of("peers", "flushes");
               default -> Stream.of(name);
             })
@@ -133,7 +133,7 @@ public final class Benchmarks {
       case "cluster-listing" -> new FilesBenchmark(root, scratch).listing();
       case "cluster-lumeo", "cluster-ceph", "cluster-hdfs", "cluster-plain" ->
           new ClusterBenchmark(root, scratch).alone(name.substring("cluster-".length()));
-      case "coding" -> CodingBenchmark.run();
+      case "erasure" -> CodingBenchmark.run();
       case "reads" -> EngineBenchmark.reads();
       case "trees" -> EngineBenchmark.trees();
       case "snapshots" -> SnapshotBenchmark.run(scratch);
@@ -145,13 +145,13 @@ public final class Benchmarks {
       case "doctor" -> DoctorBenchmark.run(lumeo, scratch);
       case "agent" -> AgentBenchmark.run(lumeo, scratch);
       case "ssh" -> SshBenchmark.run(lumeo, scratch);
-      case "carry" -> CarryBenchmark.run(scratch);
+      case "transfer" -> CarryBenchmark.run(scratch);
       default ->
           throw new IllegalArgumentException(
-              ("no part '%s'; there are peers, flushes, store, coding, reads, trees, snapshots, open, process, metadata, server,"
+              ("no part '%s'; there are peers, flushes, store, erasure, reads, trees, snapshots, open, process, metadata, server,"
                       + " cluster with its parts cluster-volumes (or alone: cluster-lumeo, -ceph, -hdfs, -plain),"
                       + " cluster-files and cluster-listing, and"
-                      + " hosts with its parts digest, doctor, agent, ssh, carry")
+                      + " hosts with its parts digest, doctor, agent, ssh, transfer")
                   .formatted(name));
     };
   }

@@ -1,6 +1,6 @@
 package io.lumeo.benchmarks;
 
-/// What the person who waits for the figures sees meanwhile.
+/// Prints progress while benchmarks run.
 public final class Console {
   private Console() {}
 

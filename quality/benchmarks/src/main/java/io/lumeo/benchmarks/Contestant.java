@@ -2,7 +2,7 @@ package io.lumeo.benchmarks;
 
 import java.io.IOException;
 
-/// What fio is pointed at: a server of volumes over NBD on a Unix socket, or a plain file.
+/// A target for fio: an NBD server on a Unix socket, or a plain file.
 interface Contestant extends AutoCloseable {
 
   /// Its name in the report.

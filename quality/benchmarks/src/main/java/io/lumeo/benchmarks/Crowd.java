@@ -17,12 +17,11 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
-/// Those whom a server has to do with at a large site: many who watch its events, and others who
-/// ask fifty things a second, by turns, and change a volume once a second, of which all who watch
-/// are told.
+/// Simulates the REST clients of a large site: many event subscribers, fifty requests per second,
+/// and one volume change per second.
 ///
-/// Each request has its time, whether those before it are answered or not; so one that comes while
-/// the server is busy with others counts with all of its waiting.
+/// Requests are sent on a fixed schedule, so that latencies include queueing (no coordinated
+/// omission).
 final class Crowd implements AutoCloseable {
   static final int WATCHERS = 200;
 
@@ -50,7 +49,7 @@ final class Crowd implements AutoCloseable {
     this.api = api;
   }
 
-  /// Returns when all who watch are let in.
+  /// Returns when all subscribers are connected.
   static Crowd gather(Api api) throws IOException, InterruptedException {
     var crowd = new Crowd(api);
     for (int i = 0; i < WATCHERS; i++) {
@@ -74,9 +73,9 @@ final class Crowd implements AutoCloseable {
     }
   }
 
-  /// What came of asking.
+  /// The measured latencies.
   ///
-  /// @param millis that each took, by what was asked for
+  /// @param millis by request path
   record Asked(Map<String, Queue<Double>> millis, Queue<String> failures) {
     Asked() {
       this(new ConcurrentHashMap<>(), new ConcurrentLinkedQueue<>());

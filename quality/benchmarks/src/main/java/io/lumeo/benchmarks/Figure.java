@@ -1,16 +1,14 @@
 package io.lumeo.benchmarks;
 
-/// One line of the report.
+/// One row of the report.
 ///
-/// @param what what was measured
-/// @param measured in words: `123,456/s beside 98,765/s`
-/// @param value the number that the target is about, a ratio or a quantity; NaN if the peer has
-///   none
+/// @param what the measurement's name
+/// @param measured the raw medians, as text
+/// @param value the ratio or quantity that the target applies to; NaN if the peer has none
 /// @param unit printed after it: `×`, ` ms`, ` MiB`
-/// @param target what was aimed at
 public record Figure(String what, String measured, double value, String unit, Target target) {
 
-  /// What a figure should be.
+  /// The goal for a result.
   public sealed interface Target {
     record AtLeast(double value) implements Target {}
 

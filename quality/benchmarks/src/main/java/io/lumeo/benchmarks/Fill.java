@@ -2,7 +2,7 @@ package io.lumeo.benchmarks;
 
 import java.io.IOException;
 
-/// Writes a volume all over with bytes that are not zero.
+/// Fills a volume with nonzero bytes.
 final class Fill {
   private Fill() {}
 

@@ -38,7 +38,7 @@ final class LargePool {
     return files;
   }
 
-  /// 48 bytes for a mapping, as the kernel's documentation advises, and room to work in.
+  /// 48 bytes per mapping, as the kernel's documentation advises, plus headroom.
   private static long metadataBytes(long mappedBlocks) {
     return mappedBlocks * 48 + (512L << 20) & -4096;
   }

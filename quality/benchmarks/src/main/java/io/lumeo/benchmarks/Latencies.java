@@ -2,9 +2,9 @@ package io.lumeo.benchmarks;
 
 import java.util.List;
 
-/// How long things took, in order.
+/// Measured latencies.
 ///
-/// @param millis sorted
+/// @param millis in ascending order
 record Latencies(List<Double> millis) {
   Latencies {
     millis = millis.stream().sorted().toList();

@@ -6,7 +6,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.regex.Pattern;
 
-/// What the figures were measured on and with.
+/// Describes the hardware and software of a benchmark run.
 final class Machine {
   private static final Pattern MODEL = Pattern.compile("model name\\s*:\\s*(.*)");
 

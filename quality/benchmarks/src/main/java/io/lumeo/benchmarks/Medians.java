@@ -3,7 +3,7 @@ package io.lumeo.benchmarks;
 import java.util.Arrays;
 import java.util.List;
 
-/// The middle of what was measured: what a noisy machine disturbs least.
+/// Computes medians, which are robust against a noisy machine.
 public final class Medians {
   private Medians() {}
 

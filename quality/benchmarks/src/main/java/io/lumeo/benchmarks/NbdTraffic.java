@@ -5,8 +5,8 @@ import java.time.Duration;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 
-/// Somebody who works on a volume while something else is measured: reads and writes of 4 KiB at
-/// random places, a thousand of each a second.
+/// Generates background load during a measurement: a thousand random 4 KiB reads and as many writes
+/// per second.
 final class NbdTraffic implements AutoCloseable {
   private static final int EACH_PER_SECOND = 1000;
 

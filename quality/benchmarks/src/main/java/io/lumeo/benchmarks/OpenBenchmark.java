@@ -16,8 +16,8 @@ import java.util.Set;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.IntStream;
 
-/// How long a pool of very many devices takes to open, by number and with their names, and what an
-/// idle one costs. The pool lies in memory where there is a file system for that.
+/// Measures the time to open a pool with very many devices, and the cost of an idle device. The
+/// pool is on a tmpfs if possible.
 final class OpenBenchmark {
   private static final int DEVICES = 100_000;
   private static final int ROUNDS = 9;

@@ -6,7 +6,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/// How fast the command answers, and how much memory the server holds.
+/// Measures command latency and the server's resident memory.
 final class ProcessBenchmark {
   private static final int STARTS = 15;
   private static final long MAPPED_BYTES = 1L << 40;

@@ -5,7 +5,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 
-/// What the kernel says of the memory of processes.
+/// Reads the memory and CPU usage of processes from `/proc`.
 public final class Processes {
   private Processes() {}
 

@@ -7,8 +7,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
-/// How soon `lumeo up` serves, what it holds then, and how it answers while many watch, many ask,
-/// and a volume is read and written.
+/// Measures the start-up time, memory and REST latency under load of `lumeo up`.
 final class ServerBenchmark {
   private static final int STARTS = 9;
   private static final Duration AT_REST = Duration.ofSeconds(5);
@@ -59,7 +58,7 @@ final class ServerBenchmark {
                 new Target.AtMost(1500))),
         Console.told(
             new Figure(
-                "processor time it takes until then",
+                "CPU time until then",
                 what,
                 Medians.median(processor.subList(1, processor.size())),
                 " ms",

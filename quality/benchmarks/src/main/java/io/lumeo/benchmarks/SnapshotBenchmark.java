@@ -20,9 +20,8 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.IntStream;
 
-/// What a snapshot costs on top of a commit, by how much is mapped and how many snapshots there
-/// are. The pool lies in memory where there is a file system for that, so that the time of the
-/// disk, which is the commit's, does not hide what is looked for.
+/// Measures the cost of a snapshot beyond a commit, by mapped size and number of snapshots. The
+/// pool is on a tmpfs if possible, so that disk latency does not hide it.
 final class SnapshotBenchmark {
   private static final int WARM_UP_ROUNDS = 200;
   private static final int ROUNDS = 200;

@@ -5,7 +5,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Comparator;
 
-/// Directories with all that is in them.
+/// Deletes directory trees.
 public final class Trees {
   private Trees() {}
 

@@ -7,9 +7,9 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.function.Function;
 
-/// Measures Lumeo and its peers in turns, so that the machine's mood cancels out.
+/// Measures Lumeo and its peers alternately, so that machine noise affects them equally.
 ///
-/// @param rounds how many count; one more before them warms up
+/// @param rounds the number of measured rounds, after one warm-up round
 record Turns(Contestant ours, List<? extends Contestant> peers, int rounds) {
   /// One measurement.
   interface Turn {

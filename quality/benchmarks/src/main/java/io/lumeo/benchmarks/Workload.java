@@ -4,8 +4,8 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 
-/// What fio does to an export, at queue depth 32 over one connection: in fio's words a pattern and
-/// a block size, and what the volume is like when it begins.
+/// An fio workload at queue depth 32 over one connection: its pattern, block size and initial
+/// volume state.
 enum Workload {
   RANDOM_READ("4 KiB random read", "randread", 4096, Ground.MAPPED),
   RANDOM_WRITE("4 KiB random write", "randwrite", 4096, Ground.MAPPED),
@@ -18,7 +18,7 @@ enum Workload {
   SEQUENTIAL_WRITE_AFTER_SNAPSHOT(
       "256 KiB sequential write just after a snapshot", "write", 256 << 10, Ground.SNAPSHOTTED);
 
-  /// What a volume is like when a workload begins.
+  /// The state of the volume when a workload starts.
   enum Ground {
     /// Written all over.
     MAPPED,

@@ -62,7 +62,7 @@ class CopiesInABucketIT {
       assertThat(lumeo("volume copy v " + URL).stderr()).contains("check AWS_SECRET_ACCESS_KEY");
       assertThat(ok("snapshot list")).doesNotContain("v-2");
       variables.put("AWS_SECRET_ACCESS_KEY", key.secret());
-      assertThat(lumeo("bucket list s3://backups/host2").stderr()).contains("use a key that may");
+      assertThat(lumeo("bucket list s3://backups/host2").stderr()).contains("use a key that has this permission");
 
       copyTwo();
       damageAndRepair();
@@ -188,7 +188,7 @@ class CopiesInABucketIT {
     ok("policy add v --hourly --keep 1"); // gives the pool a configuration, and so a record
     assertThat(lumeo("bucket delete " + URL + " v@monday -n").stdout()).contains("would move");
     var back =
-        ok("bucket delete " + URL + " v@monday").split("to get it back: lumeo ", 2)[1].strip();
+        ok("bucket delete " + URL + " v@monday").split("to undo: lumeo ", 2)[1].strip();
     assertThat(ok("bucket list " + URL)).doesNotContain("v@monday");
     assertThat(ok("bucket list " + URL + " --trash"))
         .contains("v@monday")
@@ -212,7 +212,7 @@ class CopiesInABucketIT {
         .doesNotContain("v@");
     assertThat(ok("audit list -o json"))
         .contains("bucket.trash", "bucket.restore", "bucket.prune", "bucket.delete")
-        .containsPattern("delete for good v@monday, id \\p{XDigit}{64}");
+        .containsPattern("permanently delete v@monday, id \\p{XDigit}{64}");
   }
 
   private Tool.Result lumeo(String line) {

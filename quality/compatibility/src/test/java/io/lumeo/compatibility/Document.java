@@ -9,9 +9,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/// A page of documentation as a script: what stands in its `sh` blocks, in order, and in the
-/// `console` block after one, what it prints. In the latter `…` stands for anything, and a line of
-/// only `…` for any lines.
+/// A documentation page as a script: its `sh` blocks, each optionally followed by a `console` block
+/// with the expected output. There `…` matches any text, and a line of only `…` any lines.
 public record Document(Path file, List<Step> steps) {
 
   /// One `sh` block.

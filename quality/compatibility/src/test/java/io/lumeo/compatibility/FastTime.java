@@ -4,8 +4,8 @@ import io.lumeo.agent.process.TimeSource;
 import java.time.Duration;
 import java.time.Instant;
 
-/// A clock that begins with the machine's and runs so many times as fast: what takes an agent
-/// minutes of patience takes a test seconds. What it waits for on a host takes so much longer.
+/// A clock that runs several times faster than real time, so that the agent's long timeouts take
+/// seconds.
 public final class FastTime implements TimeSource {
   private final int speed;
   private final Instant start = Instant.now();

@@ -121,7 +121,7 @@ class MigrationIT {
                 "--persistent", "--format=raw", "--socket=" + socket, ceph.qemuAddress("rbd/data"))
             .await(() -> ceph.rbd("status", "data").contains("watcher=") && Files.exists(socket))) {
       assertThat(shell.run("lumeo migration start ceph:data host", "back"))
-          .contains(" 0 B carried");
+          .contains(" 0 B transferred");
       assertThat(shell.run("! lumeo migration finish ceph:data", "a client that has not written"))
           .contains("is in use");
       Thread.ofPlatform().daemon().start(writer);
@@ -165,7 +165,7 @@ class MigrationIT {
           var device = volumes.open("disk")) {
         checkAndWrite(device);
       }
-      assertThat(move("own", "ceph")).containsPattern(" (64|128) KiB carried");
+      assertThat(move("own", "ceph")).containsPattern(" (64|128) KiB transferred");
       assertThat(sum(export("disk"))).isEqualTo(sum(model));
 
       move("ceph", "fs");
@@ -173,7 +173,7 @@ class MigrationIT {
           NbdClient.connect(UnixDomainSocketAddress.of(cluster.nbdSocket(1)), "disk")) {
         checkAndWrite(device);
       }
-      assertThat(move("fs", "ceph")).containsPattern(" \\d+ KiB carried");
+      assertThat(move("fs", "ceph")).containsPattern(" \\d+ KiB transferred");
       assertThat(sum(export("disk"))).isEqualTo(sum(model));
     }
   }
@@ -187,7 +187,7 @@ class MigrationIT {
     var finished =
         WholeCommand.run("migration", "finish", from + ":disk", "--wait", "10m", "--config", config)
             .expectSuccess();
-    assertThat(finished.stdout()).contains(" 0 B carried").doesNotContain(" stays on ");
+    assertThat(finished.stdout()).contains(" 0 B transferred").doesNotContain(" stays on ");
     return started.stdout();
   }
 

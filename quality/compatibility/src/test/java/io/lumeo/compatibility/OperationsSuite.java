@@ -55,11 +55,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 
-/// What operations do to storage, done to whatever system a [Place] has. The suite asks what the
-/// system is capable of and never what kind it is: it is the same for a host's LVM and for Lumeo's
-/// own pools, and so must be what it sees.
+/// Runs policies and other operations on any system, by its capabilities and never by its kind.
 ///
-/// All of it happens while a writer goes on writing to one volume, which must not lose a byte.
+/// A writer keeps writing to one volume throughout, and must lose nothing.
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 public abstract class OperationsSuite {
   private static final long MIB = 1 << 20;

@@ -26,9 +26,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// What `./dev dist` makes does its main job where there is nothing else: the archive in an empty
-/// environment, the Debian package in a new Debian, the image with no system at all around it.
-/// Needs root.
+/// Runs the packages of `./dev dist` in bare environments: the tarball without variables, the
+/// Debian package in a new Debian, and the image alone. Needs root.
 @Order(9)
 @Tag("packaging")
 @Tag("bin")

@@ -79,7 +79,7 @@ class SnapshotCopiesIT {
       long before = pool(guest).data().usedBytes();
       assertThatThrownBy(() -> copy(guest, "two", new CutAfter(8 * MIB)))
           .isInstanceOf(StorageFailure.Cancelled.class)
-          .hasMessageContaining("goes on from there");
+          .hasMessageContaining("the next attempt resumes");
       var second = copy(guest, "two", Progress.none());
       assertThat(second.base()).contains("one");
       assertThat(second.carriedBytes()).isBetween(12 * MIB, 40 * MIB);

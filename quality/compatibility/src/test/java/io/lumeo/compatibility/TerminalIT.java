@@ -56,7 +56,7 @@ class TerminalIT {
     var output = onATerminal("pool", "check").expectSuccess().stdout();
     assertThat(output)
         .containsPattern("\\rchecking \\[[# ]{30}\\] {1,3}\\d{1,3} %")
-        .containsPattern("\\r\\u001b\\[K[^\\r]*sound: 1 devices, ")
+        .containsPattern("\\r\\u001b\\[K[^\\r]*clean: 1 devices, ")
         .doesNotContainPattern("sound(?s).*checking");
   }
 
@@ -73,7 +73,7 @@ class TerminalIT {
   void elsewhereAndForProgramsThereIsNone() {
     var outcome = lumeo("pool", "check").expectSuccess();
     assertThat(outcome.stderr()).isEmpty();
-    assertThat(outcome.stdout()).startsWith("sound: 1 devices, ").hasLineCount(1);
+    assertThat(outcome.stdout()).startsWith("clean: 1 devices, ").hasLineCount(1);
     assertThat(onATerminal("pool", "check", "--output", "json").expectSuccess().stdout())
         .doesNotContain("checking");
   }
@@ -81,9 +81,9 @@ class TerminalIT {
   @Test
   void onATerminalWhatDestroysIsAskedAbout() {
     assertThat(onATerminal("volume", "delete", "v", "--now").expectExit(1).stdout())
-        .contains("pool/v is lost for good. Go on? [y/N] ")
+        .contains("pool/v will be permanently deleted. Continue? [y/N] ")
         .contains("lumeo: nothing was changed");
     assertThat(lumeo("volume", "delete", "v", "--now").expectExit(2).stderr())
-        .contains("nobody is there to be asked: say --yes to do it");
+        .contains("use --yes to proceed");
   }
 }

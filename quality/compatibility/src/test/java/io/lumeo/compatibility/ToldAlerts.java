@@ -13,7 +13,7 @@ import java.util.stream.StreamSupport;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
-/// Somebody who is told of alerts by a webhook, and remembers all that was ever told.
+/// A webhook receiver that records all alert notifications.
 public final class ToldAlerts implements AutoCloseable {
   private static final JsonMapper MAPPER = JsonMapper.builder().build();
 

@@ -22,8 +22,8 @@ import java.util.Map;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 
-/// The driver of `kind: troubled`, a fake system that starts with the alerts that a served pool
-/// cannot have: a full file system, and pools that only a trim or emptying the trash makes room in.
+/// A fake driver whose system starts with alerts that a served pool cannot have: a full file
+/// system, and pools that need a trim or an emptied trash.
 public final class TroubledDriver implements StorageDriver {
   private static final long MIB = 1 << 20;
   private static final long POOL_BYTES = 1000 * MIB;

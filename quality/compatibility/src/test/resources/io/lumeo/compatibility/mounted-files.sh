@@ -93,7 +93,7 @@ read_write() {
   echo half >&3
   kill "$server"
   wait "$server"
-  grep -q 'unfinished: it was still open' log
+  grep -q 'unfinished: the file was still open' log
   [ -z "$(ls -A m)" ]
 }
 

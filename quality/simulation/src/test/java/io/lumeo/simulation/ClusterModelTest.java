@@ -33,7 +33,7 @@ class ClusterModelTest {
       answered += ending.answered();
       destroyed += ending.destroyed() ? 1 : 0;
     }
-    // Histories in which nothing works, or nothing can heal, would prove nothing.
+    // Guards against runs in which nothing works or nothing can recover.
     if (count == SEEDS_AT_ONCE) {
       assertThat(answered).isGreaterThan(30 * count);
       assertThat(destroyed).isLessThan(count / 10);

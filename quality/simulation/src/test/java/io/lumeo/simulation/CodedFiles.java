@@ -36,7 +36,7 @@ final class CodedFiles {
 
   final SimulatedCluster cluster;
 
-  /// What was uploaded, by the id of its version.
+  /// The uploaded data, by version id.
   final SortedMap<Long, byte[]> uploaded = new TreeMap<>();
 
   private final Random random;
@@ -133,7 +133,7 @@ final class CodedFiles {
     return cluster.await(onLoop(() -> client.reader(id).check(0, uploaded.get(id).length)));
   }
 
-  /// Writes the segments anew that have silent flaws, as `client verify` does.
+  /// Rewrites silently corrupted segments, as `client verify` does.
   void mend(List<Flaw> flaws) throws ClusterException {
     for (long segment :
         flaws.stream().filter(Flaw::silent).map(Flaw::segment).distinct().toList()) {

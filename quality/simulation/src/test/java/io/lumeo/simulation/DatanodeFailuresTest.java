@@ -21,7 +21,7 @@ import java.util.Random;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
-/// What happens when datanodes, disks and blocks fail, and how soon. Times are simulated.
+/// Tests the handling of datanode, disk and block failures, in simulated time.
 class DatanodeFailuresTest {
   @SeededTest(seeds = 5, nightly = 100)
   void aDeadDatanodeIsSuspectedAfterThreeSecondsAndReplacedAfterFive(Random random)
@@ -275,7 +275,7 @@ class DatanodeFailuresTest {
     it.store(node).flip(pid, 3);
 
     it.cluster.call(new AdminRequest.ScrubNode(node, ScrubAction.START));
-    it.cluster.runUntil("it is mended", () -> it.store(node).damagedBlocks(pid).isEmpty());
+    it.cluster.runUntil("it is repaired", () -> it.store(node).damagedBlocks(pid).isEmpty());
     it.cluster.run(seconds(2));
 
     assertThat(it.status().healing().mendedReplicas()).isOne();
@@ -292,7 +292,7 @@ class DatanodeFailuresTest {
 
     it.assertFilled(it.volume, 1);
 
-    it.cluster.runUntil("it is mended", () -> it.store("datanode-1").damagedBlocks(pid).isEmpty());
+    it.cluster.runUntil("it is repaired", () -> it.store("datanode-1").damagedBlocks(pid).isEmpty());
   }
 
   @SeededTest(seeds = 3, nightly = 100)

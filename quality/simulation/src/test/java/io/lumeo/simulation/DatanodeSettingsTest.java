@@ -16,7 +16,7 @@ import java.lang.foreign.MemorySegment;
 import java.util.List;
 import java.util.Random;
 
-/// What the settings of a datanode do.
+/// Tests the effects of datanode settings.
 class DatanodeSettingsTest {
   private static final List<String> ALL = List.of("datanode-1", "datanode-2", "datanode-3");
 

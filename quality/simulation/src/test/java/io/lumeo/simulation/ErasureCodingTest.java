@@ -32,7 +32,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.stream.IntStream;
 
-/// What the manual says of erasure-coded files, each by itself.
+/// Tests the documented behavior of erasure-coded files.
 class ErasureCodingTest {
   @SeededTest(seeds = 1, nightly = 20)
   void aSealedSegmentIsCodedWhenItIsOldEnoughAndThenCostsHalf(Random random) throws IOException {
@@ -97,7 +97,7 @@ class ErasureCodingTest {
     assertThat(it.status().healing().unavailable()).isZero();
     assertThat(it.status().problems())
         .map(Problem::message)
-        .anyMatch(text -> text.contains("add a machine"));
+        .anyMatch(text -> text.contains("bring another machine back, or add one"));
     assertThat(it.status().datanodes())
         .allMatch(node -> node.safeToStop() == !node.up(), "only those that are up are needed");
     it.cluster.call(new AdminRequest.RemoveNode(nodes.get(0)));
@@ -144,7 +144,7 @@ class ErasureCodingTest {
         .map(Problem::message)
         .singleElement()
         .asString()
-        .contains("3+2 needs 5 machines with a datanode in service, and there are 4");
+        .contains("3+2 needs 5 machines with a datanode in service, but the cluster has 4");
 
     it.cluster.start("datanode-5");
     it.awaitSettled();
@@ -197,7 +197,7 @@ class ErasureCodingTest {
     store(it, id, 1).write(it.pid(id, 1), 0, MemorySegment.ofArray(new byte[16]));
 
     it.assertReadable();
-    assertThat(it.verify(id)).anyMatch(flaw -> flaw.problem().contains("do not fit"));
+    assertThat(it.verify(id)).anyMatch(flaw -> flaw.problem().contains("are inconsistent"));
 
     it.mend(it.verify(id));
     it.seal();
@@ -243,7 +243,7 @@ class ErasureCodingTest {
         .matches(problem -> problem.code() == ProblemCode.FRAGMENTS_SHARE_ZONE)
         .extracting(Problem::message)
         .asString()
-        .contains("coded 3+2", "leaves 1 without a place");
+        .contains("coded 3+2", "so 1 cannot be placed safely");
   }
 
   @SeededTest(seeds = 2, nightly = 50)
@@ -279,7 +279,7 @@ class ErasureCodingTest {
     it.cluster.call(new AdminRequest.SetMode("datanode-1", NodeMode.DECOMMISSIONING));
     it.cluster.run(seconds(3));
     assertThat(it.status().healing().waiting())
-        .anyMatch(wait -> wait.extents() == 8 && wait.reason().contains("add a machine"));
+        .anyMatch(wait -> wait.extents() == 8 && wait.reason().contains("bring another machine back, or add one"));
 
     it.cluster.start("datanode-6");
     it.awaitSettled();

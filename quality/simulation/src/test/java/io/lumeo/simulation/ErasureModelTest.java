@@ -121,7 +121,7 @@ class ErasureModelTest {
               });
     }
 
-    /// The pause outlasts what operators have sent and nobody has answered.
+    /// The pause outlasts all pending operator requests.
     void end() throws IOException {
       cluster.network.heal();
       cluster.network.setFaultRate(0);

@@ -18,11 +18,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.FieldSource;
 
-/// The simulator's own exam: it must find each of the [PlantedFaults] within 10,000 seeds.
+/// Tests the simulator: it must find each of the [PlantedFaults] within 10,000 seeds.
 ///
-/// The seed that the design page lists for a fault is tried first. A change to the cluster changes
-/// what the seeds do, and then this searches, which is slow. `./dev simulate exam` runs it with
-/// `-Drewrite=true`, which writes the seeds that it has found into the page.
+/// The seed listed in the design document is tried first. Changes to the cluster can invalidate it,
+/// which triggers a slow search. `./dev simulate exam` runs this test with `-Drewrite=true`, which
+/// writes the new seeds to the document.
 class ExamTest {
   private static final int SEEDS = 10_000;
   private static final boolean REWRITE = Boolean.getBoolean("rewrite");
@@ -41,7 +41,7 @@ class ExamTest {
         .forEach(row -> known.put(row.group(1), Long.valueOf(row.group(2))));
   }
 
-  /// Who changes a line that a fault is planted in learns it at once, and not at night.
+  /// Detects an outdated fault immediately rather than in the nightly run.
   @ParameterizedTest(name = "{0}")
   @FieldSource("io.lumeo.simulation.PlantedFaults#ALL")
   void aPlantedFaultStillFitsTheSource(PlantedFault fault) throws IOException {

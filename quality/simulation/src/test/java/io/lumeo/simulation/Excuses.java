@@ -4,7 +4,7 @@ import io.lumeo.cluster.protocol.ClusterException;
 import java.util.HashSet;
 import java.util.Set;
 
-/// What has been done to the disks in one history, and so which failures the contract allows.
+/// Tracks the disk faults of one run, and therefore the failures that the contract allows.
 final class Excuses {
   private final SimulatedCluster cluster;
   private final Set<String> lostDisks = new HashSet<>();

@@ -52,11 +52,11 @@ final class FileHistory {
   private static final Geometry TINY = new Geometry(16, 16);
   private static final String KEPT = "kept/";
 
-  /// What happened, to show that histories are not idle.
+  /// Statistics that show that a run was not idle.
   ///
-  /// @param coded the segments that became stripes while there were faults
-  /// @param droppedCoded the stripes that were collected then
-  /// @param storedMixed the files that were stored while some node was old
+  /// @param coded the segments encoded during faults
+  /// @param droppedCoded the stripes collected during faults
+  /// @param storedMixed the files stored while versions were mixed
   record Ending(
       int stored,
       int read,
@@ -81,7 +81,7 @@ final class FileHistory {
   /// The volumes of the segments that have become stripes.
   private final Set<String> coded = new HashSet<>();
 
-  /// The etags of the files that were acknowledged, and that nobody deletes.
+  /// The ETags of acknowledged files that are never deleted.
   private final Map<String, String> promised = new TreeMap<>();
 
   private final List<BooleanSupplier> underWay = new ArrayList<>();
@@ -282,7 +282,7 @@ final class FileHistory {
         Precondition.NONE);
   }
 
-  /// The pause outlasts what the upgrade has sent and nobody has answered.
+  /// The pause outlasts all pending upgrade requests.
   private void awaitCoded() throws ClusterException {
     cluster.run(Duration.ofSeconds(30));
     for (var node : cluster.names(Peer.Role.DATANODE)) {
@@ -316,7 +316,7 @@ final class FileHistory {
     }
   }
 
-  /// Nobody asks for the collection.
+  /// Garbage collection must run automatically.
   private void deleteEverything() throws ClusterException {
     for (var file : versions()) {
       change(new FileChange.Purge(file.id()));

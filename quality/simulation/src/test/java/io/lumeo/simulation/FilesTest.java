@@ -38,7 +38,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
-/// Files in a simulated cluster: random histories, and the stories that chance would rarely tell.
+/// Tests files in a simulated cluster, with random runs and scenarios that those rarely reach.
 class FilesTest {
   private static final String ONE = "gateway-1";
   private static final String OTHER = "gateway-2";
@@ -72,7 +72,7 @@ class FilesTest {
         throw new AssertionError("-Dseed=%d: %s".formatted(seed, History.reason(e)), e);
       }
     }
-    // Histories in which nothing happens would prove nothing.
+    // Guards against idle runs.
     assertThat(endings.stream().mapToInt(FileHistory.Ending::stored).sum())
         .isGreaterThan(10 * count);
     assertThat(endings.stream().mapToInt(FileHistory.Ending::read).sum()).isGreaterThan(5 * count);
@@ -216,7 +216,7 @@ class FilesTest {
         .containsExactlyInAnyOrderElementsOf(lying);
     lying.addAll(replicas);
     assertThatThrownBy(() -> cluster.await(clients.read(OTHER, file)))
-        .hasMessageContaining("not the bytes that were uploaded");
+        .hasMessageContaining("data does not match the upload checksum");
   }
 
   @Test

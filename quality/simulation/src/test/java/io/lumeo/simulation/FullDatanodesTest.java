@@ -23,7 +23,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 
-/// A write whose datanodes are all full, or have only room that is reserved for thick extents.
+/// Tests writes to datanodes that are full or have only reserved space.
 class FullDatanodesTest {
   private static final String THICK = "reserved";
   private static final int THICK_EXTENTS = 4;
@@ -174,7 +174,7 @@ class FullDatanodesTest {
     return it;
   }
 
-  /// Writes each block of the thin volume for which there is room, and counts them.
+  /// Writes as many blocks of the thin volume as fit, and returns their number.
   private static int fillThin(Scenario it) throws IOException {
     var thin = it.cluster.attach("gateway-1", "thin");
     int written = 0;

@@ -115,7 +115,7 @@ class GatewayExportsTest {
           .hasMessageContaining("in use at gateway gateway-1");
       assertThatThrownBy(() -> NbdClient.connect(addresses.getLast(), "none"))
           .isInstanceOf(StorageException.NotFound.class)
-          .hasMessageContaining("there is no volume none");
+          .hasMessageContaining("volume none does not exist");
     });
   }
 

@@ -34,8 +34,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/// What a gateway does beyond keeping the contract, which [ClusterModelTest] proves: how long it
-/// takes, whom it asks, and what it holds.
+/// Tests a gateway's latency, replica selection and memory use. [ClusterModelTest] covers
+/// correctness.
 class GatewayTest {
   private static final Shape THREE_DATANODES = Shape.SMALL.withNodes(3, 3, 2);
   private static final Shape LARGE_BLOCKS =
@@ -107,7 +107,7 @@ class GatewayTest {
     assertThat(story.extent(1).generation()).isEqualTo(generation);
   }
 
-  /// Has the link to each datanode carry 20 such requests a second, and counts them.
+  /// Limits the link to each datanode to 20 such requests per second, and counts them.
   private static AtomicInteger slowLinks(SimulatedCluster cluster, Class<?> kind) {
     var carried = new AtomicInteger();
     var links = new HashMap<String, CompletableFuture<Done>>();
@@ -357,7 +357,7 @@ class GatewayTest {
 
     cluster.resume("gateway-1");
 
-    assertRefused(() -> cluster.await(late), Code.LEASE_LOST, "connect again");
+    assertRefused(() -> cluster.await(late), Code.LEASE_LOST, "reconnect");
     assertThat(cluster.state().leases()).isEmpty();
   }
 
@@ -372,8 +372,8 @@ class GatewayTest {
 
     cluster.resume("gateway-1");
 
-    assertRefused(() -> cluster.await(late), Code.LEASE_LOST, "connect again");
-    assertRefused(() -> cluster.await(story.volume.flush()), Code.LEASE_LOST, "connect again");
+    assertRefused(() -> cluster.await(late), Code.LEASE_LOST, "reconnect");
+    assertRefused(() -> cluster.await(story.volume.flush()), Code.LEASE_LOST, "reconnect");
     story.assertFilled(cluster.attach("gateway-1", VOLUME), 1);
   }
 

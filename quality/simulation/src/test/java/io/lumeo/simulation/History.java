@@ -17,8 +17,8 @@ import java.util.SplittableRandom;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// One run of the simulator: a cluster, clients, an operator and faults, all made from one seed.
-/// When the faults end, everything must become whole, and every volume is read once more.
+/// One simulator run: a cluster, clients, an operator and faults, all derived from one seed. After
+/// the faults end, the cluster must become healthy, and every volume is read again.
 final class History {
   /// Extents of four blocks of four bytes: all that happens meets in the same few bytes.
   private static final Geometry TINY = new Geometry(4, 4);
@@ -95,7 +95,7 @@ final class History {
     return new History(seed, trace).run();
   }
 
-  /// The same with an [Upgrade], which often is not finished when the history ends.
+  /// Runs a seed with an [Upgrade], which is often unfinished at the end.
   static Ending runWithUpgrade(long seed, Trace trace) throws IOException {
     var history = new History(seed, trace);
     history.upgrade.begin();
@@ -189,8 +189,8 @@ final class History {
     inspector.checkMastersAgree();
   }
 
-  /// What is left to an operator: to end maintenance, to end the decommissions that would leave too
-  /// few datanodes, to enlarge a performance tier that repair waits for, and the nightly scrub.
+  /// Performs the operator's tasks: ends maintenance, cancels decommissions that would leave too
+  /// few datanodes, enlarges a performance tier that blocks repair, and scrubs.
   private void tendDatanodes() {
     var nodes = cluster.state().nodes();
     int spare = nodes.size() - 3;
@@ -242,7 +242,7 @@ final class History {
     }
   }
 
-  /// An entry of the log is a leader's tenure and a command.
+  /// A log entry is a leader epoch and a command.
   private static Command decoded(byte[] entry) {
     return CommandCodec.decode(Arrays.copyOfRange(entry, Long.BYTES, entry.length));
   }

@@ -27,7 +27,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// Looks at the disks behind the datanodes' backs, and holds them against the masters' state.
+/// Reads the datanodes' disks directly and checks them against the masters' state.
 final class Inspector {
   /// Stands for a byte that cannot be read.
   private static final int DAMAGED = -1;
@@ -47,8 +47,7 @@ final class Inspector {
     this.geometry = cluster.shape.geometry();
   }
 
-  /// What holds at every moment: the current replicas of a closed extent are there, are equal, and
-  /// never change.
+  /// Checks that the current replicas of each closed extent exist, are equal and never change.
   void check() {
     for (var extent : extents()) {
       if (extent.phase() == Extent.Phase.CLOSED && extent.generation() != 0) {
@@ -57,7 +56,7 @@ final class Inspector {
     }
   }
 
-  /// What has been flushed is on the disk of every current replica, not only in its cache.
+  /// Checks that flushed data is durable on every current replica.
   void checkDurable(String uuid, VolumeModel model) {
     int extentBytes = (int) geometry.extentBytes();
     for (var slot : cluster.state().slots(uuid, 0, 100)) {
@@ -80,7 +79,7 @@ final class Inspector {
   void checkState() {
     var violations = cluster.state().violations();
     if (!violations.isEmpty()) {
-      throw new AssertionError("the masters' state is unsound: " + violations);
+      throw new AssertionError("the masters' state is unclean: " + violations);
     }
   }
 
@@ -108,7 +107,7 @@ final class Inspector {
     return false;
   }
 
-  /// What keeps the cluster from being whole and at rest, or null.
+  /// The reason why the cluster is not healthy and idle, or null.
   @Nullable String flaw() {
     var state = cluster.state();
     if (!state.leases().isEmpty()) {
@@ -177,7 +176,7 @@ final class Inspector {
     return cluster.tier(node.id()).map(tier -> flaw(node, tier)).orElse(null);
   }
 
-  /// At rest, what is pinned lies in the performance tier, and the rest leaves room there.
+  /// When idle, pinned extents are in the performance tier, and the others leave free space there.
   private @Nullable String flaw(Node node, MemoryExtentStore tier) {
     long pinnedBytes = 0;
     for (var extent : cluster.state().extentsOn(node.id(), 0, 100)) {

@@ -70,7 +70,7 @@ class LeasesAndSnapshotsTest {
 
     it.cluster.snapshot(Scenario.VOLUME, "snapshot");
 
-    // It may have resumed under a new one, since nobody else wanted the volume.
+    // It may have resumed under a new lease, since the volume was uncontested.
     assertThat(it.cluster.state().leases())
         .noneMatch(holder -> holder.lease().equals(it.volume.lease()));
   }

@@ -98,7 +98,7 @@ class LinearizableReadsTest {
     var answer = cluster.master(follower).handle(new Peer(Peer.Role.ADMIN, "admin"), READ);
 
     assertThatThrownBy(() -> cluster.await(answer))
-        .hasMessage("master %s does not lead now; ask %s", follower, cluster.leader());
+        .hasMessage("master %s is not the leader; try %s", follower, cluster.leader());
   }
 
   /// Masters alone, which all know their leader.

@@ -35,7 +35,7 @@ class LostExtentsTest {
     assertFailsAlone(it, volume);
     assertRefused(() -> it.cluster.snapshot(VOLUME, "s"), Code.BUSY, "lost all its replicas");
     assertThat(it.status().problems().getFirst().message())
-        .startsWith("1 extent cannot be read, in data:");
+        .startsWith("1 extent cannot be read in data:");
     assertThat(it.status().publicProblems().getFirst().message())
         .contains("in some volumes or files:");
     it.cluster.kill(node);
@@ -111,7 +111,7 @@ class LostExtentsTest {
     assertRefused(
         () -> it.cluster.call(new AdminRequest.Salvage("before", salvage.pids(), true)),
         Code.INVALID,
-        "never changes");
+        "is read-only");
 
     it.cluster.start(node);
     it.cluster.runUntil("it is up", () -> it.isUp(node));

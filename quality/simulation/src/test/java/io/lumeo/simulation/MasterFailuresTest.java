@@ -22,7 +22,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.TreeMap;
 
-/// What happens when masters die or are cut off, and how soon. Times are simulated.
+/// Tests master crashes and partitions, in simulated time.
 class MasterFailuresTest {
   @SeededTest(seeds = 5, nightly = 100)
   void whenTheLeaderDiesAWriteThatNeedsADecisionGoesOnWithinTwoSeconds(Random random)
@@ -86,7 +86,7 @@ class MasterFailuresTest {
         Code.NOT_LEADER,
         "master");
     assertThat(it.ask(left, new AdminRequest.Status(true)).problems().getFirst().message())
-        .startsWith("no majority");
+        .startsWith("no quorum");
     it.fill(2);
     it.cluster.run(seconds(20));
     it.assertFilled(it.volume, 2);

@@ -14,7 +14,7 @@ import java.time.Duration;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
-/// What a leader does while one of the masters runs the version before its own.
+/// Tests a leader while another master runs the previous version.
 class MixedMastersTest {
   @Test
   void onlyWhatTheOlderMasterCouldNotReadIsRefusedUntilItIsUpgraded() throws IOException {

@@ -24,8 +24,8 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 
-/// Does the faults of one history. Each history has only some kinds of them, so that those come
-/// often enough to meet one another.
+/// Injects the faults of one run. Each run uses only some kinds of fault, so that they occur often
+/// enough to overlap.
 final class Nemesis {
   private enum Fault {
     KILL,
@@ -355,7 +355,7 @@ final class Nemesis {
     return cluster.names().stream().flatMap(name -> cluster.stores(name).stream()).toList();
   }
 
-  /// Those of all datanodes that have some extent which this one has: others may have room for it.
+  /// The stores of all datanodes that share an extent with this one; others may have space for it.
   private List<MemoryExtentStore> storesBeside(String datanode) {
     var extents = cluster.state().extentsOn(datanode, 0, 100);
     var nodes = extents.isEmpty() ? List.of(datanode) : pick(extents).located();

@@ -21,7 +21,7 @@ final class NextVersion {
 
   /// Whether the record or field in this line of a [Recording] counts as new.
   static boolean introduces(String line) {
-    return line.matches("(record|field) FileRequest\\..*|field \\S+ vitals .*");
+    return line.matches("(record|field) FileRequest\\..*|field \\S+ (stats|datanodeStats) .*");
   }
 
   private static boolean introduces(Command command) {

@@ -22,8 +22,7 @@ import java.util.Collections;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
-/// What operators do to a running cluster: maintenance, new nodes, rebalance, decommission,
-/// removal.
+/// Tests maintenance, new nodes, rebalancing, decommissioning and removal in a running cluster.
 class NodesComeAndGoTest {
   @SeededTest(seeds = 3, nightly = 100)
   void aDatanodeInMaintenanceIsNotReplacedAndCatchesUpByWhatHasChanged(Random random)
@@ -41,7 +40,7 @@ class NodesComeAndGoTest {
 
     assertThat(it.allExtents().stream().map(Extent::located)).isEqualTo(located);
     assertThat(it.status().healing().waiting())
-        .anyMatch(wait -> wait.reason().contains(node + " is away for maintenance"));
+        .anyMatch(wait -> wait.reason().contains(node + " is down for maintenance"));
 
     it.cluster.start(node);
     it.cluster.runUntil("it is listed as up", () -> it.isUp(node));
@@ -87,7 +86,7 @@ class NodesComeAndGoTest {
     it.cluster.run(seconds(2));
     assertThat(it.status().problems())
         .map(Problem::message)
-        .anyMatch(line -> line.startsWith("3 extents would lose two replicas with one zone"));
+        .anyMatch(line -> line.startsWith("3 extents would lose two replicas if one zone"));
 
     it.cluster.start(aloneInItsZone);
     it.cluster.run(seconds(10));
@@ -219,7 +218,7 @@ class NodesComeAndGoTest {
     assertRefused(
         () -> it.cluster.call(new AdminRequest.RemoveNode("datanode-1")),
         Code.REFUSED,
-        "still runs");
+        "is still running");
 
     it.cluster.kill("datanode-1");
     it.cluster.call(new AdminRequest.RemoveNode("datanode-1"));
@@ -306,12 +305,12 @@ class NodesComeAndGoTest {
     assertRefused(
         () -> it.cluster.call(new AdminRequest.RemoveMaster(other)),
         Code.REFUSED,
-        away + " is away");
+        away + " is unreachable");
     assertThat(it.status().problems())
         .map(Problem::message)
         .singleElement()
         .asString()
-        .startsWith("master " + away + " does not answer");
+        .startsWith("master " + away + " is not responding");
 
     it.cluster.call(new AdminRequest.RemoveMaster(away));
     it.cluster.call(new AdminRequest.RemoveMaster(other));
@@ -334,7 +333,7 @@ class NodesComeAndGoTest {
     assertRefused(
         () -> cluster.await(leader.spendToken("secret", second, "key")),
         Code.DENIED,
-        "used already");
+        "already been used");
   }
 
   private static void join(Scenario it, String datanode) {

@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.TreeSet;
 
-/// Somebody who changes volumes and nodes at any moment, without waiting for the last change.
+/// An operator who changes volumes and nodes at random times, without waiting for earlier changes.
 final class Operator {
   private static final int MOST_VOLUMES = 6;
 

@@ -11,9 +11,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/// A bug that the exam plants by changing the source of the cluster.
+/// A bug that is injected by editing the cluster's source.
 ///
-/// @param rule what it breaks
+/// @param rule the rule that it breaks
 record PlantedFault(String name, String rule, List<Edit> edits) {
   /// A change to one class.
   ///

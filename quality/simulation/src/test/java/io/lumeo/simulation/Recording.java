@@ -52,7 +52,7 @@ final class Recording {
     return fieldNames.containsKey(name(message.getClass()));
   }
 
-  /// What arrives of a message if one end runs this version: the later fields are null or empty.
+  /// The message as received if one end runs this version: newer fields are null or empty.
   @SuppressWarnings("unchecked") // it is made again by its own constructor
   <T> T trimmed(T message) {
     return (T) trim(message);

@@ -33,7 +33,7 @@ final class RestoreHistory {
   private static final Geometry TINY = new Geometry(4, 4);
   private static final int EXTENT = (int) TINY.extentBytes();
 
-  /// What a volume or snapshot holds, and what has happened to it since the backup.
+  /// The expected content of a volume or snapshot, and its changes since the backup.
   private static final class Model {
     byte[] bytes;
     boolean snapshot;

@@ -43,7 +43,7 @@ class RestoreTest {
     Scenario.assertRefused(it::status, Code.BUSY, "being restored");
     assertThat(it.cluster.call(REPORT).waitsFor())
         .satisfiesExactly(
-            first -> assertThat(first).startsWith("datanode datanode-1 has not told"),
+            first -> assertThat(first).startsWith("datanode datanode-1 has not reported"),
             second -> assertThat(second).startsWith("disk disk-1 of datanode datanode-2"));
     finishWithout(it, "datanode-1", "datanode-2");
     it.assertFilled(it.cluster.attach("gateway-2", Scenario.VOLUME), 2);
@@ -139,7 +139,7 @@ class RestoreTest {
 
     assertThat(it.extent(0).pid()).isNotEqualTo(frozen.pid());
     assertThat(store.durableByte(frozen.pid(), 0)).hasValue(1);
-    Scenario.assertRefused(() -> it.cluster.backUp("other", true), Code.REFUSED, "another backup");
+    Scenario.assertRefused(() -> it.cluster.backUp("other", true), Code.REFUSED, "another data backup");
     it.cluster.runUntil("it is garbage", () -> !store.holds(frozen.pid()));
     Scenario.assertRefused(
         () -> it.cluster.call(new AdminRequest.HoldBackup("b", true)), Code.STALE, "given");

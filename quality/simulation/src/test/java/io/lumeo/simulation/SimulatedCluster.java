@@ -65,15 +65,15 @@ final class SimulatedCluster {
 
   static final String ADMIN = "admin";
 
-  /// Held here, because the logging system forgets the level of a logger that nobody holds.
+  /// A strong reference, because a garbage-collected logger loses its level.
   @SuppressWarnings("UnusedVariable")
   private static final java.util.logging.Logger LOGS = silenced("io.lumeo.cluster");
 
-  /// What a cluster begins with.
+  /// The initial layout of a cluster.
   ///
-  /// @param disks of each datanode
-  /// @param tierBytes of one more disk of each, in the performance tier; 0 for none
-  /// @param zones over which the datanodes are dealt out in turn
+  /// @param disks per datanode
+  /// @param tierBytes the size of an extra performance-tier disk per datanode; 0 for none
+  /// @param zones assigned to the datanodes round-robin
   record Shape(
       Geometry geometry,
       int masters,
@@ -127,7 +127,7 @@ final class SimulatedCluster {
   final Shape shape;
   final Timings timings;
 
-  /// What the masters are told of the oldest among them.
+  /// The oldest master version, as reported to the masters.
   Supplier<ProtocolVersion> oldestMaster = () -> NextVersion.NUMBER;
 
   final SimulatedClock clock = new SimulatedClock();
@@ -235,7 +235,7 @@ final class SimulatedCluster {
     return !loop(name).isDead();
   }
 
-  /// Cuts both directions between each of these and each of those; `network.heal()` mends it.
+  /// Cuts the network in both directions between two groups; `network.heal()` restores it.
   void partition(List<String> these, List<String> those) {
     for (var one : these) {
       for (var other : those) {

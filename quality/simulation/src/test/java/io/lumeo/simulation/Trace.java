@@ -17,11 +17,10 @@ import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/// What happened in a simulation, one line an event. It costs nothing while it is off: a history
-/// that has failed is run again with it on.
+/// The event log of a simulation. It is off by default; a failed run is repeated with tracing on.
 final class Trace {
   private static final Pattern NOISE =
-      Pattern.compile("Heartbeat|Renew|ListReplicas|Ping|Inspect|ReadTable");
+      Pattern.compile("Heartbeat|RenewLeases|ListReplicas|Ping|InspectReplicas|ListSlots");
 
   private final boolean on;
   private final List<String> lines = new ArrayList<>();

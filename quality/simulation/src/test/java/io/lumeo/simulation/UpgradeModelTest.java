@@ -37,7 +37,7 @@ class UpgradeModelTest {
         throw new AssertionError("-Dseed=%d: %s".formatted(seed, History.reason(e)), e);
       }
     }
-    // Histories in which nothing happens would prove nothing.
+    // Guards against idle runs.
     assertThat(answered).isGreaterThan(20L * count);
     assertThat(mixedRequests).isGreaterThan(50L * count);
   }

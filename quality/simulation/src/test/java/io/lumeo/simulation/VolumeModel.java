@@ -3,13 +3,14 @@ package io.lumeo.simulation;
 import java.util.ArrayList;
 import java.util.List;
 
-/// What each byte of a volume may hold, by the contract alone: a disk with a volatile cache and one
-/// writer at a time. It hears when requests begin and end, and knows nothing of replicas.
+/// A model of the values that each byte of a volume may hold under the contract: a disk with a
+/// volatile cache and one writer at a time. It observes the start and end of requests and knows
+/// nothing of replicas.
 ///
-/// Each byte has a list of candidates. A write adds one. When it is acknowledged it *hides* those
-/// that were settled before it began, and a flush removes what such writes hid. A new lease is a
-/// crash: what was only hidden may be back. A read must find a candidate that was not hidden when
-/// it began, and hides the older ones, for good if it has seen through a crash.
+/// Each byte has a list of candidates. A write adds one. Its acknowledgment *hides* the candidates
+/// that were resolved before it began, and a flush removes them. A new lease acts as a crash:
+/// hidden candidates may reappear. A read must return a candidate that was visible when it began,
+/// and hides older ones, permanently if the candidate survived a crash.
 final class VolumeModel {
   private static final class Candidate {
     final byte value;

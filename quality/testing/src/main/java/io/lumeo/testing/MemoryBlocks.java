@@ -9,8 +9,8 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicLong;
 
-/// What stands in the blocks of a thin volume: one number fills each. What was never written is not
-/// there, and reads as zeroes. Safe for use by several threads.
+/// The content of a simulated thin volume: one fill value per block. Unwritten blocks read as
+/// zeroes. Thread-safe.
 final class MemoryBlocks {
   static final int BLOCK_BYTES = 64 << 10;
 

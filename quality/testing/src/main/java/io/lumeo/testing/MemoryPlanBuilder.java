@@ -95,7 +95,7 @@ final class MemoryPlanBuilder extends PlanBuilder<MemoryPlans.Effect, MemoryPlan
   @Override
   protected MemoryPlanBuilder remove(String uuid) throws NotFound {
     return step(
-        "remove %s for good".formatted(content(uuid).name), () -> store.volumes.remove(uuid));
+        "remove %s permanently".formatted(content(uuid).name), () -> store.volumes.remove(uuid));
   }
 
   private MemoryPlanBuilder step(String title, Runnable action) {

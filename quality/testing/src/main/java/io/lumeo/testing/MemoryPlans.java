@@ -19,8 +19,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// What each change does to a [MemoryStore], step by step, and what forbids it: the rules of the
-/// model, without any host.
+/// Plans and validates changes to a [MemoryStore].
 final class MemoryPlans {
 
   private final MemoryStore store;
@@ -337,7 +336,7 @@ final class MemoryPlans {
       if (volume.fileSystemBytes < size) {
         effects.add(
             new Effect(
-                "let the file system fill " + volume.name, () -> volume.fileSystemBytes = size));
+                "grow the file system on " + volume.name, () -> volume.fileSystemBytes = size));
       }
     }
     return new Draft(volume.group, effects);
@@ -356,7 +355,7 @@ final class MemoryPlans {
         ? Draft.nothing(volume.group)
         : Draft.of(
             volume.group,
-            "let the file system fill " + volume.name,
+            "grow the file system on " + volume.name,
             () -> volume.fileSystemBytes = volume.sizeBytes);
   }
 

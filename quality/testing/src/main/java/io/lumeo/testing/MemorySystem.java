@@ -383,7 +383,7 @@ public final class MemorySystem implements StorageSystem {
     var wanted = known(snapshot);
     if (wanted.kind != Volume.Kind.THIN_SNAPSHOT) {
       throw new StorageFailure.Unsupported(
-          "%s is no thin snapshot: nobody can tell what of it has changed".formatted(wanted.name));
+          "cannot list the changes of %s: it is not a thin snapshot".formatted(wanted.name));
     }
     return wanted.blocks.since(base == null ? new MemoryBlocks() : known(base).blocks);
   }

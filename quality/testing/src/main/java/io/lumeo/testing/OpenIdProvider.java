@@ -41,10 +41,10 @@ import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
-/// A small OpenID provider on this machine. It knows one person, who is logged in there already and
-/// is sent back at once; and it can be told to lie, to hang, and to talk nonsense.
+/// A local OpenID provider with one user, who is already logged in. It can be set to forge tokens,
+/// hang, or return garbage.
 ///
-/// Made of the JDK alone, so that it shares no mistake with the library that reads its tokens.
+/// It uses only the JDK, so that it shares no bug with the library that validates its tokens.
 public final class OpenIdProvider implements AutoCloseable {
   public static final String CLIENT = "lumeo";
   public static final String SECRET = "of lumeo & nobody else";

@@ -1,13 +1,10 @@
 package io.lumeo.testing;
 
-/// What the [CrashingDisk]s of one machine share: a count of their operations, and the moment at
-/// which all of them lose power at once.
+/// Counts the operations of one machine's [CrashingDisk]s, and cuts power to all of them at once.
+/// Thread-safe.
 ///
-/// An operation is a write, a flush, a discard or a write-zeroes; reads do not count, as they
-/// change nothing. Run a history once uninterrupted to learn how many operations it has, then once
-/// for each operation with [#cutAt].
-///
-/// **Threads.** All methods may be called by many threads at once.
+/// An operation is a write, a flush, a discard or a write-zeroes. Run a history once to count its
+/// operations, then once for each operation with [#cutAt].
 public final class PowerSupply {
   private long operations;
   private long cutAt = Long.MAX_VALUE;

@@ -1,6 +1,7 @@
 package io.lumeo.testing;
 
-/// How often a randomized test repeats: less in every check, more in `./dev check --nightly`.
+/// Chooses the number of repetitions of a randomized test, which is higher in `./dev check
+/// --nightly`.
 public final class Repetitions {
   private Repetitions() {}
 

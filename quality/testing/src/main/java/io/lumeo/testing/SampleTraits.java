@@ -50,9 +50,9 @@ public final class SampleTraits {
           SnapshotNames.PLAIN,
           new PoolRemedies(
               Map.of(),
-              "Stop who has the pool open; its check says how to go on.",
+              "Stop the process that has the pool open, then check the pool.",
               RemedyAction.CHECK_POOL.of().readOnly(),
-              Remedy.manual("Make room on the file system that holds the files of {name}.")));
+              Remedy.manual("Free some space on the file system that holds the files of {name}.")));
 
   private SampleTraits() {}
 }

@@ -414,7 +414,7 @@ public final class SimulatedLog {
       var hint =
           known.stream().filter(m -> m.node().equals(knownLeader)).map(Member::address).findAny();
       return new ClusterException(
-          Code.NOT_LEADER, "master " + member.node() + " does not lead", hint.orElse(null));
+          Code.NOT_LEADER, "master " + member.node() + " is not the leader", hint.orElse(null));
     }
   }
 }

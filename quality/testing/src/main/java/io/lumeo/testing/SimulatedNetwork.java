@@ -57,7 +57,7 @@ public final class SimulatedNetwork {
     return !cuts.isEmpty() && cuts.contains(List.of(from, to));
   }
 
-  /// Mends all cuts.
+  /// Restores all links.
   public void heal() {
     cuts.clear();
   }

@@ -15,7 +15,7 @@ import java.util.Optional;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
-/// What commands answered on a real host, as text: recorded in the rig, and given again in tests
+/// Command output from a real host, as text: recorded in the rig, and replayed in tests
 /// that have none.
 ///
 /// ```text

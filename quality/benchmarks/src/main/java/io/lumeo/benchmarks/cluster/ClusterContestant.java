@@ -4,7 +4,8 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.util.Optional;
 
-/// Something that keeps three copies. It runs from its first row until it is closed.
+/// A system under test that keeps three replicas. It runs from its first measurement until it is
+/// closed.
 interface ClusterContestant<R extends Row> extends Closeable {
   String name();
 

@@ -1,7 +1,6 @@
 package io.lumeo.benchmarks.cluster;
 
-/// What is asked of each cluster, in the order in which it is asked: the last rows kill nodes, and
-/// none comes back.
+/// The volume measurements, in execution order: the last ones kill nodes, which are not restarted.
 enum ClusterRow implements Row {
   START("start of a new cluster", Kind.ONCE, "%,.1f s"),
   STREAM_WRITE("512 MiB streamed and flushed", Kind.RATE, "%,.0f MiB/s"),

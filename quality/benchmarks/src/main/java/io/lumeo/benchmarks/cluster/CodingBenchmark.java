@@ -16,8 +16,8 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.random.RandomGenerator;
 
-/// How many bytes of data one core codes 6+3 in a second of its time, by ISA-L and by our own
-/// engine. It makes the call that nodes make: blocks of a cluster, from heap to heap.
+/// Measures the 6+3 encoding throughput per core of ISA-L and of the Java codec, with the call that
+/// nodes use.
 public final class CodingBenchmark {
   private static final int DATA = 6;
   private static final int PARITY = 3;

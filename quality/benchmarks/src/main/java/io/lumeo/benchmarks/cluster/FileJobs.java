@@ -12,7 +12,7 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 
-/// Does the same with any [FileCluster].
+/// Runs the file measurements on a [FileCluster].
 final class FileJobs implements ClusterContestant<FileRow> {
   private static final int MIB = 1 << 20;
   private static final int LARGE_MIB = 512;

@@ -1,7 +1,6 @@
 package io.lumeo.benchmarks.cluster;
 
-/// What is asked of each cluster of files, in the order in which it is asked: a download reads what
-/// was uploaded before it.
+/// The file measurements, in execution order: downloads read the earlier uploads.
 enum FileRow implements Row {
   UPLOAD("upload of 512 MiB", Kind.RATE, "%,.0f MiB/s"),
   DOWNLOAD("download of 512 MiB", Kind.RATE, "%,.0f MiB/s"),

@@ -14,7 +14,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/// What clusters have reached at one row, measured in turns.
+/// The results of all clusters for one benchmark case, measured alternately.
 final class Rounds<R extends Row> {
   /// How many count; one more before them may warm up.
   private static final int COUNT = 3;

@@ -1,6 +1,6 @@
 package io.lumeo.benchmarks.cluster;
 
-/// Something that is asked of each cluster.
+/// One measurement that is run on each cluster.
 sealed interface Row permits ClusterRow, FileRow {
   /// How a row is measured and compared.
   enum Kind {

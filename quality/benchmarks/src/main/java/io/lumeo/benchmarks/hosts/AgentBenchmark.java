@@ -9,7 +9,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 
-/// What the agent costs a host that it looks after: memory, and processor time.
+/// Measures the agent's memory and CPU usage.
 public final class AgentBenchmark {
   private static final int VOLUMES = 1000;
 
@@ -33,7 +33,7 @@ public final class AgentBenchmark {
             kind: lvm
         monitors:
           pollInterval: 15s
-          slowestPoll: 15s
+          maxPollInterval: 15s
         growth:
           - name: pools
             pool: "*/*"

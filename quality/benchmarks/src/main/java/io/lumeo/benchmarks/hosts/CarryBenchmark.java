@@ -23,9 +23,8 @@ import java.util.Random;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 
-/// How fast what a snapshot holds travels from one host to another, both behind `ssh`: with the sum
-/// that proves it, beside `dd` piped through `ssh` to `dd`, which proves nothing and so has no sum
-/// to pay for.
+/// Measures the throughput of a verified snapshot transfer between two SSH hosts, against an
+/// unverified `dd` pipe.
 public final class CarryBenchmark {
   private static final int BYTES = 256 << 20;
   private static final int ROUNDS = 9;
@@ -40,7 +39,7 @@ public final class CarryBenchmark {
 
   public static List<Figure> run(Path scratch) throws IOException, InterruptedException {
     var directory = Files.createDirectory(scratch.resolve("c"));
-    var host = RecordedHost.make(scratch.resolve("carry"), 1);
+    var host = RecordedHost.make(scratch.resolve("transfer"), 1);
     try (var servers = SshServers.start(host, 2)) {
       var benchmark = new CarryBenchmark(directory);
       var bytes = new byte[BYTES];
@@ -70,7 +69,7 @@ public final class CarryBenchmark {
     }
     return Console.told(
         new Figure(
-            "256 MiB carried from host to host behind ssh : `dd` piped to `dd`",
+            "256 MiB transferred from host to host behind ssh : `dd` piped to `dd`",
             "%,.0f beside %,.0f MiB/s".formatted(Medians.median(ours), Medians.median(theirs)),
             Medians.ofRatios(ours, theirs),
             " ×",

@@ -16,8 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.random.RandomGenerator;
 
-/// How long a recorded report of very many volumes takes to become an inventory: in processor time,
-/// as no program has to be waited for; once warm, as an agent is.
+/// Measures the CPU time to turn a large recorded LVM report into an inventory, after warm-up.
 public final class DigestBenchmark {
   private static final int VOLUMES = 10_000;
   private static final int WARM_UPS = 3;

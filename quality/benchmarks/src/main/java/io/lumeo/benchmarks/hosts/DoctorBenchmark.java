@@ -11,12 +11,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 
-/// How long `lumeo doctor` takes, as a process that is started for it.
+/// Measures the run time of a `lumeo doctor` process.
 public final class DoctorBenchmark {
   private static final int VOLUMES = 200;
   private static final int STARTS = 11;
 
-  /// It has found something that would bite.
+  /// The exit code for detected problems.
   private static final int BITES = 14;
 
   private DoctorBenchmark() {}

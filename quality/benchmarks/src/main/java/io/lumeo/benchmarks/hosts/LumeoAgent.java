@@ -28,7 +28,7 @@ final class LumeoAgent implements AutoCloseable {
     this.metrics = metrics;
   }
 
-  /// Starts it, to look after what `settings` say.
+  /// Starts the agent with these settings.
   static LumeoAgent start(Path lumeo, RecordedHost host, String settings)
       throws IOException, InterruptedException {
     var directory = Files.createDirectory(host.directory().resolve("agent"));
@@ -62,7 +62,7 @@ final class LumeoAgent implements AutoCloseable {
     return program.pid();
   }
 
-  /// Lets it look after its hosts for a while.
+  /// Lets the agent run for a while.
   void runFor(Duration span) throws IOException, InterruptedException {
     program.runFor(span);
   }

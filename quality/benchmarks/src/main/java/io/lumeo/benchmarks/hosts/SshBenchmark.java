@@ -9,9 +9,8 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/// How long it takes to look at many hosts behind `ssh`: for the agent that has just started and
-/// makes its connections, and for a person's question when they are there. Clients and servers
-/// share this machine's processors.
+/// Measures the time to scan many SSH hosts: for a starting agent, and for a command over existing
+/// connections. Clients and servers share this machine's CPUs.
 public final class SshBenchmark {
   private static final int HOSTS = 100;
   private static final int VOLUMES = 20;

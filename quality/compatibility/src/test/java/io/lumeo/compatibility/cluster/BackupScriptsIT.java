@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// What `backup_metadata.sh` does with its variables.
+/// Checks how `backup_metadata.sh` handles its variables.
 @Tag("backup")
 @Tag("packaging")
 class BackupScriptsIT {
@@ -34,7 +34,7 @@ class BackupScriptsIT {
 
     var lines = Files.readAllLines(directory.resolve("out"));
     assertThat(Path.of(lines.get(lines.size() - 2))).isNotEmptyFile();
-    assertThat(lines.getLast()).contains("AWS_REGION is no region");
+    assertThat(lines.getLast()).contains("AWS_REGION is invalid");
     assertThat(expired).doesNotExist();
     assertThat(kept).exists();
     assertThat(foreign).exists();

@@ -62,7 +62,7 @@ class ClusterBackupInABucketIT {
       assertThat(lumeo(restoreMaster).stderr()).contains("is in use");
       cluster.stop("master-1");
       cluster.stop("datanode-1");
-      assertThat(lumeo(restoreMaster).stderr()).contains("a state of its own");
+      assertThat(lumeo(restoreMaster).stderr()).contains("existing state");
       Directories.delete(cluster.layout().node("master-1").dataDirectory().resolve("raft"));
       Directories.delete(cluster.layout().node("datanode-1").dataDirectory().resolve("disk-1"));
       ok("cluster restore-data " + URL + configs + "/datanode-1.json");

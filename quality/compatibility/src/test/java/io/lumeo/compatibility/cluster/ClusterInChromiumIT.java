@@ -63,7 +63,7 @@ class ClusterInChromiumIT {
             - {name: local, kind: pool, directory: %1$s}
             - {name: east, kind: lumeofs, credentials: %2$s}
           metrics: {port: 0}
-          monitors: {pollInterval: 5s, slowestPoll: 5s}
+          monitors: {pollInterval: 5s, maxPollInterval: 5s}
           """
               .formatted(directory, cluster.credentials()));
       try (var _ = LumeoUp.in(directory)) {

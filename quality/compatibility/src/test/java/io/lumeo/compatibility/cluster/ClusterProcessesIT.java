@@ -129,7 +129,7 @@ class ClusterProcessesIT {
       up.await(() -> up.output().contains("gateway-1 is started again"));
 
       assertThat(up.output())
-          .contains("gateway-1 was killed by signal 9", "nbd.sock leads to gateway-2 now");
+          .contains("gateway-1 was killed by signal 9", "nbd.sock now points to gateway-2");
       children = children(up);
       up.kill();
     }

@@ -44,7 +44,7 @@ public static final String PAGE = "docs/tutorials/first-cluster.md";
       lines=$(wc -l <times)
       until [ "$(wc -l <times)" -ge $((lines + 2)) ]; do kill -0 $!; sleep 0.1; done
       until [ "$(grep -c 'was killed by signal 9' up.log)" -eq 3 ]; do sleep 0.1; done
-      [ "$(grep -c 'is started again, as process' up.log)" -eq 0 ]
+      [ "$(grep -c 'restarted as process' up.log)" -eq 0 ]
       grep 收到心跳 cluster/logs/master-?.log
       """;
 

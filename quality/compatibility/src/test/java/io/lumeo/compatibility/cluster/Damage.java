@@ -8,7 +8,7 @@ import java.util.Arrays;
 import java.util.Random;
 import java.util.stream.IntStream;
 
-/// What befalls a file.
+/// The ways in which a test damages a file.
 enum Damage {
   /// One of its bits changes, in a byte that is in use.
   FLIP {

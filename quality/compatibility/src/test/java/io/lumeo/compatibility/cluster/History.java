@@ -14,9 +14,8 @@ import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/// What clients did to blocks, each block a register whose values are never written twice. A block
-/// that was never written holds 0. Times are nanoseconds since the start, and never the same for
-/// two calls. Thread-safe.
+/// The history of client operations on blocks. Each block is a register that starts at 0 and never
+/// receives the same value twice. Times are distinct nanoseconds since the start. Thread-safe.
 final class History {
   /// How an operation has ended, in Jepsen's words. After `FAIL` it is known not to have happened;
   /// after `INFO` it may take effect at any later time, or never.

@@ -10,7 +10,7 @@ import java.lang.System.Logger.Level;
 import java.time.InstantSource;
 import java.util.Map;
 
-/// What `lumeo cluster upgrade` runs, with a restart of the test's own.
+/// Runs a rolling upgrade with the test's own restart action.
 final class Upgrades {
   private static final System.Logger LOG = System.getLogger(Upgrades.class.getName());
 

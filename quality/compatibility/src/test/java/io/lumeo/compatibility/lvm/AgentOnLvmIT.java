@@ -112,7 +112,7 @@ class AgentOnLvmIT {
     hosts:
       - {name: guest, kind: lvm}
       - {name: elsewhere, kind: pool, directory: %5$s}
-    monitors: {pollInterval: 12s, slowestPoll: 24s}
+    monitors: {pollInterval: 12s, maxPollInterval: 24s}
     policies:
       - id: often
         volumes: [{pool: homes, name: home}]
@@ -267,7 +267,7 @@ class AgentOnLvmIT {
   void aBurstIsToldWithItsTimeAndThePoolIsExtendedInTime() throws InterruptedException {
     // Before the burst, whose alert inhibits this one.
     assertThat(alerts.await("PoolFullSoon", "vg/pool").toString())
-        .contains("may be full in 5 d", "That is at 20");
+        .contains("may be full in 5 d", "Expected at 20");
     guest.mount("thin");
     guest.mount("thinx");
     guest.startWriting("thin");
@@ -289,7 +289,7 @@ class AgentOnLvmIT {
         """);
 
     assertThat(alerts.await("PoolFillingFast", "vg/pool").title())
-        .containsPattern("is full in [0-9]+ (s|min)");
+        .containsPattern("will be full in [0-9]+ (s|min)");
     assertThat(alerts.await("ExtensionFailed", "vg/pool data").meaning())
         .contains("is at its maximum of 240 MiB; raise its maximum");
     assertThat(guest.output("cat /run/seen").lines().map(Status::of))
@@ -348,7 +348,7 @@ class AgentOnLvmIT {
         done
         """);
     assertThat(alerts.await("SnapshotInvalid", "vg/lost on").next())
-        .anyMatch(step -> step.startsWith("Lumeo did not make vg/lost"));
+        .anyMatch(step -> step.startsWith("Lumeo did not create vg/lost"));
     assertThat(guest.output("dmsetup status vg-kept")).doesNotContain("Invalid");
     awaitDone("grow.snapshot-store", guest.uuid("kept"));
     assertThat(reasons("grow.snapshot-store", guest.uuid("lost"), "done")).isEmpty();
@@ -371,12 +371,12 @@ class AgentOnLvmIT {
     assertThat(guest.output("pvs --noheadings -o pv_name,vg_name"))
         .containsPattern(guest.rig.disk(2) + " +files")
         .doesNotContain(guest.rig.disk(3));
-    assertThat(awaitDone("grow.file-system", data)).anyMatch(why -> why.contains("more of it"));
+    assertThat(awaitDone("grow.file-system", data)).anyMatch(why -> why.contains("extended with"));
 
     guest.shell("fallocate -l 30M /mnt/data/more");
     assertThat(alerts.await("ExtensionFailed", "files/data on").meaning())
-        .containsPattern("add a device of \\d+ MiB or more to the group")
-        .contains("spare-used cannot be taken: " + guest.rig.disk(3) + " holds a ext4");
+        .containsPattern("add a device of at least \\d+ MiB to the volume group")
+        .contains("spare-used: " + guest.rig.disk(3) + " holds a ext4");
     assertThat(guest.output("vgs --noheadings --units m --nosuffix -o vg_free files"))
         .as("the reserve")
         .isEqualTo("20.00");
@@ -430,7 +430,7 @@ class AgentOnLvmIT {
         """);
     assertThat(awaitDone("grow.delegate", guest.uuid("left")))
         .as("the agent tells LVM itself")
-        .anyMatch(why -> why.contains("extend it by 20 % when it is 70 % full"));
+        .anyMatch(why -> why.contains("extends it by 20 % when it is 70 % full"));
     shell.run("lumeo pool set vg/own --auto-extend-at 70 --auto-extend-by 20", "autoextend");
     run(
         """
@@ -438,7 +438,7 @@ class AgentOnLvmIT {
         dd if=/dev/urandom of=/dev/vg/inleft bs=1M count=36 conv=fsync
         """);
     assertThat(alerts.await("ExtensionFailed", "vg/own data").meaning())
-        .contains("by its own system at 70 %, and two that extend it would extend it twice");
+        .contains("by the storage system at 70 % and would be extended twice");
     for (var pool : List.of("own", "left")) {
       await("dmsetup status vg-%s-tpool | grep '/928 '", pool);
       assertThat(guest.mib(pool)).as("one step, by dmeventd").isEqualTo(58);
@@ -446,7 +446,7 @@ class AgentOnLvmIT {
           .noneMatch(reason -> reason.contains("data is"));
     }
     assertThat(reasons("grow.pool-data", guest.uuid("own"), "refused").getFirst())
-        .contains("two that extend it would extend it twice");
+        .contains("would be extended twice");
     assertThat(reasons("grow.pool-data", guest.uuid("left"), "refused")).isEmpty();
   }
 
@@ -459,7 +459,7 @@ class AgentOnLvmIT {
       assertThat(shell.run("lumeo snapshot list --dir " + elsewhere(), "copies"))
           .contains("home-often-");
       assertThat(shell.run("lumeo audit verify", "the record"))
-          .contains("are as they were written");
+          .contains("are intact");
     }
   }
 }

@@ -69,7 +69,7 @@ class ChangesOverRestOnLvmIT {
         state: %1$s/state
         audit: {file: %1$s/audit.jsonl}
         metrics: {port: 0}
-        monitors: {pollInterval: 1h, slowestPoll: 1h}
+        monitors: {pollInterval: 1h, maxPollInterval: 1h}
         hosts: [{name: guest, kind: lvm}]
         """
             .formatted(directory));

@@ -94,10 +94,10 @@ class DiskInspectionIT {
           FAILED         | backup GPT     | table gpt; zero 0 2048
           FAILED         | protective MBR | table gpt; zero 1 40; zero 32700 68
           FAILED         | at 1 MiB       | table dos; mkfs.ext4 -q -F -E offset=1048576 d 4M; zero 0 1
-          NOT_VERIFIABLE | nothing that   | truncate -s 16M d
-          NOT_VERIFIABLE | nothing that   | seq 1000000 >d
-          NOT_VERIFIABLE | nothing that   | seq 1000 >d
-          NOT_VERIFIABLE | nothing that   | truncate -s 16M d; mkfs.ext4 -q -F -E offset=3149824 d 4M
+          NOT_VERIFIABLE | no known       | truncate -s 16M d
+          NOT_VERIFIABLE | no known       | seq 1000000 >d
+          NOT_VERIFIABLE | no known       | seq 1000 >d
+          NOT_VERIFIABLE | no known       | truncate -s 16M d; mkfs.ext4 -q -F -E offset=3149824 d 4M
           NOT_VERIFIABLE | empty          | truncate -s 16M d; echo label: gpt >t; sfdisk -q --no-tell-kernel d <t
           """)
   void aLostSignatureIsDamageAndRawDataIsNot(Verdict verdict, String detail, String making)

@@ -14,11 +14,10 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/// What LVM's metadata say of a volume group, read from the disk on which they lie: what `lvs`
-/// would say, without asking a guest whose one processor has enough to do. Nothing is locked, so
-/// whoever changes the group must have ended.
+/// A volume group's LVM metadata, read directly from its disk to spare the guest's single CPU.
+/// Nothing is locked, so no change may be running.
 ///
-/// @param values each by its path: `vg/logical_volumes/data/id`
+/// @param values by path: `vg/logical_volumes/data/id`
 record GroupOnDisk(String name, Map<String, String> values) {
   /// Where LVM puts its first metadata area, and what a header of one takes.
   private static final int AREA = 4096;

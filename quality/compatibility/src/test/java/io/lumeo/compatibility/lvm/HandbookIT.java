@@ -24,8 +24,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Each failure of the handbook is made on real LVM, the doctor names it, the page's commands are
-/// run as they stand there and print what it says, and then it is mended.
+/// Causes each failure of the troubleshooting guide on real LVM, checks that the doctor detects it,
+/// and fixes it with the guide's commands.
 @Order(7)
 @Tag("reports")
 class HandbookIT {

@@ -136,12 +136,12 @@ class LvmGrowthIT {
       assertThat(guest.apply(wanted).result()).isEqualTo(Result.UNCHANGED);
       guest.shell("e2fsck -fn /dev/vg/ext; mount /dev/vg/ext /mnt/ext");
 
-      refused(guest, "origin", 80, "only while it is inactive");
-      refused(guest, "blank", 80, "nothing that is recognized");
-      refused(guest, "swap", 80, "holds a swap, which Lumeo does not grow");
-      refused(guest, "xfs", 40, "never makes anything smaller");
+      refused(guest, "origin", 80, "while it is active");
+      refused(guest, "blank", 80, "unrecognized data");
+      refused(guest, "swap", 80, "contains a swap, which Lumeo cannot grow");
+      refused(guest, "xfs", 40, "cannot be shrunk");
       guest.shell("umount /mnt/xfs");
-      refused(guest, "xfs", 380, "XFS grows only while mounted");
+      refused(guest, "xfs", 380, "can only grow while mounted");
       guest.shell("lvchange -an vg/origin");
       for (var name : List.of("blank", "swap", "origin")) {
         var extended =

@@ -20,8 +20,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 
-/// What LVM does itself where one would expect something else, each by a test of its own: what
-/// looks after it is built on these. A new LVM that has changed its ways fails here first.
+/// Pins the surprising LVM behaviors that the driver relies on. A new LVM version that changes one
+/// fails here first.
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Tag("lvm")
 class LvmItselfIT {
@@ -175,7 +175,7 @@ class LvmItselfIT {
         new Change.ExtendVolume(guest.uuid("piece"), 8 * LvmGuest.MIB, WithFileSystem.LEAVE);
     assertThatThrownBy(() -> guest.system.plan(extend))
         .isInstanceOf(StorageFailure.OutOfSpace.class)
-        .hasMessageContaining("vg/piece is to lie in one piece");
+        .hasMessageContaining("vg/piece must be contiguous");
     assertThat(guest.byHand("lvextend -l 2 vg/piece").expectExit(5).stderr())
         .contains("Insufficient suitable contiguous allocatable extents");
   }

@@ -206,7 +206,7 @@ class LvmPoolsIT {
       guest.shell("lvcreate -q -y -T -L 40M vg/pool");
       assertThatThrownBy(() -> guest.apply(new Change.RestoreGroupMetadata(guest.group(), backup)))
           .isInstanceOf(Refused.class)
-          .hasMessageContaining("would not start again");
+          .hasMessageContaining("would fail to start");
     }
   }
 }

@@ -89,7 +89,7 @@ class LvmRollbackIT {
       assertThat(guest.volume("cut").health().state()).isEqualTo(Health.State.INVALID);
       assertThatThrownBy(() -> guest.apply(toCut))
           .isInstanceOf(Refused.class)
-          .hasMessageContaining("content is lost");
+          .hasMessageContaining("content is permanently lost");
       guest.shell("lvchange -an vg/data");
       assertThatThrownBy(() -> guest.apply(toCut))
           .isInstanceOf(Refused.class)
@@ -121,7 +121,7 @@ class LvmRollbackIT {
               "safety");
       assertThatThrownBy(() -> guest.apply(failing))
           .isInstanceOf(StorageFailure.CommandFailed.class)
-          .hasMessageContaining("the merge of snap has failed");
+          .hasMessageContaining("the merge of snap failed");
       assertThat(guest.system.outline().volume("worn/safety")).isPresent();
       assertThat(guest.system.unfinished()).isEmpty();
     }

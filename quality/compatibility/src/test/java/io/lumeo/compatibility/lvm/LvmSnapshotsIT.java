@@ -61,12 +61,12 @@ class LvmSnapshotsIT {
       assertThatThrownBy(
               () -> guest.apply(new Change.ExtendSnapshotStore(guest.uuid("small"), 20 * MIB)))
           .isInstanceOf(Refused.class)
-          .hasMessageContaining("content is lost");
+          .hasMessageContaining("content is permanently lost");
       assertThatThrownBy(() ->
               guest.apply(
                   new Change.RollBack(guest.uuid("data"), guest.uuid("small"), false, null)))
           .isInstanceOf(Refused.class)
-          .hasMessageContaining("content is lost");
+          .hasMessageContaining("content is permanently lost");
       remove(guest, "small");
 
       // The origins are written to, so the merges wait, and nothing is lost by that.
@@ -150,7 +150,7 @@ class LvmSnapshotsIT {
       assertThatThrownBy(
               () -> guest.apply(snapshot(guest, "data", "thick", new StoreSize.OfOrigin(20))))
           .isInstanceOf(Refused.class)
-          .hasMessageContaining("leave the store's size out");
+          .hasMessageContaining("omit the store size");
 
       // Left inactive: LVM's own activation says it succeeded and does nothing.
       guest.apply(new Change.CreateSnapshot(guest.uuid("data"), "one", null, false, true, none()));
@@ -242,7 +242,7 @@ class LvmSnapshotsIT {
       var nearly = guest.system.plan(snapshot(guest, "data", "nearly", null));
       assertThat(nearly.steps()).isNotEmpty();
       guest.fillMetadata("pool", 770);
-      expectNoSnapshot(guest, "the metadata of vg/pool are 75.");
+      expectNoSnapshot(guest, "the metadata of vg/pool is 75.");
 
       keepsItsReserve(guest);
       isLeftAloneWhileItIsSuspended(guest);
@@ -268,8 +268,8 @@ class LvmSnapshotsIT {
         .isNotEmpty();
     assertThatThrownBy(() -> careful.plan(new Change.ExtendPoolData(pool, 4 * (extents + 1) * MIB)))
         .isInstanceOf(OutOfSpace.class)
-        .hasMessageContaining("of which 120 MiB stay in reserve")
-        .hasMessageContaining("4 MiB more is needed");
+        .hasMessageContaining("120 MiB of it reserved")
+        .hasMessageContaining("at least 4 MiB");
   }
 
   private static void isLeftAloneWhileItIsSuspended(LvmGuest guest) throws StorageFailure {

@@ -22,8 +22,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/// What the field's suites for dm-thin do to file systems on thin volumes: half of each file is
-/// overwritten in place, where the volume is alone with its blocks and where it shares them.
+/// Overwrites half of each file on thin volumes with exclusive and with shared blocks, as the
+/// dm-thin test suites do.
 @Tag("thin")
 class FileSystemsBreakSharingIT {
   private static final long MIB = 1 << 20;

@@ -56,8 +56,8 @@ class FullDiskIT {
                 .run("pool", "create", "--dir", pool, "--data-size", "1G")
                 .expectExit(OUT_OF_SPACE)
                 .stderr())
-        .startsWith("lumeo: 16 MiB of metadata does not fit beside " + pool.resolve("pool.meta"))
-        .contains(" are free there; choose another place or a smaller --meta-size")
+        .startsWith("lumeo: not enough space for 16 MiB of metadata at " + pool.resolve("pool.meta"))
+        .contains(" free; choose another location or a smaller --meta-size")
         .hasLineCount(1);
     assertThat(pool).doesNotExist();
   }

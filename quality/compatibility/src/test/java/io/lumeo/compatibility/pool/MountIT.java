@@ -160,10 +160,10 @@ class MountIT {
   @Test
   void aMountThatFailsLeavesNothing() throws Exception {
     assertThat(lumeo.run("volume", "mount", "v", mountPoint).expectExit(2).stderr())
-        .isEqualTo("lumeo: 'v' has no file system; make one with --fs ext4 or --fs xfs\n");
+        .isEqualTo("lumeo: 'v' has no file system; create one with --fs ext4 or --fs xfs\n");
     lumeo.run("snapshot", "create", "v", "s").expectSuccess();
     assertThat(lumeo.run("volume", "mount", "s", mountPoint).expectExit(13).stderr())
-        .isEqualTo("lumeo: 's' has no file system and takes no writes; make one on a volume\n");
+        .isEqualTo("lumeo: 's' has no file system and is read-only; create one on a writable volume\n");
 
     assertThat(leftOnTheMachine()).isEmpty();
     assertThat(served.resolve("mounts")).doesNotExist();
@@ -201,12 +201,12 @@ class MountIT {
     lumeo.umount("v");
 
     assertThat(lumeo.run("volume", "mount", "v", mountPoint, "--fs", "xfs").expectExit(11).stderr())
-        .contains("'v' holds ext4 and is not formatted again");
+        .contains("'v' already contains ext4 and will not be reformatted");
 
     var origin = Files.writeString(scratch.resolve("origin"), "no file system, and precious");
     lumeo.run("volume", "create", "o", "1G", "--external-origin", origin).expectSuccess();
     assertThat(lumeo.run("volume", "mount", "o", mountPoint, "--fs", "xfs").expectExit(11).stderr())
-        .contains("'o' holds data that is no file system known here, and is not formatted");
+        .contains("'o' contains unrecognized data and will not be formatted");
 
     var header = ByteBuffer.allocate(4096).put("LUKS".getBytes(US_ASCII)).putInt(0xbabe0002);
     var encrypted = Files.write(scratch.resolve("encrypted"), header.array());

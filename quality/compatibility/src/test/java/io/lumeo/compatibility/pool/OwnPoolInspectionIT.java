@@ -86,7 +86,7 @@ class OwnPoolInspectionIT {
 
     assertThat(stopped.stdout())
         .containsPattern("was (stopped|interrupted)")
-        .doesNotContain("relied on");
+        .doesNotContain("failed verification");
     assertThat(run("volume", "list")).doesNotContain("verify");
     await().until(() -> !isAttached());
   }

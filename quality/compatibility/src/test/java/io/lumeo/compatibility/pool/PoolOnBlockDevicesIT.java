@@ -84,7 +84,7 @@ class PoolOnBlockDevicesIT {
     }
 
     assertThat(lumeo("pool", "check").expectSuccess().stdout())
-        .startsWith("sound: 2 devices, 1280 data blocks");
+        .startsWith("clean: 2 devices, 1280 data blocks");
     ThinTools.expectClean(metadata.device());
 
     metadata.grow(32 * MIB);
@@ -104,9 +104,9 @@ class PoolOnBlockDevicesIT {
   void itGrowsNoFurtherThanItsDevices() throws IOException {
     lumeo("pool", "create").expectSuccess();
     assertThat(lumeo("pool", "extend", "--data-size", "128M").expectExit(13).stderr())
-        .contains("is a block device of 67108864 bytes; grow it with the tool that made it first");
+        .contains("is a block device of 67108864 bytes; first extend it with the tool that created it");
     assertThat(lumeo("pool", "extend", "--meta-size", "32M").expectExit(13).stderr())
-        .contains("is a block device of 16777216 bytes; grow it with the tool that made it first");
+        .contains("is a block device of 16777216 bytes; first extend it with the tool that created it");
     lumeo("pool", "check").expectSuccess();
     ThinTools.expectClean(metadata.device());
     assertThat(lumeo("pool", "status").expectSuccess().stdout()).contains("/4096 0/1024 - rw ");
@@ -117,7 +117,7 @@ class PoolOnBlockDevicesIT {
     var refused =
         WholeCommand.run("pool", "create", "--meta", metadata.device(), "--data", data.device())
             .expectExit(2);
-    assertThat(refused.stderr()).contains("say where with --catalog FILE");
+    assertThat(refused.stderr()).contains("specify --catalog FILE");
     try (var file = FileDevice.open(metadata.backing(), FileDevice.Access.READ_ONLY)) {
       assertThat(Contents.read(file, 0, 16 * MIB)).containsOnly(0);
     }
@@ -131,7 +131,7 @@ class PoolOnBlockDevicesIT {
       before = Contents.read(device, 0, 16 * MIB);
     }
     Files.delete(catalog());
-    assertThat(lumeo("pool", "create").expectExit(11).stderr()).contains("has something in it");
+    assertThat(lumeo("pool", "create").expectExit(11).stderr()).contains("is not empty");
     try (var device = FileDevice.open(metadata.device(), FileDevice.Access.READ_ONLY)) {
       assertThat(Arrays.equals(Contents.read(device, 0, 16 * MIB), before)).isTrue();
     }

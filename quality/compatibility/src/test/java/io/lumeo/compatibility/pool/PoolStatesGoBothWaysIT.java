@@ -35,8 +35,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// What a pool can be, beyond its mappings: grown, in need of a check, over an external origin.
-/// Each state that one of us makes, the other finds.
+/// Checks that the kernel and Lumeo recognize each other's pool states: extended, needs-check, and
+/// with an external origin.
 @Tag("thin")
 class PoolStatesGoBothWaysIT {
   private static final long MIB = 1 << 20;
@@ -127,7 +127,7 @@ class PoolStatesGoBothWaysIT {
     failing.inject(Fault.atNth(Fault.Operation.WRITE, 1));
     assertThatThrownBy(pool::commit).isInstanceOf(IOException.class);
     failing.inject(Fault.NONE);
-    assertThatThrownBy(pool::close).hasMessageContaining("went back to its last commit");
+    assertThatThrownBy(pool::close).hasMessageContaining("rolled back to its last commit");
     Contents.save(failing.copy(), metadata);
     FileDevice.create(data, 32 * MIB).close();
 
@@ -178,7 +178,7 @@ class PoolStatesGoBothWaysIT {
     // The kernel may have taken a data block for a write that it then could not map.
     var leak = Volumes.check(left, Progress.NONE).problems();
     assertThat(leak.isEmpty()).isEqualTo(ThinTools.check(metadata).exit() == 0);
-    assertThat(leak).allMatch(problem -> problem.contains("referred to 0 times and counted 1"));
+    assertThat(leak).allMatch(problem -> problem.contains("0 references but a reference count of 1"));
     try (var open = OpenPool.on(metadata, data);
         var device = open.device(0, USED_UP_SIZE)) {
       assertThat(Contents.sha256(device)).isEqualTo(theirs);

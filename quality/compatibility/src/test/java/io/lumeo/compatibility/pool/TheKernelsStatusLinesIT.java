@@ -113,7 +113,7 @@ class TheKernelsStatusLinesIT {
     failing.inject(Fault.atNth(Fault.Operation.WRITE, 1));
     assertThatThrownBy(pool::commit).isInstanceOf(IOException.class);
     failing.inject(Fault.NONE);
-    assertThatThrownBy(pool::close).hasMessageContaining("went back to its last commit");
+    assertThatThrownBy(pool::close).hasMessageContaining("rolled back to its last commit");
     Contents.save(failing.copy(), metadata);
     FileDevice.create(data, DATA).close();
 
