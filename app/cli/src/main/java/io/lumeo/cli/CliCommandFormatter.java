@@ -1,6 +1,6 @@
 package io.lumeo.cli;
 
-import io.lumeo.common.text.Words;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.problem.CommandFormatter;
 import io.lumeo.problem.Remedy;
 import io.lumeo.problem.RemedyAction;
@@ -25,9 +25,9 @@ public final class CliCommandFormatter implements CommandFormatter {
               var value = remedy.argument(match.group(2));
               return value.isEmpty()
                   ? ""
-                  : Matcher.quoteReplacement(match.group(1) + Words.quoted(value));
+                  : Matcher.quoteReplacement(match.group(1) + HumanFormat.shellQuote(value));
             }));
-    remedy.options().forEach(option -> line.append(' ').append(Words.quoted(option)));
+    remedy.options().forEach(option -> line.append(' ').append(HumanFormat.shellQuote(option)));
     return line.toString();
   }
 

@@ -1,6 +1,6 @@
 package io.lumeo.cli;
 
-import io.lumeo.common.json.Records;
+import io.lumeo.common.json.JsonRecordMapper;
 import picocli.AutoComplete;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
@@ -38,7 +38,7 @@ final class CompletionCommand implements Runnable {
 
     @Override
     public String toString() {
-      return Records.word(this);
+      return JsonRecordMapper.enumName(this);
     }
   }
 

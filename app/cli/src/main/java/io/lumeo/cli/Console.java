@@ -1,7 +1,7 @@
 package io.lumeo.cli;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.common.text.UrlCredentials;
+import io.lumeo.common.text.UrlCredentialMasker;
 import io.lumeo.service.Declined;
 import java.io.BufferedReader;
 import java.io.FileDescriptor;
@@ -93,7 +93,7 @@ public record Console(
   /// Prints an error or a warning on one line, with URL credentials masked.
   public void warn(String message) {
     out.flush();
-    err.println("lumeo: " + Printer.oneLine(UrlCredentials.masked(message)));
+    err.println("lumeo: " + Printer.oneLine(UrlCredentialMasker.mask(message)));
     err.flush();
   }
 

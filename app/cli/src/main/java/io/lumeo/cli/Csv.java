@@ -99,7 +99,7 @@ final class Csv {
       case List<?> items
           when !isOfMaps(items) && items.stream().noneMatch(List.class::isInstance) ->
           items.stream().map(String::valueOf).collect(Collectors.joining(","));
-      case List<?> items -> Json.text(items);
+      case List<?> items -> Json.writeString(items);
       case Map<?, ?> _ -> ""; // an empty one: others are columns of their own
       default -> value.toString();
     };

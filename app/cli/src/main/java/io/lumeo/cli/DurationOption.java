@@ -1,6 +1,6 @@
 package io.lumeo.cli;
 
-import io.lumeo.common.text.Units;
+import io.lumeo.common.text.UnitFormat;
 import java.time.Duration;
 import java.util.regex.Pattern;
 import picocli.CommandLine.ITypeConverter;
@@ -20,6 +20,6 @@ public final class DurationOption implements ITypeConverter<Duration> {
       throw new TypeConversionException(
           "invalid duration '%s'; expected a value such as 30s, 5m, 1h30m or 7d".formatted(text));
     }
-    return Units.duration(text);
+    return UnitFormat.parseDuration(text);
   }
 }

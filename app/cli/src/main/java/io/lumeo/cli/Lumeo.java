@@ -1,9 +1,9 @@
 package io.lumeo.cli;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.common.text.Suggestions;
-import io.lumeo.common.text.UrlCredentials;
-import io.lumeo.common.text.Words;
+import io.lumeo.common.text.SpellingSuggester;
+import io.lumeo.common.text.UrlCredentialMasker;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.service.Declined;
 import io.lumeo.service.SizeChange;
 import io.lumeo.storage.StorageFailure;
@@ -234,7 +234,7 @@ private static boolean isHelpTopic(String... typed) { return typed.length > 1 &&
     if (meant.isEmpty() && parent.equals("lumeo snapshot")) {
       meant =
           " (if it is a volume, take a snapshot with: lumeo snapshot create %s)"
-              .formatted(Words.quoted(word));
+              .formatted(HumanFormat.shellQuote(word));
     }
     return "unknown command '%s'%s".formatted(word, meant);
   }
@@ -257,7 +257,7 @@ private static boolean isHelpTopic(String... typed) { return typed.length > 1 &&
     return known.stream()
         .filter(each -> each.startsWith(word))
         .findFirst()
-        .or(() -> Suggestions.meant(word, known))
+        .or(() -> SpellingSuggester.suggest(word, known))
         .map(" (did you mean '%s'?)"::formatted)
         .orElse("");
   }
@@ -295,7 +295,7 @@ private static boolean isHelpTopic(String... typed) { return typed.length > 1 &&
   private void trace(Exception failure) {
     var trace = new StringWriter();
     failure.printStackTrace(new PrintWriter(trace));
-    console.err().print(Printer.plain(UrlCredentials.masked(trace.toString())));
+    console.err().print(Printer.plain(UrlCredentialMasker.mask(trace.toString())));
     console.err().flush();
   }
 
@@ -304,7 +304,7 @@ private static boolean isHelpTopic(String... typed) { return typed.length > 1 &&
     return switch (failure) {
       case StorageException e -> oneLine(e);
       case NoSuchFileException e -> e.getFile() + " does not exist";
-      case AccessDeniedException e -> oneLine(StorageException.Denied.to(Path.of(e.getFile())));
+      case AccessDeniedException e -> oneLine(StorageException.Denied.forPath(Path.of(e.getFile())));
       case IOException e when e.getCause() instanceof AccessDeniedException denied ->
           explain(denied);
       case FileAlreadyExistsException e -> e.getFile() + " already exists; choose another name";

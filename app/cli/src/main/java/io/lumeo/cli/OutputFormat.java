@@ -1,6 +1,6 @@
 package io.lumeo.cli;
 
-import io.lumeo.common.json.Records;
+import io.lumeo.common.json.JsonRecordMapper;
 
 /// The values of `--output`.
 public enum OutputFormat {
@@ -19,6 +19,6 @@ public enum OutputFormat {
 
   @Override
   public String toString() {
-    return Records.word(this);
+    return JsonRecordMapper.enumName(this);
   }
 }

@@ -1,7 +1,7 @@
 package io.lumeo.cli;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.common.text.Words;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.service.local.PoolDirectories;
 import io.lumeo.service.local.PoolRef;
 import io.lumeo.service.local.SystemSelector;
@@ -52,7 +52,7 @@ public class PoolLocation {
 
   /// The `--dir` option for suggested commands; empty if the default is used.
   public String directoryOption() {
-    return directory == null || isDefault ? "" : " --dir " + Words.quoted(directory.toString());
+    return directory == null || isDefault ? "" : " --dir " + HumanFormat.shellQuote(directory.toString());
   }
 
   /// Sets `--meta` from a positional parameter, unless that is null.

@@ -1,7 +1,7 @@
 package io.lumeo.cli;
 
 import io.lumeo.common.json.Json;
-import io.lumeo.common.json.Records;
+import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.common.text.YamlWriter;
 import java.io.PrintWriter;
 import java.util.ArrayList;
@@ -127,7 +127,7 @@ public final class Printer {
 
   /// Prints one object, with a line for each field.
   public void show(Record item) {
-    show(Records.fields(item));
+    show(JsonRecordMapper.fields(item));
   }
 
   /// Prints one object, given as JSON fields.
@@ -227,12 +227,12 @@ public final class Printer {
   }
 
   private boolean structured(Object value) {
-    var tree = format.isForPeople() ? null : Records.toTree(value);
+    var tree = format.isForPeople() ? null : JsonRecordMapper.toTree(value);
     switch (format) {
       case TABLE, WIDE -> {
         return false;
       }
-      case JSON -> out.println(escaped(Json.pretty(versioned(tree))));
+      case JSON -> out.println(escaped(Json.writePretty(versioned(tree))));
       case YAML -> out.println(escaped(YamlWriter.block(versioned(tree))));
       case CSV -> out.print(plain(Csv.write(tree)));
     }

@@ -1,7 +1,7 @@
 package io.lumeo.cli;
 
-import io.lumeo.common.text.Units;
-import io.lumeo.common.text.Words;
+import io.lumeo.common.text.UnitFormat;
+import io.lumeo.common.text.HumanFormat;
 import java.math.BigDecimal;
 import java.util.Locale;
 import java.util.OptionalLong;
@@ -30,8 +30,8 @@ public record Size(long bytes) {
     try {
       bytes =
           unit.equalsIgnoreCase("s")
-              ? Units.bytes(number.multiply(BigDecimal.valueOf(Units.SECTOR_BYTES)), "B")
-              : Units.bytes(
+              ? UnitFormat.toBytes(number.multiply(BigDecimal.valueOf(UnitFormat.SECTOR_BYTES)), "B")
+              : UnitFormat.toBytes(
                   number, unit.isEmpty() ? "B" : unit.toUpperCase(Locale.ROOT).replace('I', 'i'));
     } catch (IllegalArgumentException e) {
       throw new IllegalArgumentException("'%s' %s".formatted(text, e.getMessage()), e);
@@ -47,7 +47,7 @@ public record Size(long bytes) {
   /// For people: the largest unit that leaves at least 1, with at most two decimals.
   @Override
   public String toString() {
-    return Words.flooredBytes(bytes);
+    return HumanFormat.flooredBytes(bytes);
   }
 
   /// Formats a byte count with a unit.
@@ -74,7 +74,7 @@ public record Size(long bytes) {
     /// Users of `lvcreate -L 100` mean MiB, and would get a single extent.
     private static void checkUnitIsMeant(String text, long bytes) {
       if (bytes < SMALLEST_BLOCK
-          && bytes % Units.SECTOR_BYTES != 0
+          && bytes % UnitFormat.SECTOR_BYTES != 0
           && text.equals(Long.toString(bytes))) {
         throw new IllegalArgumentException(
             "'%1$s' has no unit and means bytes; write %1$sM or %1$sG".formatted(text));

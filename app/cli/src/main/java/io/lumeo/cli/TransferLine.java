@@ -1,7 +1,7 @@
 package io.lumeo.cli;
 
 import io.lumeo.agent.process.TimeSource;
-import io.lumeo.common.text.Words;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.service.ProgressScope;
 import java.io.PrintWriter;
 import java.time.Duration;
@@ -87,8 +87,8 @@ final class TransferLine implements ProgressScope {
         "%s: %s of %s (%d %%)"
             .formatted(
                 what,
-                Words.bytes(done),
-                Words.bytes(total),
+                HumanFormat.bytes(done),
+                HumanFormat.bytes(total),
                 total == 0 ? 100 : (long) (done * 100.0 / total));
     var first = points.getFirst();
     var seconds = (points.getLast().nanos() - first.nanos()) / 1e9;
@@ -96,7 +96,7 @@ final class TransferLine implements ProgressScope {
     return seconds <= 0 || rate <= 0
         ? line
         : "%s, %s/s, %s left"
-            .formatted(line, Words.bytes(rate), left(Duration.ofSeconds((total - done) / rate)));
+            .formatted(line, HumanFormat.bytes(rate), left(Duration.ofSeconds((total - done) / rate)));
   }
 
   /// `2 h 5 min`, `3 min`, `12 s`.

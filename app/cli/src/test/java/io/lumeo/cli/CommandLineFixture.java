@@ -3,7 +3,7 @@ package io.lumeo.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cli.operations.AllCommands;
-import io.lumeo.commands.Commands;
+import io.lumeo.commands.CommandRunner;
 import io.lumeo.common.json.Json;
 import io.lumeo.service.StopSignal;
 import io.lumeo.service.local.Connections;
@@ -96,12 +96,12 @@ public final class CommandLineFixture {
           }
 
           @Override
-          public Commands local(boolean sudo) {
+          public CommandRunner local(boolean sudo) {
             return real.connections().local(sudo);
           }
 
           @Override
-          public Commands ssh(String destination, boolean sudo) {
+          public CommandRunner ssh(String destination, boolean sudo) {
             throw new AssertionError("no host is asked here: " + destination);
           }
         },

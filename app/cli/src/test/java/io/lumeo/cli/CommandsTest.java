@@ -305,7 +305,7 @@ class CommandsTest {
         List.of(
             new AccessDeniedException(file.toString()),
             new StateException("no permission", new AccessDeniedException(file.toString())),
-            StorageException.Denied.to(file))) {
+            StorageException.Denied.forPath(file))) {
       var text = new StringWriter();
       var out = new PrintWriter(text);
       var console =
@@ -508,7 +508,7 @@ class CommandsTest {
     Files.write(scratch.resolve("m"), new byte[16 << 20]);
     assertThat(at(where, "pool", "create", "--data-size", "64M", "-n").out())
         .contains(scratch.resolve("m") + " (existing)", scratch.resolve("d") + " (new)");
-    try (var held = FileDevice.open(scratch.resolve("m"), FileDevice.Access.READ_WRITE)) {
+    try (var held = FileDevice.open(scratch.resolve("m"), FileDevice.AccessMode.READ_WRITE)) {
       held.lockExclusively();
       fails(7, "in use", at(where, "pool", "create", "--data-size", "64M", "-n"));
     }
@@ -837,7 +837,7 @@ var help = CommandLineFixture.run(null, new String[] {"help", "exit-codes"}).out
       var yaml = ok((command + " --output yaml").split(" ", -1)).out();
       var counted = "countedAt=[^,]*";
       var read = new Load(LoadSettings.builder().build()).loadFromString(yaml);
-      assertThat(CommandLineFixture.content(Json.text(read)).toString().replaceAll(counted, ""))
+      assertThat(CommandLineFixture.content(Json.writeString(read)).toString().replaceAll(counted, ""))
           .as(command)
           .isEqualTo(json(words).toString().replaceAll(counted, ""));
     }

@@ -199,7 +199,7 @@ class PoolPlanCommandsTest {
   @Test
   void whatIsPurgedIsPurgedByTheCommand() throws Exception {
     system.apply(
-        system.plan(new Change.Trash(uuid("s"), Duration.ZERO)), io.lumeo.common.Progress.none());
+        system.plan(new Change.Trash(uuid("s"), Duration.ZERO)), io.lumeo.common.ProgressMonitor.none());
     var trashed =
         system.inventory().volumes().stream()
             .filter(volume -> OwnTags.trashedNameIn(volume.tags()).isPresent())

@@ -34,7 +34,7 @@ final class EntityTag {
         route.versionFields().isEmpty()
             ? List.of(object)
             : route.versionFields().stream().map(object::get).toList();
-    return Optional.of("\"" + Sha256.hex(Json.text(values)).substring(0, 24) + "\"");
+    return Optional.of("\"" + Sha256.hex(Json.writeString(values)).substring(0, 24) + "\"");
   }
 
   /// Whether an `If-Match` header names this version.

@@ -3,7 +3,7 @@ package io.lumeo.rest;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.lumeo.common.json.Json;
-import io.lumeo.common.json.Records;
+import io.lumeo.common.json.JsonRecordMapper;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.time.Duration;
@@ -60,10 +60,10 @@ public final class Events implements AutoCloseable {
 
   /// Publishes the state of `object`, as its GET shows it.
   public void publish(Type type, Object object) {
-    var data = Json.text(object); // needs no escaping: it has no line breaks
+    var data = Json.writeString(object); // needs no escaping: it has no line breaks
     synchronized (this) {
       published++;
-      kept.addLast(new Event(published, encode(published, Records.word(type), data)));
+      kept.addLast(new Event(published, encode(published, JsonRecordMapper.enumName(type), data)));
       if (kept.size() > MOST_KEPT) {
         kept.removeFirst();
       }

@@ -123,7 +123,7 @@ final class IdempotencyCache {
             "UPDATE reply SET status = ?, type = ?, headers = ?, body = ? WHERE key = ?",
             answer.status(),
             answer.mediaType(),
-            Json.text(headers),
+            Json.writeString(headers),
             body,
             id));
   }

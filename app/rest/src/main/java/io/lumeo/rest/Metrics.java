@@ -1,6 +1,6 @@
 package io.lumeo.rest;
 
-import io.lumeo.common.json.Records;
+import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.http.Answer;
 import io.lumeo.pools.ExportView;
 import io.lumeo.pools.IoView;
@@ -52,7 +52,7 @@ record Metrics(OpenPool volumes, String version) {
                     "volume",
                     volume.name(),
                     "kind",
-                    Records.word(volume.kind())));
+                    JsonRecordMapper.enumName(volume.kind())));
     return out -> {
       write(out, build());
       writeExports(out, pool, volumes.exports());
@@ -104,7 +104,7 @@ record Metrics(OpenPool volumes, String version) {
         new Series<>(
             "pool",
             List.of(PoolMode.values()),
-            mode -> Labels.of("pool", pool.name(), "mode", Records.word(mode)));
+            mode -> Labels.of("pool", pool.name(), "mode", JsonRecordMapper.enumName(mode)));
     write(
         out,
         own.gauge("data_size_bytes", "Size of the data device.", PoolView::dataSizeBytes),

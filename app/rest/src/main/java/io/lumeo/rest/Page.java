@@ -1,7 +1,7 @@
 package io.lumeo.rest;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.common.json.Records;
+import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.http.Answer;
 import io.lumeo.http.Call;
 import io.lumeo.storage.StorageFailure;
@@ -84,7 +84,7 @@ public final class Page {
   }
 
   private static boolean has(Record item, Map<String, List<String>> wanted) {
-    return Records.toTree(item) instanceof Map<?, ?> fields
+    return JsonRecordMapper.toTree(item) instanceof Map<?, ?> fields
         && wanted.entrySet().stream()
             .allMatch(field ->
                 fields.get(field.getKey()) instanceof List<?> values

@@ -1,8 +1,8 @@
 package io.lumeo.rest;
 
-import io.lumeo.common.json.InvalidJson;
+import io.lumeo.common.json.InvalidJsonException;
 import io.lumeo.common.json.Json;
-import io.lumeo.common.json.Records;
+import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.state.Database;
 import io.lumeo.state.StateException;
 import java.nio.charset.StandardCharsets;
@@ -37,7 +37,7 @@ final class TaskStore {
               + " ON CONFLICT (id) DO UPDATE SET state = excluded.state, view = excluded.view",
           task.id(),
           task.state().name(),
-          Json.text(task));
+          Json.writeString(task));
       return handle.execute(
           "DELETE FROM task WHERE state <> 'RUNNING' AND id <="
               + " (SELECT id FROM task ORDER BY id DESC LIMIT 1 OFFSET ?)",
@@ -65,8 +65,8 @@ final class TaskStore {
 
   private static TaskView view(String json) {
     try {
-      return Records.fromTree(Json.read(json.getBytes(StandardCharsets.UTF_8)), TaskView.class);
-    } catch (InvalidJson e) {
+      return JsonRecordMapper.fromTree(Json.read(json.getBytes(StandardCharsets.UTF_8)), TaskView.class);
+    } catch (InvalidJsonException e) {
       throw new IllegalStateException("the state database contains an unreadable task", e);
     }
   }

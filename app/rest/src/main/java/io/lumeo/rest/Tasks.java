@@ -1,7 +1,7 @@
 package io.lumeo.rest;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.common.json.Records;
+import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.http.Caller;
 import io.lumeo.http.ErrorResponse;
 import io.lumeo.http.ProgressListener;
@@ -201,7 +201,7 @@ public final class Tasks implements AutoCloseable {
     }
     if (task == null || task.view.state() != TaskView.State.RUNNING) {
       throw new StorageException.Unsupported(
-          "task '%s' has already ended: %s".formatted(id, Records.word(task(id).state())));
+          "task '%s' has already ended: %s".formatted(id, JsonRecordMapper.enumName(task(id).state())));
     }
     task.isStopped = true;
   }
@@ -266,7 +266,7 @@ public final class Tasks implements AutoCloseable {
     /// Links it to a plan, which outlives the process.
     @Override
     public void isDoneBy(String plan) {
-      view = Records.with(view, "plan", plan);
+      view = JsonRecordMapper.with(view, "plan", plan);
       store.save(view);
     }
 

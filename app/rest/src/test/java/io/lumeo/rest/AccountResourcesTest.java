@@ -110,10 +110,10 @@ class AccountResourcesTest {
     var change =
         new Change.CreateVolume(
             api.volumes.pool().uuid(), "v", 4096, new TreeSet<>(), null, null, file.toString());
-    assertThat(api.status("POST", "/api/v1/systems/local/plans", Json.text(change), operator))
+    assertThat(api.status("POST", "/api/v1/systems/local/plans", Json.writeString(change), operator))
         .isEqualTo(403);
     var plan =
-        Api.json(api.own("POST", "/api/v1/systems/local/plans", Json.text(change))).get("id");
+        Api.json(api.own("POST", "/api/v1/systems/local/plans", Json.writeString(change))).get("id");
     assertThat(api.status("POST", "/api/v1/systems/local/plans/" + plan + "/apply", "", operator))
         .isEqualTo(403);
 

@@ -2,7 +2,7 @@ package io.lumeo.rest;
 
 import io.lumeo.accounts.Accounts;
 import io.lumeo.agent.HostSetup;
-import io.lumeo.commands.LocalCommands;
+import io.lumeo.commands.LocalCommandRunner;
 import io.lumeo.common.json.Json;
 import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.pools.ExportView;
@@ -108,7 +108,7 @@ final class Api implements AutoCloseable {
         new HostSetup(
             new HostSettings("local", new HostSettings.LumeoPool(directory)),
             new PoolSystem("local", access, state, Clock.systemUTC(), new Random()),
-            LocalCommands.direct());
+            LocalCommandRunner.direct());
     var systems = new ServedSystems(Optional.empty(), Optional.of(host), state);
     return http.pool(pool).resources(Resources.ofStorage(systems, Optional.of(pool)));
   }

@@ -2,7 +2,7 @@ package io.lumeo.rest;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.common.json.Records;
+import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.http.Answer;
 import io.lumeo.http.OpenApi;
 import io.lumeo.http.Role;
@@ -65,7 +65,7 @@ class OpenApiTest {
     var schemas = at(OpenApi.describe(routes, ServerResources.info("1")), "components", "schemas");
 
     assertThat((List<?>) at(schemas, "Change").get("oneOf"))
-        .hasSameSizeAs(Records.subtypes(Change.class));
+        .hasSameSizeAs(JsonRecordMapper.subtypes(Change.class));
     assertThat(at(schemas, "Change", "discriminator", "mapping").get("trim"))
         .isEqualTo("#/components/schemas/Trim");
     assertThat(at(schemas, "Trim").get("required")).isEqualTo(List.of("type", "volume"));

@@ -62,7 +62,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class RestServerTest extends RestServerTestBase {
 
   private Outcome apply(Change change) throws StorageFailure {
-    return remote.apply(remote.plan(change), io.lumeo.common.Progress.none());
+    return remote.apply(remote.plan(change), io.lumeo.common.ProgressMonitor.none());
   }
 
   private String uuid(String name) throws IOException {
@@ -166,7 +166,7 @@ class RestServerTest extends RestServerTestBase {
   void theMapOfThePoolIsWhatThePoolSays() throws Exception {
     local.volumes().createVolume("v", GIB, Set.of(), null, null);
     assertThat(send("GET", "/api/v1/systems/local/pools/pool/allocation?parts=8", "").body())
-        .isEqualTo(Json.text(local.allocation(8)));
+        .isEqualTo(Json.writeString(local.allocation(8)));
     assertThat(send("GET", "/api/v1/systems/local/pools/pool/allocation", "").statusCode())
         .isEqualTo(200);
     assertThat(
@@ -194,7 +194,7 @@ class RestServerTest extends RestServerTestBase {
     assertThat(seen.volumes()).extracting(Volume::name).containsExactly("c", "s", "safety", "v");
     assertThat(seen.volume("pool/s").orElseThrow().tags()).contains("nightly", OwnTags.MANAGED);
     assertThat(remote.usage()).hasSize(5);
-    assertThat(remote.exclusiveBytes(Set.of(uuid("c"), "gone"), io.lumeo.common.Progress.none()))
+    assertThat(remote.exclusiveBytes(Set.of(uuid("c"), "gone"), io.lumeo.common.ProgressMonitor.none()))
         .isEqualTo(Map.of(uuid("c"), 0L));
     assertThat(remote.snapshotSpace(local.pool().uuid())).hasSize(2);
     assertThat(remote.delta(uuid("s"), null).written()).containsExactly(new Extent(0, 64 << 10));
@@ -260,7 +260,7 @@ class RestServerTest extends RestServerTestBase {
             List.of(),
             List.of());
 
-    remote.apply(forged, io.lumeo.common.Progress.none());
+    remote.apply(forged, io.lumeo.common.ProgressMonitor.none());
 
     assertThat(local.list()).extracting(io.lumeo.thin.volume.Volume::name).containsExactly("v");
     assertProblem(send("POST", "/api/v1/systems/local/plans/other/apply", ""), 409, "plan again");
@@ -289,7 +289,7 @@ class RestServerTest extends RestServerTestBase {
 
     var unfinished = remote.unfinished();
     assertThat(unfinished).extracting(half -> half.plan().change()).containsExactly(complete);
-    assertThat(remote.finish(unfinished.getFirst(), io.lumeo.common.Progress.none()).result())
+    assertThat(remote.finish(unfinished.getFirst(), io.lumeo.common.ProgressMonitor.none()).result())
         .isEqualTo(Outcome.Result.DONE);
     assertThat(remote.unfinished()).isEmpty();
     assertThat(OwnTags.isArriving(local.volumes().get("copy").tags())).isFalse();
@@ -307,7 +307,7 @@ class RestServerTest extends RestServerTestBase {
 
     running("test").remove(directory);
 
-    assertThatThrownBy(() -> dir.apply(plan, io.lumeo.common.Progress.none()))
+    assertThatThrownBy(() -> dir.apply(plan, io.lumeo.common.ProgressMonitor.none()))
         .isInstanceOf(StorageFailure.Moved.class);
     assertThat(dir.recordsChanges()).isFalse();
   }

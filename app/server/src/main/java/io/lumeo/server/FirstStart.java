@@ -31,7 +31,7 @@ final class FirstStart {
 
   private boolean isBegun() throws IOException {
     try (var directory = TrustedDirectory.open(options.directory())) {
-      return directory.has(MARK);
+      return directory.exists(MARK);
     } catch (NoSuchFileException _) {
       return false;
     }
@@ -48,14 +48,14 @@ final class FirstStart {
           "no pool in %s; omit --read-only to create one"
               .formatted(files.metadata().toAbsolutePath().getParent()));
     }
-    try (var directory = TrustedDirectory.make(options.directory())) {
-      directory.requireOwn();
+    try (var directory = TrustedDirectory.openOrCreate(options.directory())) {
+      directory.requireOwnedByCaller();
       return make(directory);
     }
   }
 
   private Volumes make(TrustedDirectory directory) throws IOException {
-    if (!directory.has(MARK)) {
+    if (!directory.exists(MARK)) {
       directory.create(MARK, TrustedDirectory.READABLE).close();
     }
     var volumes = makeOrOpen(directory);

@@ -62,14 +62,14 @@ public final class LogFile implements Closeable {
   /// A stream and not a channel, which one interrupted thread would close for all.
   private void open(boolean anew) throws IOException {
     try (var trusted = TrustedDirectory.open(directory)) {
-      trusted.requireOwn();
-      if (anew && trusted.has(NAME)) {
+      trusted.requireOwnedByCaller();
+      if (anew && trusted.exists(NAME)) {
         trusted.rename(NAME, NAME + ".1");
       }
-      if (!trusted.has(NAME)) {
+      if (!trusted.exists(NAME)) {
         trusted.create(NAME, TrustedDirectory.PRIVATE).close();
       }
-      trusted.requireOwn(NAME);
+      trusted.requireOwnedByCaller(NAME);
       sizeBytes = trusted.check(NAME).size();
     }
     var before = out;

@@ -5,7 +5,7 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.classic.spi.IThrowableProxy;
 import ch.qos.logback.classic.spi.ThrowableProxyUtil;
 import ch.qos.logback.core.encoder.EncoderBase;
-import io.lumeo.common.text.UrlCredentials;
+import io.lumeo.common.text.UrlCredentialMasker;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.Locale;
@@ -70,7 +70,7 @@ public final class LogLine extends EncoderBase<ILoggingEvent> {
   private static void field(StringBuilder line, String name, String said) {
     var value =
         SPECIAL
-            .matcher(UrlCredentials.masked(said))
+            .matcher(UrlCredentialMasker.mask(said))
             .replaceAll(special -> Matcher.quoteReplacement(escaped(special.group())));
     line.append(",\"").append(name).append("\":\"").append(value).append('"');
   }

@@ -3,7 +3,7 @@ package io.lumeo.server;
 import io.lumeo.block.StorageException;
 import io.lumeo.cli.Console;
 import io.lumeo.cli.ExitCode;
-import io.lumeo.common.text.Words;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.configuration.settings.ServerSettings;
 import io.lumeo.service.client.ServerClient;
 import io.lumeo.service.config.ConfigurationFile;
@@ -59,7 +59,7 @@ final class LoginCommand implements Callable<Integer> {
   /// `lumeo up` makes a pool where it finds none.
   private static String howToStart(Path dir) {
     if (PoolDirectories.holdsPool(dir)) {
-      return "start one with 'lumeo up %s'".formatted(Words.quoted(dir.toString()));
+      return "start one with 'lumeo up %s'".formatted(HumanFormat.shellQuote(dir.toString()));
     }
     return Files.exists(dir) ? "start its server" : "create a pool with 'lumeo up'";
   }

@@ -76,8 +76,8 @@ final class PortCheck {
   }
 
   private static boolean isThere(Path socket) throws IOException {
-    try (var directory = TrustedDirectory.around(socket)) {
-      return directory.has(String.valueOf(socket.getFileName()));
+    try (var directory = TrustedDirectory.openParentOf(socket)) {
+      return directory.exists(String.valueOf(socket.getFileName()));
     } catch (NoSuchFileException _) {
       return false; // nor is its directory yet
     }

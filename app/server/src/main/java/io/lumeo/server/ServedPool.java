@@ -2,7 +2,7 @@ package io.lumeo.server;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.block.TrustedDirectory;
-import io.lumeo.common.json.Records;
+import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.nbd.CommandStatistics;
 import io.lumeo.nbd.SocketAddresses;
 import io.lumeo.nbd.protocol.Command;
@@ -87,9 +87,9 @@ public final class ServedPool implements Closeable {
       if (!isNew) {
         PortCheck.require(options); // after opening, because a busy pool is the more useful error
       }
-      try (var directory = TrustedDirectory.make(options.directory())) {
+      try (var directory = TrustedDirectory.openOrCreate(options.directory())) {
         directory
-            .requireOwn(); // control of the token or the configuration is control of this process
+            .requireOwnedByCaller(); // control of the token or the configuration is control of this process
       }
       return new ServedPool(options, volumes, isNew);
     } catch (IOException | RuntimeException e) {
@@ -150,8 +150,8 @@ public final class ServedPool implements Closeable {
           LOG.log(
               Level.WARNING,
               "the pool went from {0} to {1}: {2}",
-              Records.word(from),
-              Records.word(to),
+              JsonRecordMapper.enumName(from),
+              JsonRecordMapper.enumName(to),
               reason);
       case PoolEvent.DataExtended(long from, long to) ->
           LOG.log(Level.INFO, "data grew from {0} to {1} blocks", from, to);

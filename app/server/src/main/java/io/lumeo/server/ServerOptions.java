@@ -2,7 +2,7 @@ package io.lumeo.server;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.cli.pools.PoolFormat;
-import io.lumeo.common.text.Units;
+import io.lumeo.common.text.UnitFormat;
 import io.lumeo.service.client.RunningServer;
 import io.lumeo.thin.volume.PoolFiles;
 import io.lumeo.thin.volume.Volumes;
@@ -74,7 +74,7 @@ public record ServerOptions(
       requireFits(nbd.socket().toAbsolutePath().toString());
     }
     Volumes.checkName(firstVolume);
-    if (firstVolumeBytes <= 0 || firstVolumeBytes % Units.SECTOR_BYTES != 0) {
+    if (firstVolumeBytes <= 0 || firstVolumeBytes % UnitFormat.SECTOR_BYTES != 0) {
       throw new StorageException.InvalidArgument(
           ("invalid volume size of %d bytes; --volume-size must be a positive multiple of"
               + " 512 bytes")

@@ -137,7 +137,7 @@ class AddingDisksTest {
     var keys = new LinkedHashMap<Object, Object>();
     keys.putAll((Map<?, ?>) Objects.requireNonNull(Json.read(Files.readAllBytes(datanode.file()))));
     keys.put("disks", disks);
-    Files.writeString(datanode.file(), Json.pretty(keys));
+    Files.writeString(datanode.file(), Json.writePretty(keys));
   }
 
   private List<Disk> disks() throws StorageFailure {

@@ -7,7 +7,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.lumeo.cluster.node.NodeConfiguration;
 import io.lumeo.common.json.Json;
-import io.lumeo.common.json.Records;
+import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.service.config.ConfigurationFile;
 import io.lumeo.service.local.ProcessEnvironment;
 import io.lumeo.testing.InMemory;
@@ -279,12 +279,12 @@ class ClusterApiTest {
     var role = (NodeConfiguration.DatanodeRole) node.role();
     var sound = role.disks().getFirst();
     var noDirectory = Files.createFile(directory.resolve("file")).resolve("disk");
-    var broken = Records.with(sound, Map.of("name", "disk-2", "directory", noDirectory));
+    var broken = JsonRecordMapper.with(sound, Map.of("name", "disk-2", "directory", noDirectory));
 
     cluster.nodes().stop(node.id());
     cluster
         .nodes()
-        .start(Records.with(node, "role", Records.with(role, "disks", List.of(sound, broken))));
+        .start(JsonRecordMapper.with(node, "role", JsonRecordMapper.with(role, "disks", List.of(sound, broken))));
 
     eventually(() ->
         api.list("/alerts?state=firing").stream()

@@ -15,7 +15,7 @@ import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.GatewayRequest;
 import io.lumeo.cluster.protocol.Request;
 import io.lumeo.common.json.Json;
-import io.lumeo.common.json.Records;
+import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.testing.InMemory;
 import io.lumeo.testing.RecordSamples;
 import io.lumeo.testing.Timeouts;
@@ -148,7 +148,7 @@ class ClusterCommandsTest {
     awaitRefusedByAll(removed.certificates(), "datanode-4");
     Files.move(removed.certificates(), removed.dataDirectory().resolve("old"));
     var token = cluster.lumeo("cluster token datanode").strip();
-    cluster.nodes().start(Records.with(removed, "joinToken", token));
+    cluster.nodes().start(JsonRecordMapper.with(removed, "joinToken", token));
     await().until(() -> cluster.lumeo("cluster nodes").contains("datanode-4"));
   }
 

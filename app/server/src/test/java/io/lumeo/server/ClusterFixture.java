@@ -14,7 +14,7 @@ import io.lumeo.cluster.node.Interceptor;
 import io.lumeo.cluster.node.LocalCluster;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.VolumeChange;
-import io.lumeo.common.Progress;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.nbd.client.NbdClient;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageSystem;
@@ -88,7 +88,7 @@ record ClusterFixture(InProcessCluster nodes, StorageSystem system) implements A
   }
 
   Outcome apply(Change change) throws StorageFailure {
-    return system.apply(system.plan(change), Progress.none());
+    return system.apply(system.plan(change), ProgressMonitor.none());
   }
 
   ClusterAdministration administration() throws StorageFailure {

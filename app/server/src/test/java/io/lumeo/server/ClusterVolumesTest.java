@@ -9,7 +9,7 @@ import static org.awaitility.Awaitility.await;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cluster.driver.ClusterDriver;
 import io.lumeo.cluster.protocol.VolumeChange;
-import io.lumeo.common.Progress;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.nbd.client.NbdClient;
 import io.lumeo.storage.SpaceExplanation;
 import io.lumeo.storage.StorageFailure;
@@ -253,7 +253,7 @@ class ClusterVolumesTest {
     cluster.apply(
         new Change.SetTags(uuid, new TreeSet<>(Set.of(OwnTags.hold("audit"))), new TreeSet<>()));
 
-    assertThatThrownBy(() -> cluster.system().apply(plan, Progress.none()))
+    assertThatThrownBy(() -> cluster.system().apply(plan, ProgressMonitor.none()))
         .hasMessageContaining("held by audit");
     assertThatThrownBy(() ->
             cluster.submit(
@@ -357,7 +357,7 @@ class ClusterVolumesTest {
         new InspectionRequest(
             cluster.volume("monday").uuid(), true, List.of(), Map.of(), List.of(), null);
 
-    assertThat(system.inspect(request, Progress.none()).passed()).isTrue();
+    assertThat(system.inspect(request, ProgressMonitor.none()).passed()).isTrue();
 
     assertThat(cluster.read("monday", 0)).isEqualTo(1);
     assertThat(system.inventory().volumes())

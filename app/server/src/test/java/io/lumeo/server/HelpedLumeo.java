@@ -1,8 +1,8 @@
 package io.lumeo.server;
 
-import io.lumeo.commands.Commands;
-import io.lumeo.commands.LocalCommands;
-import io.lumeo.commands.helper.HelperCommands;
+import io.lumeo.commands.CommandRunner;
+import io.lumeo.commands.LocalCommandRunner;
+import io.lumeo.commands.helper.RootHelperClient;
 import io.lumeo.service.local.Connections;
 import io.lumeo.service.local.ProcessEnvironment;
 import java.nio.file.Path;
@@ -25,12 +25,12 @@ final class HelpedLumeo {
             real.usualState(),
             new Connections() {
               @Override
-              public Commands local(boolean sudo) {
-                return new HelperCommands(helper, LocalCommands.direct());
+              public CommandRunner local(boolean sudo) {
+                return new RootHelperClient(helper, LocalCommandRunner.direct());
               }
 
               @Override
-              public Commands ssh(String destination, boolean sudo) {
+              public CommandRunner ssh(String destination, boolean sudo) {
                 throw new AssertionError("there is no host " + destination);
               }
             },

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.lumeo.agent.process.TimeSource;
-import io.lumeo.commands.Commands;
+import io.lumeo.commands.CommandRunner;
 import io.lumeo.lvm.SimulatedHost;
 import io.lumeo.service.config.ConfigurationFile;
 import io.lumeo.service.local.Connections;
@@ -80,12 +80,12 @@ class HostChangesApiTest {
         directory.resolve("state"),
         new Connections() {
           @Override
-          public Commands local(boolean sudo) {
+          public CommandRunner local(boolean sudo) {
             return host;
           }
 
           @Override
-          public Commands ssh(String destination, boolean sudo) {
+          public CommandRunner ssh(String destination, boolean sudo) {
             throw new AssertionError("there is no host " + destination);
           }
         },

@@ -9,7 +9,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.lumeo.block.StorageException;
 import io.lumeo.cli.Console;
 import io.lumeo.cli.SystemOptions;
-import io.lumeo.common.Progress;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.service.client.DirectoryPool;
 import io.lumeo.service.local.ProcessEnvironment;
 import io.lumeo.service.local.SystemLocator;
@@ -173,7 +173,7 @@ class HostileDirectoryIT {
     }
     var data = system.inventory().volume("pool/data").orElseThrow();
     var plan = system.plan(new Change.Rename(data.uuid(), "late"));
-    assertThatThrownBy(() -> system.apply(plan, Progress.none()))
+    assertThatThrownBy(() -> system.apply(plan, ProgressMonitor.none()))
         .hasMessageContaining("its server has stopped");
     assertThat(pool.resolve("state/audit.jsonl")).hasContent(record);
   }

@@ -133,7 +133,7 @@ class HostileInputTest {
     ((Map<?, ?>) (body instanceof List<?> list ? list.getFirst() : body))
         .forEach((name, item) -> fields.put((String) name, item));
     fields.put(field, "*");
-    return Json.text(fields)
+    return Json.writeString(fields)
         .replace("\"%s\":\"*\"".formatted(field), "\"%s\":%s".formatted(field, value));
   }
 

@@ -83,7 +83,7 @@ class HostileLogTest {
                 .start();
         var api = new ApiClient("http://127.0.0.1:" + server.address().getPort(), directory)) {
       api.send("DELETE", "/users/" + ApiClient.part(FORGED), "", "X-Said", "c\u0085{\"d\":1}");
-      var user = Json.text(FORGED);
+      var user = Json.writeString(FORGED);
       api.send("POST", "/session", "{\"user\": %s, \"password\": \"a guess\"}".formatted(user));
     }
 

@@ -3,11 +3,11 @@ package io.lumeo.server;
 import static io.lumeo.server.ApiClient.object;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.commands.Command;
-import io.lumeo.commands.CommandFailure;
+import io.lumeo.commands.HostCommand;
+import io.lumeo.commands.HostCommandException;
 import io.lumeo.commands.CommandResult;
-import io.lumeo.commands.Commands;
-import io.lumeo.commands.helper.HelperServer;
+import io.lumeo.commands.CommandRunner;
+import io.lumeo.commands.helper.RootHelperServer;
 import io.lumeo.lvm.SimulatedHost;
 import io.lumeo.nbd.client.NbdClient;
 import io.lumeo.testing.Nightly;
@@ -200,7 +200,7 @@ class KilledTasksIT {
             .formatted(directory));
     var socket = directory.resolve("helper");
     var me = Set.of(System.getProperty("user.name"));
-    try (var _ = HelperServer.start(socket, new Mortal(host), me)) {
+    try (var _ = RootHelperServer.start(socket, new Mortal(host), me)) {
       serve(LumeoProcess.helped(file, directory.resolve("log"), socket));
       for (var blow : BLOWS) {
         var left = strike(host, blow);
@@ -255,7 +255,7 @@ class KilledTasksIT {
   }
 
   /// A host on which commands end that nobody waits for.
-  private record Mortal(SimulatedHost simulated) implements Commands {
+  private record Mortal(SimulatedHost simulated) implements CommandRunner {
     private static final class Ended extends RuntimeException {
       private static final long serialVersionUID = 1;
     }
@@ -266,7 +266,7 @@ class KilledTasksIT {
     }
 
     @Override
-    public CommandResult run(Command command) throws CommandFailure, InterruptedException {
+    public CommandResult run(HostCommand command) throws HostCommandException, InterruptedException {
       try {
         return simulated.run(command);
       } catch (Ended ended) {

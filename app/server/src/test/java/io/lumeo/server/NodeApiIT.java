@@ -13,7 +13,7 @@ import io.lumeo.cluster.protocol.Service;
 import io.lumeo.cluster.protocol.VolumeChange;
 import io.lumeo.cluster.protocol.status.Vitals;
 import io.lumeo.common.json.Json;
-import io.lumeo.common.json.Records;
+import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.testing.InMemory;
 import io.lumeo.testing.Timeouts;
@@ -270,14 +270,14 @@ class NodeApiIT {
   void anAsyncWalIsLabelledEverywhereAndTheCacheAnswersReads() throws IOException {
     for (var name : List.of(DATANODE, "datanode-2")) {
       var role =
-          Records.with(
+          JsonRecordMapper.with(
               (NodeConfiguration.DatanodeRole) node(name).role(),
               Map.of("asyncWal", true, "readCacheBytes", 1L << 20));
       cluster.nodes().stop(name);
       cluster
           .nodes()
           .start(
-              Records.with(
+              JsonRecordMapper.with(
                   node(name), Map.of("role", role, "apiTrustedAddresses", List.of("127.0.0.1"))));
     }
     awaitPlain(

@@ -380,7 +380,7 @@ class OperationsApiTest {
 
   private String configurationWith(String more) throws Exception {
     var text = (String) field(one("GET", "/configuration", "", 200), "text");
-    return "{\"text\": %s, \"comment\": \"a test\"}".formatted(Json.text(text + more));
+    return "{\"text\": %s, \"comment\": \"a test\"}".formatted(Json.writeString(text + more));
   }
 
   @Test

@@ -10,7 +10,7 @@ import io.lumeo.cluster.network.AdminClient;
 import io.lumeo.cluster.node.NodeConfiguration;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.status.DatanodeStatus;
-import io.lumeo.common.json.Records;
+import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.testing.InMemory;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -54,7 +54,7 @@ class PinnedVolumesTest {
         List.of(
             role.disks().getFirst(), new NodeConfiguration.Disk("fast", directory, bytes, true));
     cluster.nodes().stop(node.id());
-    cluster.nodes().start(Records.with(node, "role", Records.with(role, "disks", disks)));
+    cluster.nodes().start(JsonRecordMapper.with(node, "role", JsonRecordMapper.with(role, "disks", disks)));
   }
 
   private static DatanodeStatus.@Nullable Tier tier(AdminClient admin) throws IOException {

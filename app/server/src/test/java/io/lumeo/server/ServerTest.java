@@ -113,7 +113,7 @@ class ServerTest extends ServerTestBase {
               system("here", directory),
               system("there", elsewhere),
               (on, change) ->
-                  on.apply(on.planFromLastLook(change), io.lumeo.common.Progress.none()));
+                  on.apply(on.planFromLastLook(change), io.lumeo.common.ProgressMonitor.none()));
       var pool = there.volumes().pool().uuid();
       here.volumes().volumes().createVolume("db", 8 << 20, Set.of(), null, null);
       for (int i = 1; i < 4; i++) {
@@ -133,7 +133,7 @@ class ServerTest extends ServerTestBase {
                 Collections.emptySortedSet(),
                 "copies");
 
-        var copied = copier.copy(wanted, io.lumeo.common.Progress.none());
+        var copied = copier.copy(wanted, io.lumeo.common.ProgressMonitor.none());
 
         assertThat(copied.carriedBytes()).isLessThan(1 << 20);
         assertThat(copied.base().isPresent()).isEqualTo(i > 1);

@@ -193,7 +193,7 @@ final class SmallServer implements AutoCloseable {
         make("GET", "/api/v1/configuration", "")
             .field("text")
             .replace("\nhosts:\n", "\nhosts:\n  - {name: rack, kind: fake}\n");
-    make("PUT", "/api/v1/configuration", "{\"text\": %s}".formatted(Json.text(text)));
+    make("PUT", "/api/v1/configuration", "{\"text\": %s}".formatted(Json.writeString(text)));
     make(
         "POST",
         "/api/v1/systems/rack/volumes",
@@ -295,7 +295,7 @@ final class SmallServer implements AutoCloseable {
     names.put("object", pool);
     names.put("volume", "db");
     names.put("uuid", uuid);
-    var trim = Json.text(new Change.Trim(makeVolume("planned")));
+    var trim = Json.writeString(new Change.Trim(makeVolume("planned")));
     names.put("change", trim);
     names.put("plan", make("POST", "/api/v1/systems/local/plans", trim).field("id"));
     names.put("removed", "old");
@@ -317,7 +317,7 @@ final class SmallServer implements AutoCloseable {
     names.put("alert", String.valueOf(alert.get("id")));
     names.put("remedy", remedyOf(alert));
     names.put("version", "1");
-    names.put("configuration", Json.text(text));
+    names.put("configuration", Json.writeString(text));
     names.put("task", beginTask());
     return names;
   }

@@ -8,7 +8,7 @@ import static org.assertj.core.api.InstanceOfAssertFactories.MAP;
 import static org.awaitility.Awaitility.await;
 
 import io.lumeo.cli.ExitCode;
-import io.lumeo.commands.Commands;
+import io.lumeo.commands.CommandRunner;
 import io.lumeo.common.json.Json;
 import io.lumeo.service.config.ConfigurationFile;
 import io.lumeo.service.local.Connections;
@@ -560,7 +560,7 @@ class ThirdSystemTest {
   /// In the place of the signal that a command sends to the agent.
   private void reload() throws InterruptedException {
     try {
-      var text = Json.text(Files.readString(directory.resolve("lumeo.yaml")));
+      var text = Json.writeString(Files.readString(directory.resolve("lumeo.yaml")));
       api.ask("PUT", "/configuration", "{\"text\": %s}".formatted(text));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
@@ -579,7 +579,7 @@ class ThirdSystemTest {
           }
 
           @Override
-          public Commands local(boolean sudo) {
+          public CommandRunner local(boolean sudo) {
             return ScriptedCommands.answering(command -> {
               if (command.program().equals("kill")) {
                 reload();
@@ -589,7 +589,7 @@ class ThirdSystemTest {
           }
 
           @Override
-          public Commands ssh(String destination, boolean sudo) {
+          public CommandRunner ssh(String destination, boolean sudo) {
             throw new AssertionError("there is no host " + destination);
           }
         },

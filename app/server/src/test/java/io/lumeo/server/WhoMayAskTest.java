@@ -98,7 +98,7 @@ class WhoMayAskTest {
     assertThat(server.ask("PATCH", policies + "/vol0", pause, operator).status())
         .as("what is not in force yet")
         .isEqualTo(409);
-    var main = Json.text(Files.readString(directory.resolve("lumeo.yaml")));
+    var main = Json.writeString(Files.readString(directory.resolve("lumeo.yaml")));
     server.own("PUT", "/api/v1/configuration", "{\"text\": %s}".formatted(main));
 
     assertThat(server.ask("PATCH", policies + "/vol0", hourly.formatted(""), operator).status())

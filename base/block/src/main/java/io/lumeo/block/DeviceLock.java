@@ -1,7 +1,7 @@
 package io.lumeo.block;
 
 import io.lumeo.block.linux.Errno;
-import io.lumeo.block.linux.Linux;
+import io.lumeo.block.linux.LinuxSyscalls;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -22,14 +22,14 @@ import org.jspecify.annotations.Nullable;
 final class DeviceLock implements Closeable {
   private static final Path KERNEL_LOCKS = Path.of("/proc/locks");
 
-  private final Descriptor descriptor;
+  private final NativeFileHandle descriptor;
 
   /// A lock that is acquired and released together with this one.
-  private final @Nullable DeviceLock other;
+  private final @Nullable DeviceLock related;
 
-  private DeviceLock(Descriptor descriptor, @Nullable DeviceLock other) {
+  private DeviceLock(NativeFileHandle descriptor, @Nullable DeviceLock related) {
     this.descriptor = descriptor;
-    this.other = other;
+    this.related = related;
   }
 
   /// Exclusively locks the existing file at `path`.
@@ -39,11 +39,11 @@ final class DeviceLock implements Closeable {
     return acquire(path, null);
   }
 
-  /// @param ours a loop device backed by that file that the caller has already opened
-  private static DeviceLock acquire(Path path, @Nullable DeviceNumber ours) throws IOException {
-    var descriptor = new Descriptor(path, Linux.O_RDONLY);
+  /// @param ownLoopDevice a loop device backed by that file that the caller has already opened
+  private static DeviceLock acquire(Path path, @Nullable DeviceNumber ownLoopDevice) throws IOException {
+    var descriptor = new NativeFileHandle(path, LinuxSyscalls.O_RDONLY);
     try {
-      return new DeviceLock(descriptor, lock(descriptor, ours));
+      return new DeviceLock(descriptor, lock(descriptor, ownLoopDevice));
     } catch (IOException failure) {
       descriptor.close();
       throw failure;
@@ -52,25 +52,25 @@ final class DeviceLock implements Closeable {
 
   /// Locks the file of `descriptor` until it is closed. Returns the lock on its backing file or
   /// loop devices, which must be held equally long, or null if there are none.
-  static @Nullable DeviceLock lock(Descriptor descriptor) throws IOException {
+  static @Nullable DeviceLock lock(NativeFileHandle descriptor) throws IOException {
     return lock(descriptor, null);
   }
 
-  /// Like [#lock(Descriptor)], but also claims a block device that was opened without `O_EXCL`, so
+  /// Like [#lock(NativeFileHandle)], but also claims a block device that was opened without `O_EXCL`, so
   /// that the kernel cannot modify it while it is read.
-  static @Nullable DeviceLock lockAndClaim(Descriptor descriptor) throws IOException {
-    var other = lock(descriptor);
+  static @Nullable DeviceLock lockAndClaim(NativeFileHandle descriptor) throws IOException {
+    var related = lock(descriptor);
     try {
-      return claim(descriptor.path(), descriptor.deviceNumber(), other);
+      return claim(descriptor.path(), descriptor.deviceNumber(), related);
     } catch (IOException e) {
-      closeAll(other, e);
+      closeAll(related, e);
       throw e;
     }
   }
 
-  private static @Nullable DeviceLock lock(Descriptor descriptor, @Nullable DeviceNumber ours)
+  private static @Nullable DeviceLock lock(NativeFileHandle descriptor, @Nullable DeviceNumber ownLoopDevice)
       throws IOException {
-    int result = descriptor.lock(Linux.LOCK_EX | Linux.LOCK_NB);
+    int result = descriptor.lock(LinuxSyscalls.LOCK_EX | LinuxSyscalls.LOCK_NB);
     if (result == -Errno.EAGAIN) {
       throw new StorageException.Busy(
           "%s is in use by %s; stop it or use another pool"
@@ -81,23 +81,23 @@ final class DeviceLock implements Closeable {
           "cannot lock %s: %s".formatted(descriptor.path(), Errno.describe(-result)));
     }
     var number = descriptor.deviceNumber();
-    var backing = LoopDevice.wholeFile(number);
+    var backing = LoopDevice.wholeBackingFile(number);
     return backing.isPresent()
-        ? lockBelow(descriptor.path(), number, backing.get())
-        : claimLoopDevices(descriptor.path(), ours);
+        ? lockBackingFile(descriptor.path(), number, backing.get())
+        : claimLoopDevices(descriptor.path(), ownLoopDevice);
   }
 
   /// Prevents the kernel from using `file` through a loop device, where an active thin pool would
   /// modify the same metadata.
   ///
   /// @throws StorageException.Busy if such a loop device is already in use
-  private static @Nullable DeviceLock claimLoopDevices(Path file, @Nullable DeviceNumber ours)
+  private static @Nullable DeviceLock claimLoopDevices(Path file, @Nullable DeviceNumber ownLoopDevice)
       throws IOException {
     DeviceLock claimed = null;
     try {
-      for (var device : LoopDevice.showing(file)) {
+      for (var device : LoopDevice.backedBy(file)) {
         var number = DeviceNumber.at(device);
-        if (!number.equals(ours)) {
+        if (!number.equals(ownLoopDevice)) {
           claimed = claim(device, number, claimed);
         }
       }
@@ -124,9 +124,9 @@ final class DeviceLock implements Closeable {
   private static @Nullable DeviceLock claim(
       Path device, DeviceNumber number, @Nullable DeviceLock others) throws IOException {
     try {
-      return new DeviceLock(new Descriptor(device, Linux.O_RDONLY | Linux.O_EXCL), others);
+      return new DeviceLock(new NativeFileHandle(device, LinuxSyscalls.O_RDONLY | LinuxSyscalls.O_EXCL), others);
     } catch (StorageException.Denied denied) {
-      var use = new DeviceUse().byKernel(device, number);
+      var use = new DeviceHolderFinder().describeKernelUse(device, number);
       if (use.isPresent()) {
         throw new StorageException.Busy(use.get());
       }
@@ -134,7 +134,7 @@ final class DeviceLock implements Closeable {
     }
   }
 
-  private static @Nullable DeviceLock lockBelow(Path loopDevice, DeviceNumber number, Path backing)
+  private static @Nullable DeviceLock lockBackingFile(Path loopDevice, DeviceNumber number, Path backing)
       throws IOException {
     try {
       return acquire(backing, number);
@@ -145,13 +145,13 @@ final class DeviceLock implements Closeable {
     }
   }
 
-  private static String holder(Descriptor descriptor) throws IOException {
+  private static String holder(NativeFileHandle descriptor) throws IOException {
     long pid = holderPid(Files.readAllLines(KERNEL_LOCKS), descriptor.device(), descriptor.inode());
-    return pid <= 0 ? "another process" : process(pid);
+    return pid <= 0 ? "another process" : describeProcess(pid);
   }
 
   /// Describes a process by its id and command line.
-  static String process(long pid) throws IOException {
+  static String describeProcess(long pid) throws IOException {
     return pid == ProcessHandle.current().pid()
         ? "this process (%d), which already has it open".formatted(pid)
         : "process %d%s".formatted(pid, commandLine(pid));
@@ -187,14 +187,14 @@ final class DeviceLock implements Closeable {
           Files.readString(Path.of("/proc/" + pid + "/cmdline"), StandardCharsets.ISO_8859_1)
               .replace('\0', ' ')
               .strip();
-      return arguments.isEmpty() ? "" : " (" + abbreviated(arguments) + ")";
+      return arguments.isEmpty() ? "" : " (" + abbreviate(arguments) + ")";
     } catch (NoSuchFileException gone) {
       return "";
     }
   }
 
   /// Keeps the start and the end, which are the informative parts of a long Java command line.
-  static String abbreviated(String commandLine) {
+  static String abbreviate(String commandLine) {
     if (commandLine.length() <= 100) {
       return commandLine;
     }
@@ -203,7 +203,7 @@ final class DeviceLock implements Closeable {
 
   @Override
   public void close() throws IOException {
-    try (other) {
+    try (related) {
       descriptor.close();
     }
   }

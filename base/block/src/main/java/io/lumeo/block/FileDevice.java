@@ -1,7 +1,7 @@
 package io.lumeo.block;
 
 import io.lumeo.block.linux.Errno;
-import io.lumeo.block.linux.Linux;
+import io.lumeo.block.linux.LinuxSyscalls;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 /// call pins the carrier of a virtual thread; [#tryRead] does not block. Interrupts have no effect.
 public final class FileDevice implements BlockDevice {
   /// The mode in which the device is opened.
-  public enum Access {
+  public enum AccessMode {
     READ_ONLY,
     READ_WRITE
   }
@@ -45,28 +45,28 @@ public final class FileDevice implements BlockDevice {
   private static final int DIRECTORY = 0040000;
   private static final int BLOCK_DEVICE = 0060000;
 
-  private final Descriptor descriptor;
+  private final NativeFileHandle descriptor;
   private final boolean readOnly;
   private final boolean regular;
   private volatile long sizeBytes;
 
   /// The lock on the backing file or loop devices, set by [#lockExclusively].
-  private volatile @Nullable DeviceLock lockBelow;
+  private volatile @Nullable DeviceLock relatedLock;
 
   /// Held during each sync call, until its result is recorded.
-  private final ReentrantLock flushing = new ReentrantLock();
+  private final ReentrantLock flushLock = new ReentrantLock();
 
-  /// The error of a failed flush, if any; guarded by [#flushing].
-  private @Nullable IOException lostWrites;
+  /// The error of a failed flush, if any; guarded by [#flushLock].
+  private @Nullable IOException flushFailure;
 
   // Cleared once the host reports an operation as unsupported, so that it is not tried again.
-  private volatile boolean punches = true;
-  private volatile boolean allocates = true;
-  private volatile boolean zeroesRanges = true;
-  private volatile boolean readsWithoutWaiting = true;
-  private volatile boolean writesDurably = true;
+  private volatile boolean supportsPunchHole = true;
+  private volatile boolean supportsAllocate = true;
+  private volatile boolean supportsZeroRange = true;
+  private volatile boolean supportsNoWait = true;
+  private volatile boolean supportsDsync = true;
 
-  private FileDevice(Descriptor descriptor, boolean readOnly, boolean regular, long sizeBytes) {
+  private FileDevice(NativeFileHandle descriptor, boolean readOnly, boolean regular, long sizeBytes) {
     this.descriptor = descriptor;
     this.readOnly = readOnly;
     this.regular = regular;
@@ -80,15 +80,15 @@ public final class FileDevice implements BlockDevice {
   /// @throws StorageException.Busy if it is a block device that is mounted, part of an active
   ///     volume, or already claimed
   /// @throws StorageException.InvalidArgument if it is another type of file, such as a directory
-  public static FileDevice open(Path path, Access access) throws IOException {
-    return of(new Descriptor(path, flags(access)), access);
+  public static FileDevice open(Path path, AccessMode access) throws IOException {
+    return of(new NativeFileHandle(path, flags(access)), access);
   }
 
   /// Opens `path` if it still refers to the `checked` file. Any other file is only referenced with
   /// `O_PATH`, never opened.
-  static FileDevice openSame(Path path, PosixFileAttributes checked, Access access)
+  static FileDevice openVerified(Path path, PosixFileAttributes checked, AccessMode access)
       throws IOException {
-    var named = new Descriptor(path, Linux.O_PATH);
+    var named = new NativeFileHandle(path, LinuxSyscalls.O_PATH);
     try {
       TrustedDirectory.requireSame(path, checked, named.attributes());
       return of(named.reopen(flags(access)), access);
@@ -97,9 +97,9 @@ public final class FileDevice implements BlockDevice {
     }
   }
 
-  private static int flags(Access access) {
+  private static int flags(AccessMode access) {
     // Without O_CREAT, O_EXCL claims a block device and means nothing for a file: open(2).
-    return access == Access.READ_ONLY ? Linux.O_RDONLY : Linux.O_RDWR | Linux.O_EXCL;
+    return access == AccessMode.READ_ONLY ? LinuxSyscalls.O_RDONLY : LinuxSyscalls.O_RDWR | LinuxSyscalls.O_EXCL;
   }
 
   /// Creates and opens a sparse file of `sizeBytes` with mode 0600. Its directory entry is durable
@@ -113,7 +113,7 @@ public final class FileDevice implements BlockDevice {
           "cannot create a file of %d bytes; the size must be 0 or more".formatted(sizeBytes));
     }
     var device =
-        of(new Descriptor(path, Linux.O_RDWR | Linux.O_CREAT | Linux.O_EXCL), Access.READ_WRITE);
+        of(new NativeFileHandle(path, LinuxSyscalls.O_RDWR | LinuxSyscalls.O_CREAT | LinuxSyscalls.O_EXCL), AccessMode.READ_WRITE);
     try {
       device.extend(sizeBytes);
       syncDirectoryOf(path);
@@ -130,7 +130,7 @@ public final class FileDevice implements BlockDevice {
     if (parent == null) {
       return;
     }
-    var directory = new Descriptor(parent, Linux.O_RDONLY);
+    var directory = new NativeFileHandle(parent, LinuxSyscalls.O_RDONLY);
     try {
       int result = directory.sync();
       if (result < 0 && result != -Errno.EINVAL) {
@@ -142,11 +142,11 @@ public final class FileDevice implements BlockDevice {
   }
 
   /// Wraps `descriptor`; closes it if it is neither a regular file nor a block device.
-  static FileDevice of(Descriptor descriptor, Access access) throws IOException {
+  static FileDevice of(NativeFileHandle descriptor, AccessMode access) throws IOException {
     try {
       int type = descriptor.mode() & TYPE_MASK;
       if (type == DIRECTORY) {
-        throw Descriptor.directory(descriptor.path());
+        throw NativeFileHandle.directoryError(descriptor.path());
       }
       if (type != REGULAR_FILE && type != BLOCK_DEVICE) {
         throw new StorageException.InvalidArgument(
@@ -154,15 +154,15 @@ public final class FileDevice implements BlockDevice {
                 .formatted(descriptor.path()));
       }
       return new FileDevice(
-          descriptor, access == Access.READ_ONLY, type == REGULAR_FILE, endOf(descriptor));
+          descriptor, access == AccessMode.READ_ONLY, type == REGULAR_FILE, sizeOf(descriptor));
     } catch (IOException failure) {
       descriptor.close();
       throw failure;
     }
   }
 
-  private static long endOf(Descriptor descriptor) throws IOException {
-    long end = descriptor.seek(0, Linux.SEEK_END);
+  private static long sizeOf(NativeFileHandle descriptor) throws IOException {
+    long end = descriptor.seek(0, LinuxSyscalls.SEEK_END);
     if (end < 0) {
       throw new IOException(
           "cannot determine the size of %s: %s"
@@ -182,9 +182,9 @@ public final class FileDevice implements BlockDevice {
   ///
   /// @throws StorageException.Busy if it is locked or in use; the message names the holder
   public void lockExclusively() throws IOException {
-    if (lockBelow == null) {
+    if (relatedLock == null) {
       boolean claimed = regular || !readOnly;
-      lockBelow = claimed ? DeviceLock.lock(descriptor) : DeviceLock.lockAndClaim(descriptor);
+      relatedLock = claimed ? DeviceLock.lock(descriptor) : DeviceLock.lockAndClaim(descriptor);
     }
   }
 
@@ -218,7 +218,7 @@ public final class FileDevice implements BlockDevice {
       if (count > 0) {
         done += count;
       } else if (count == 0 && done < target.byteSize()) {
-        throw endsEarly(offset + done);
+        throw unexpectedEof(offset + done);
       } else {
         throw failure("read", offset + done, target.byteSize() - done, count);
       }
@@ -229,7 +229,7 @@ public final class FileDevice implements BlockDevice {
     }
   }
 
-  private IOException endsEarly(long offset) {
+  private IOException unexpectedEof(long offset) {
     return new IOException(
         "%s was truncated: it ends at %d, but had %d bytes when it was opened"
             .formatted(path(), offset, sizeBytes));
@@ -249,12 +249,12 @@ public final class FileDevice implements BlockDevice {
   @Override
   public boolean tryRead(long offset, MemorySegment target) throws IOException {
     checkRange(offset, target.byteSize());
-    if (!target.isNative() || !readsWithoutWaiting) {
+    if (!target.isNative() || !supportsNoWait) {
       return false;
     }
     long count = descriptor.readNoWait(target, offset);
     if (count == -Errno.EOPNOTSUPP || count == -Errno.ENOSYS) {
-      readsWithoutWaiting = false;
+      supportsNoWait = false;
     }
     return count == target.byteSize();
   }
@@ -313,7 +313,7 @@ public final class FileDevice implements BlockDevice {
       writeThroughBounce(offset, source, true);
       return;
     }
-    if (!writesDurably || !writeDurably(offset, source)) {
+    if (!supportsDsync || !writeDurably(offset, source)) {
       write(offset, source);
       flush();
     }
@@ -321,37 +321,37 @@ public final class FileDevice implements BlockDevice {
 
   /// Returns false if the kernel lacks `RWF_DSYNC` or the write was short.
   private boolean writeDurably(long offset, MemorySegment source) throws IOException {
-    flushing.lock();
+    flushLock.lock();
     try {
-      checkNothingLost();
+      checkNoFailedFlush();
       long count = descriptor.writeDurably(source, offset);
       if (count == -Errno.EOPNOTSUPP || count == -Errno.ENOSYS) {
-        writesDurably = false;
+        supportsDsync = false;
       } else if (count < 0) {
-        throw lost(failure("write", offset, source.byteSize(), count));
+        throw recordFlushFailure(failure("write", offset, source.byteSize(), count));
       }
       return count == source.byteSize();
     } finally {
-      flushing.unlock();
+      flushLock.unlock();
     }
   }
 
   @Override
   public void flush() throws IOException {
-    flushing.lock();
+    flushLock.lock();
     try {
-      checkNothingLost();
+      checkNoFailedFlush();
       int result = descriptor.sync();
       if (result < 0) {
-        throw lost(failure("flush", 0, sizeBytes, result));
+        throw recordFlushFailure(failure("flush", 0, sizeBytes, result));
       }
     } finally {
-      flushing.unlock();
+      flushLock.unlock();
     }
   }
 
-  private void checkNothingLost() throws StorageException.Failed {
-    var lost = lostWrites;
+  private void checkNoFailedFlush() throws StorageException.Failed {
+    var lost = flushFailure;
     if (lost != null) {
       throw new StorageException.Failed(
           "%s lost writes in an earlier failed flush; check the disk and reopen it"
@@ -361,9 +361,9 @@ public final class FileDevice implements BlockDevice {
   }
 
   /// Records a failed flush, unless it failed only because the device is closed.
-  private IOException lost(IOException failure) {
+  private IOException recordFlushFailure(IOException failure) {
     if (!descriptor.isClosed()) {
-      lostWrites = failure;
+      flushFailure = failure;
     }
     return failure;
   }
@@ -372,8 +372,8 @@ public final class FileDevice implements BlockDevice {
   public void discard(long offset, long lengthBytes) throws IOException {
     checkWritable();
     checkRange(offset, lengthBytes);
-    long start = regular ? offset : alignedUp(offset);
-    long end = regular ? offset + lengthBytes : alignedDown(offset + lengthBytes);
+    long start = regular ? offset : alignUp(offset);
+    long end = regular ? offset + lengthBytes : alignDown(offset + lengthBytes);
     if (end > start) {
       punch(start, end - start);
     }
@@ -383,8 +383,8 @@ public final class FileDevice implements BlockDevice {
   public void writeZeroes(long offset, long lengthBytes, ZeroMode mode) throws IOException {
     checkWritable();
     checkRange(offset, lengthBytes);
-    long start = regular ? offset : alignedUp(offset);
-    long end = regular ? offset + lengthBytes : alignedDown(offset + lengthBytes);
+    long start = regular ? offset : alignUp(offset);
+    long end = regular ? offset + lengthBytes : alignDown(offset + lengthBytes);
     if (end <= start) {
       writeZeroBytes(offset, lengthBytes);
       return;
@@ -403,28 +403,28 @@ public final class FileDevice implements BlockDevice {
   public void allocate(long offset, long lengthBytes) throws IOException {
     checkWritable();
     checkRange(offset, lengthBytes);
-    allocates = allocates && (!regular || fallocate(0, "allocate", offset, lengthBytes));
+    supportsAllocate = supportsAllocate && (!regular || fallocate(0, "allocate", offset, lengthBytes));
   }
 
-  private static long alignedUp(long offset) {
-    return alignedDown(offset + DEVICE_ALIGNMENT_BYTES - 1);
+  private static long alignUp(long offset) {
+    return alignDown(offset + DEVICE_ALIGNMENT_BYTES - 1);
   }
 
-  private static long alignedDown(long offset) {
+  private static long alignDown(long offset) {
     return offset & -DEVICE_ALIGNMENT_BYTES;
   }
 
   /// Punches a hole; returns false if the host does not support it.
   private boolean punch(long offset, long lengthBytes) throws IOException {
-    punches = punches && fallocate(Linux.FALLOC_FL_PUNCH_HOLE, "discard", offset, lengthBytes);
-    return punches;
+    supportsPunchHole = supportsPunchHole && fallocate(LinuxSyscalls.FALLOC_FL_PUNCH_HOLE, "discard", offset, lengthBytes);
+    return supportsPunchHole;
   }
 
   /// Zeroes the range and keeps it allocated; returns false if the host does not support it.
   private boolean zeroRange(long offset, long lengthBytes) throws IOException {
-    zeroesRanges =
-        zeroesRanges && fallocate(Linux.FALLOC_FL_ZERO_RANGE, "zero", offset, lengthBytes);
-    return zeroesRanges;
+    supportsZeroRange =
+        supportsZeroRange && fallocate(LinuxSyscalls.FALLOC_FL_ZERO_RANGE, "zero", offset, lengthBytes);
+    return supportsZeroRange;
   }
 
   private boolean fallocate(int mode, String verb, long offset, long lengthBytes)
@@ -432,7 +432,7 @@ public final class FileDevice implements BlockDevice {
     if (lengthBytes == 0) {
       return true;
     }
-    int result = descriptor.allocate(mode | Linux.FALLOC_FL_KEEP_SIZE, offset, lengthBytes);
+    int result = descriptor.allocate(mode | LinuxSyscalls.FALLOC_FL_KEEP_SIZE, offset, lengthBytes);
     if (result == -Errno.EOPNOTSUPP || result == -Errno.ENOSYS) {
       return false;
     }
@@ -485,11 +485,11 @@ public final class FileDevice implements BlockDevice {
 
   /// The offset of the next data at or after `offset`; the end of the file if there is none.
   private long seekData(long offset) throws IOException {
-    return regular ? seek(offset, Linux.SEEK_DATA) : offset;
+    return regular ? seek(offset, LinuxSyscalls.SEEK_DATA) : offset;
   }
 
   private long seekHole(long offset) throws IOException {
-    return regular ? seek(offset, Linux.SEEK_HOLE) : sizeBytes;
+    return regular ? seek(offset, LinuxSyscalls.SEEK_HOLE) : sizeBytes;
   }
 
   private long seek(long offset, int whence) throws IOException {
@@ -508,11 +508,11 @@ public final class FileDevice implements BlockDevice {
   @Override
   public void extend(long newSizeBytes) throws IOException {
     checkWritable();
-    flushing.lock(); // also keeps a concurrent, smaller size from truncating the file
+    flushLock.lock(); // also keeps a concurrent, smaller size from truncating the file
     try {
       extendLocked(newSizeBytes);
     } finally {
-      flushing.unlock();
+      flushLock.unlock();
     }
   }
 
@@ -531,17 +531,17 @@ public final class FileDevice implements BlockDevice {
         throw failure("extend", sizeBytes, newSizeBytes - sizeBytes, result);
       }
       flush();
-    } else if (endOf(descriptor) < newSizeBytes) {
+    } else if (sizeOf(descriptor) < newSizeBytes) {
       throw new StorageException.Unsupported(
           "%s is a block device of %d bytes; first extend it with the tool that created it"
-              .formatted(path(), endOf(descriptor)));
+              .formatted(path(), sizeOf(descriptor)));
     }
     sizeBytes = newSizeBytes;
   }
 
   @Override
   public void close() throws IOException {
-    try (var _ = lockBelow) {
+    try (var _ = relatedLock) {
       descriptor.close();
     }
   }
@@ -558,13 +558,13 @@ public final class FileDevice implements BlockDevice {
     if (descriptor.isClosed()) {
       return new StorageException.Failed("%s is closed; open it again".formatted(path()));
     }
-    String what = "cannot %s %s at %d+%d".formatted(verb, path(), offset, lengthBytes);
+    String context = "cannot %s %s at %d+%d".formatted(verb, path(), offset, lengthBytes);
     return switch (errno) {
       case Errno.ENOSPC, Errno.EDQUOT ->
           new StorageException.OutOfSpace(
               "%s: %s; free or add space on its file system%s"
-                  .formatted(what, Errno.describe(errno), fileSystem()));
-      default -> new IOException("%s: %s".formatted(what, Errno.describe(errno)));
+                  .formatted(context, Errno.describe(errno), fileSystem()));
+      default -> new IOException("%s: %s".formatted(context, Errno.describe(errno)));
     };
   }
 

@@ -17,11 +17,11 @@ final class LoopDevice {
 
   /// The backing file of a loop device that maps an entire file. Empty for other devices, including
   /// a loop device that maps only part of a file, whose remainder others may use.
-  static Optional<Path> wholeFile(DeviceNumber number) throws IOException {
-    return wholeFile(BLOCK_DEVICES, number);
+  static Optional<Path> wholeBackingFile(DeviceNumber number) throws IOException {
+    return wholeBackingFile(BLOCK_DEVICES, number);
   }
 
-  static Optional<Path> wholeFile(Path blockDevices, DeviceNumber number) throws IOException {
+  static Optional<Path> wholeBackingFile(Path blockDevices, DeviceNumber number) throws IOException {
     var loop = blockDevices.resolve(number.toString()).resolve("loop");
     try {
       return isZero(loop.resolve("offset")) && isZero(loop.resolve("sizelimit"))
@@ -33,16 +33,16 @@ final class LoopDevice {
   }
 
   /// The loop devices backed by all or part of `file`, such as `/dev/loop0`.
-  static List<Path> showing(Path file) throws IOException {
-    return showing(DISKS, file);
+  static List<Path> backedBy(Path file) throws IOException {
+    return backedBy(DISKS, file);
   }
 
-  static List<Path> showing(Path disks, Path file) throws IOException {
-    var shown = file.toRealPath().toString();
+  static List<Path> backedBy(Path disks, Path file) throws IOException {
+    var realPath = file.toRealPath().toString();
     var found = new ArrayList<Path>();
     try (var devices = Files.newDirectoryStream(disks, "loop*")) {
       for (var device : devices) {
-        if (backingFile(device).filter(shown::equals).isPresent()) {
+        if (backingFile(device).filter(realPath::equals).isPresent()) {
           found.add(Path.of("/dev").resolve(device.getFileName()));
         }
       }

@@ -23,7 +23,7 @@ public final class OverlayDevice implements BlockDevice {
   /// Maps the index of each written page to its offset in `scratch`.
   private final ConcurrentHashMap<Long, Long> pages = new ConcurrentHashMap<>();
 
-  private final ReentrantLock writing = new ReentrantLock();
+  private final ReentrantLock writeLock = new ReentrantLock();
   private volatile @Nullable IOException scratchFailure;
   private volatile StorageException.@Nullable Failed baseFailure;
   private volatile boolean closed;
@@ -61,9 +61,9 @@ public final class OverlayDevice implements BlockDevice {
     for (long done = 0; done < target.byteSize(); ) {
       long at = offset + done;
       var part = withinOnePage(at, target.asSlice(done));
-      var place = pages.get(at / PAGE_BYTES);
-      if (place != null) {
-        onScratch(() -> scratch.read(place + at % PAGE_BYTES, part));
+      var scratchOffset = pages.get(at / PAGE_BYTES);
+      if (scratchOffset != null) {
+        onScratch(() -> scratch.read(scratchOffset + at % PAGE_BYTES, part));
       }
       done += part.byteSize();
     }
@@ -82,7 +82,7 @@ public final class OverlayDevice implements BlockDevice {
   @Override
   public void write(long offset, MemorySegment source) throws IOException {
     check(offset, source.byteSize());
-    writing.lock();
+    writeLock.lock();
     try {
       for (long done = 0; done < source.byteSize(); ) {
         var part = withinOnePage(offset + done, source.asSlice(done));
@@ -90,7 +90,7 @@ public final class OverlayDevice implements BlockDevice {
         done += part.byteSize();
       }
     } finally {
-      writing.unlock();
+      writeLock.unlock();
     }
   }
 
@@ -102,15 +102,15 @@ public final class OverlayDevice implements BlockDevice {
       onScratch(() -> scratch.write(known + offset - begin, part));
       return;
     }
-    var whole = MemorySegment.ofArray(new byte[(int) Math.min(PAGE_BYTES, sizeBytes - begin)]);
-    if (part.byteSize() < whole.byteSize()) {
-      readBase(begin, whole);
+    var fullPage = MemorySegment.ofArray(new byte[(int) Math.min(PAGE_BYTES, sizeBytes - begin)]);
+    if (part.byteSize() < fullPage.byteSize()) {
+      readBase(begin, fullPage);
     }
-    whole.asSlice(offset - begin).copyFrom(part);
+    fullPage.asSlice(offset - begin).copyFrom(part);
     onScratch(() -> {
-      long place = nextPlace();
-      scratch.write(place, whole);
-      pages.put(page, place); // last, so that no reader finds the page half filled
+      long scratchOffset = nextScratchOffset();
+      scratch.write(scratchOffset, fullPage);
+      pages.put(page, scratchOffset); // last, so that no reader finds the page half filled
     });
   }
 
@@ -123,11 +123,11 @@ public final class OverlayDevice implements BlockDevice {
     }
   }
 
-  private interface Io {
+  private interface IoAction {
     void run() throws IOException;
   }
 
-  private void onScratch(Io io) throws IOException {
+  private void onScratch(IoAction io) throws IOException {
     try {
       io.run();
     } catch (IOException e) {
@@ -136,13 +136,13 @@ public final class OverlayDevice implements BlockDevice {
     }
   }
 
-  private long nextPlace() throws StorageException {
-    long place = pages.mappingCount() * PAGE_BYTES;
-    if (place + PAGE_BYTES > scratch.sizeBytes()) {
+  private long nextScratchOffset() throws StorageException {
+    long scratchOffset = pages.mappingCount() * PAGE_BYTES;
+    if (scratchOffset + PAGE_BYTES > scratch.sizeBytes()) {
       throw new StorageException.OutOfSpace(
-          "the overlay is full: it holds at most %d bytes".formatted(place));
+          "the overlay is full: it holds at most %d bytes".formatted(scratchOffset));
     }
-    return place;
+    return scratchOffset;
   }
 
   @Override

@@ -41,12 +41,12 @@ public final class ReadOnlyDevice implements BlockDevice {
 
   @Override
   public void write(long offset, MemorySegment source) throws IOException {
-    throw refusal();
+    throw readOnlyError();
   }
 
   @Override
   public void writeThrough(long offset, MemorySegment source) throws IOException {
-    throw refusal();
+    throw readOnlyError();
   }
 
   /// Does nothing, because this view never writes.
@@ -55,12 +55,12 @@ public final class ReadOnlyDevice implements BlockDevice {
 
   @Override
   public void discard(long offset, long lengthBytes) throws IOException {
-    throw refusal();
+    throw readOnlyError();
   }
 
   @Override
   public void writeZeroes(long offset, long lengthBytes, ZeroMode mode) throws IOException {
-    throw refusal();
+    throw readOnlyError();
   }
 
   @Override
@@ -70,7 +70,7 @@ public final class ReadOnlyDevice implements BlockDevice {
 
   @Override
   public void extend(long newSizeBytes) throws IOException {
-    throw refusal();
+    throw readOnlyError();
   }
 
   @Override
@@ -78,7 +78,7 @@ public final class ReadOnlyDevice implements BlockDevice {
     device.close();
   }
 
-  private StorageException.ReadOnly refusal() {
+  private StorageException.ReadOnly readOnlyError() {
     return new StorageException.ReadOnly(
         "%s is read-only; write to a volume or to a clone of it".formatted(name));
   }

@@ -6,16 +6,16 @@ import java.lang.foreign.MemorySegment;
 /// A view of a byte range of another device. A flush flushes the entire parent; closing the slice
 /// leaves the parent open.
 public final class SliceDevice implements BlockDevice {
-  private final BlockDevice whole;
+  private final BlockDevice parent;
   private final long startBytes;
   private final long sizeBytes;
 
   /// Creates a slice of `sizeBytes` bytes that starts at `startBytes`.
   ///
   /// @throws StorageException.OutOfRange if the range is not inside the parent
-  public SliceDevice(BlockDevice whole, long startBytes, long sizeBytes) throws StorageException {
-    whole.checkRange(startBytes, sizeBytes);
-    this.whole = whole;
+  public SliceDevice(BlockDevice parent, long startBytes, long sizeBytes) throws StorageException {
+    parent.checkRange(startBytes, sizeBytes);
+    this.parent = parent;
     this.startBytes = startBytes;
     this.sizeBytes = sizeBytes;
   }
@@ -27,63 +27,63 @@ public final class SliceDevice implements BlockDevice {
 
   @Override
   public boolean isReadOnly() {
-    return whole.isReadOnly();
+    return parent.isReadOnly();
   }
 
   @Override
   public long preferredBlockBytes() {
-    return whole.preferredBlockBytes();
+    return parent.preferredBlockBytes();
   }
 
   @Override
   public void read(long offset, MemorySegment target) throws IOException {
-    whole.read(inWhole(offset, target.byteSize()), target);
+    parent.read(parentOffset(offset, target.byteSize()), target);
   }
 
   @Override
   public boolean tryRead(long offset, MemorySegment target) throws IOException {
-    return whole.tryRead(inWhole(offset, target.byteSize()), target);
+    return parent.tryRead(parentOffset(offset, target.byteSize()), target);
   }
 
   @Override
   public void write(long offset, MemorySegment source) throws IOException {
-    whole.write(inWhole(offset, source.byteSize()), source);
+    parent.write(parentOffset(offset, source.byteSize()), source);
   }
 
   @Override
   public void writeThrough(long offset, MemorySegment source) throws IOException {
-    whole.writeThrough(inWhole(offset, source.byteSize()), source);
+    parent.writeThrough(parentOffset(offset, source.byteSize()), source);
   }
 
   @Override
   public void flush() throws IOException {
-    whole.flush();
+    parent.flush();
   }
 
   @Override
   public void discard(long offset, long lengthBytes) throws IOException {
-    whole.discard(inWhole(offset, lengthBytes), lengthBytes);
+    parent.discard(parentOffset(offset, lengthBytes), lengthBytes);
   }
 
   @Override
   public void allocate(long offset, long lengthBytes) throws IOException {
-    whole.allocate(inWhole(offset, lengthBytes), lengthBytes);
+    parent.allocate(parentOffset(offset, lengthBytes), lengthBytes);
   }
 
   @Override
   public void writeZeroes(long offset, long lengthBytes, ZeroMode mode) throws IOException {
-    whole.writeZeroes(inWhole(offset, lengthBytes), lengthBytes, mode);
+    parent.writeZeroes(parentOffset(offset, lengthBytes), lengthBytes, mode);
   }
 
   @Override
   public boolean zeroesByPunching(long offset, long lengthBytes) {
-    return whole.zeroesByPunching(startBytes + offset, lengthBytes);
+    return parent.zeroesByPunching(startBytes + offset, lengthBytes);
   }
 
   @Override
   public void extents(long offset, long lengthBytes, ExtentVisitor visitor) throws IOException {
-    whole.extents(
-        inWhole(offset, lengthBytes),
+    parent.extents(
+        parentOffset(offset, lengthBytes),
         lengthBytes,
         (at, length, state) -> visitor.extent(at - startBytes, length, state));
   }
@@ -93,7 +93,7 @@ public final class SliceDevice implements BlockDevice {
     // The caller owns the parent.
   }
 
-  private long inWhole(long offset, long lengthBytes) throws StorageException {
+  private long parentOffset(long offset, long lengthBytes) throws StorageException {
     checkRange(offset, lengthBytes);
     return startBytes + offset;
   }

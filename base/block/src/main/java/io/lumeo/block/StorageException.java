@@ -120,7 +120,7 @@ public abstract sealed class StorageException extends IOException implements Pro
 
     /// Creates the error for an inaccessible file. It names the owner of the file, or of the
     /// nearest visible parent directory.
-    public static Denied to(Path file) {
+    public static Denied forPath(Path file) {
       for (var at = file.toAbsolutePath(); at != null; at = at.getParent()) {
         var found = attributes(at);
         if (found != null) {

@@ -88,30 +88,30 @@ public final class TrustedDirectory implements Closeable {
   /// Opens the directory that contains `file`.
   ///
   /// @throws IOException if it is missing, untrusted or cannot be opened
-  public static TrustedDirectory around(Path file) throws IOException {
+  public static TrustedDirectory openParentOf(Path file) throws IOException {
     return open(file.resolveSibling(""));
   }
 
   /// Opens a directory, creating it and its parents if necessary.
   ///
   /// @throws IOException if it is untrusted or cannot be created or opened
-  public static TrustedDirectory make(Path path) throws IOException {
+  public static TrustedDirectory openOrCreate(Path path) throws IOException {
     Files.createDirectories(path, mode("rwxrwxr-x"));
     return open(path);
   }
 
-  /// Like [#make], for a directory that root shares with a service: each new directory gets the
+  /// Like [#openOrCreate], for a directory that root shares with a service: each new directory gets the
   /// owner of its parent, who could not use it otherwise.
   ///
   /// @throws IOException if it is untrusted or cannot be created or opened
-  public static TrustedDirectory makeForOwner(Path path) throws IOException {
+  public static TrustedDirectory openOrCreateForOwner(Path path) throws IOException {
     var absolute = path.toAbsolutePath();
     var parent = absolute.getParent();
     if (parent != null && Files.notExists(absolute, NOFOLLOW_LINKS)) {
-      try (var above = makeForOwner(parent)) {
+      try (var parentDirectory = openOrCreateForOwner(parent)) {
         var name = String.valueOf(absolute.getFileName());
-        above.makeDirectory(name, "rwxrwxr-x");
-        above.giveToOwner(name);
+        parentDirectory.createDirectory(name, "rwxrwxr-x");
+        parentDirectory.chownToOwner(name);
       }
     }
     return open(path);
@@ -122,12 +122,12 @@ public final class TrustedDirectory implements Closeable {
   ///
   /// @throws IOException if it is missing, untrusted or cannot be opened
   public TrustedDirectory openExclusive(String name) throws IOException {
-    var found = requireOwn(name);
+    var found = requireOwnedByCaller(name);
     if (!found.isDirectory()) {
-      throw refusal(name, "is not a directory");
+      throw untrustedError(name, "is not a directory");
     }
     requireUnshared(name, found);
-    var opened = at(name, file -> directory.newDirectoryStream(file, NOFOLLOW_LINKS));
+    var opened = call(name, file -> directory.newDirectoryStream(file, NOFOLLOW_LINKS));
     return of(path.resolve(name), opened, found, true);
   }
 
@@ -135,7 +135,7 @@ public final class TrustedDirectory implements Closeable {
   ///
   /// @param permissions in `ls` notation, before the umask
   /// @throws IOException if it cannot be created
-  public void makeDirectory(String name, String permissions) throws IOException {
+  public void createDirectory(String name, String permissions) throws IOException {
     try {
       Files.createDirectory(path.resolve(name), mode(permissions));
     } catch (FileAlreadyExistsException _) {
@@ -169,7 +169,7 @@ public final class TrustedDirectory implements Closeable {
   ///
   /// @throws StorageException.Denied if another user owns the directory, or it is world-writable
   ///     without the sticky bit
-  public void requireOwn() throws IOException {
+  public void requireOwnedByCaller() throws IOException {
     var owner = foreignOwner();
     if (owner.isPresent()) {
       throw new StorageException.Denied(
@@ -186,14 +186,14 @@ public final class TrustedDirectory implements Closeable {
   }
 
   /// Checks a file or directory that other code, such as SQLite, will open by path. The result
-  /// stays valid only in a directory that passes [#requireOwn()].
+  /// stays valid only in a directory that passes [#requireOwnedByCaller()].
   ///
   /// @throws StorageException.Denied if it is a link or is owned by neither the caller nor root
   /// @throws NoSuchFileException if it does not exist
-  public PosixFileAttributes requireOwn(String name) throws IOException {
+  public PosixFileAttributes requireOwnedByCaller(String name) throws IOException {
     var found = checkEntry(name);
     if (!CALLER_AND_ROOT.contains(found.owner())) {
-      throw refusal(name, "belongs to user " + found.owner().getName());
+      throw untrustedError(name, "belongs to user " + found.owner().getName());
     }
     return found;
   }
@@ -201,7 +201,7 @@ public final class TrustedDirectory implements Closeable {
   /// Whether an entry with this name exists.
   ///
   /// @throws StorageException.Denied if it is a link or has an untrusted owner
-  public boolean has(String name) throws IOException {
+  public boolean exists(String name) throws IOException {
     try {
       checkEntry(name);
       return true;
@@ -221,7 +221,7 @@ public final class TrustedDirectory implements Closeable {
   private PosixFileAttributes requireFile(String name, PosixFileAttributes found)
       throws StorageException {
     if (!found.isRegularFile()) {
-      throw refusal(name, "is not a regular file");
+      throw untrustedError(name, "is not a regular file");
     }
     if (exclusive) {
       requireUnshared(name, found);
@@ -249,12 +249,12 @@ public final class TrustedDirectory implements Closeable {
   /// caller and root, and the file that is read is guaranteed to be the one that was checked.
   ///
   /// @throws IOException if it is missing, untrusted, too large or unreadable
-  public byte[] readOwn(String name, int maxBytes) throws IOException {
-    var found = requireFile(name, requireOwn(name));
+  public byte[] readOwnedByCaller(String name, int maxBytes) throws IOException {
+    var found = requireFile(name, requireOwnedByCaller(name));
     requireUnshared(name, found);
-    try (var file = FileDevice.openSame(path.resolve(name), found, FileDevice.Access.READ_ONLY);
+    try (var file = FileDevice.openVerified(path.resolve(name), found, FileDevice.AccessMode.READ_ONLY);
         var arena = Arena.ofConfined()) {
-      var content = arena.allocate(atMost(maxBytes, name, file.sizeBytes()));
+      var content = arena.allocate(checkSize(maxBytes, name, file.sizeBytes()));
       file.read(0, content);
       return content.toArray(ValueLayout.JAVA_BYTE);
     }
@@ -262,12 +262,12 @@ public final class TrustedDirectory implements Closeable {
 
   private byte[] readChecked(String name, int maxBytes) throws IOException {
     try (var channel = openChecked(name, StandardOpenOption.READ)) {
-      int sizeBytes = atMost(maxBytes, name, at(name, _ -> channel.size()));
-      return at(name, _ -> Channels.newInputStream(channel).readNBytes(sizeBytes));
+      int sizeBytes = checkSize(maxBytes, name, call(name, _ -> channel.size()));
+      return call(name, _ -> Channels.newInputStream(channel).readNBytes(sizeBytes));
     }
   }
 
-  private int atMost(int maxBytes, String name, long sizeBytes) throws StorageException {
+  private int checkSize(int maxBytes, String name, long sizeBytes) throws StorageException {
     if (sizeBytes > maxBytes) {
       throw new StorageException.InvalidArgument(
           "%s is larger than %d bytes, so Lumeo did not write it; move it away"
@@ -279,8 +279,8 @@ public final class TrustedDirectory implements Closeable {
   /// Lists the names of all entries, sorted, without checking them.
   ///
   /// @throws IOException if the directory cannot be read
-  public List<String> names() throws IOException {
-    try (var entries = at(".", directory::newDirectoryStream)) {
+  public List<String> list() throws IOException {
+    try (var entries = call(".", directory::newDirectoryStream)) {
       var names = new ArrayList<String>();
       entries.forEach(entry -> names.add(String.valueOf(entry.getFileName())));
       return names.stream().sorted().toList();
@@ -293,8 +293,8 @@ public final class TrustedDirectory implements Closeable {
   ///
   /// @throws IOException if the sync fails
   public void flush() throws IOException {
-    try (var itself = openChecked(".", StandardOpenOption.READ)) {
-      run(".", _ -> itself.force(true));
+    try (var channel = openChecked(".", StandardOpenOption.READ)) {
+      run(".", _ -> channel.force(true));
     }
   }
 
@@ -322,7 +322,7 @@ public final class TrustedDirectory implements Closeable {
   }
 
   private FileChannel openChecked(String name, StandardOpenOption access) throws IOException {
-    return at(
+    return call(
         name, file -> (FileChannel) directory.newByteChannel(file, Set.of(access, NOFOLLOW_LINKS)));
   }
 
@@ -336,15 +336,15 @@ public final class TrustedDirectory implements Closeable {
     } catch (NoSuchFileException _) {
       var creation = Set.of(StandardOpenOption.WRITE, StandardOpenOption.CREATE, NOFOLLOW_LINKS);
       run(name, file -> directory.newByteChannel(file, creation, mode("rw-rw-r--")).close());
-      giveToOwner(name);
+      chownToOwner(name);
       checkShared(name);
     }
     var options = Set.of(StandardOpenOption.READ, StandardOpenOption.WRITE, NOFOLLOW_LINKS);
-    return at(name, file -> (FileChannel) directory.newByteChannel(file, options));
+    return call(name, file -> (FileChannel) directory.newByteChannel(file, options));
   }
 
   /// Does nothing unless the caller is root.
-  private void giveToOwner(String name) throws IOException {
+  private void chownToOwner(String name) throws IOException {
     if (callerIsRoot() && foreignOwner().isPresent()) {
       checkEntry(name);
       run(
@@ -359,8 +359,8 @@ public final class TrustedDirectory implements Closeable {
   /// Opens an existing file as a device.
   ///
   /// @throws IOException if it is missing, untrusted or cannot be opened
-  public FileDevice openDevice(String name, FileDevice.Access access) throws IOException {
-    return FileDevice.openSame(path.resolve(name), check(name), access);
+  public FileDevice openDevice(String name, FileDevice.AccessMode access) throws IOException {
+    return FileDevice.openVerified(path.resolve(name), check(name), access);
   }
 
   /// Creates an empty file and opens it for writing. An existing file or link is deleted first.
@@ -370,7 +370,7 @@ public final class TrustedDirectory implements Closeable {
   public FileChannel create(String name, String permissions) throws IOException {
     delete(name);
     var options = Set.of(StandardOpenOption.WRITE, StandardOpenOption.CREATE_NEW);
-    return at(
+    return call(
         name, file -> (FileChannel) directory.newByteChannel(file, options, mode(permissions)));
   }
 
@@ -422,7 +422,7 @@ public final class TrustedDirectory implements Closeable {
         }
         followed.add(real);
         if (followed.size() > MAX_LINKS) {
-          throw replaced(followed.getFirst());
+          throw replacedError(followed.getFirst());
         }
         real = resolve(real.resolveSibling(Files.readSymbolicLink(real)), owner, followed);
       }
@@ -435,8 +435,8 @@ public final class TrustedDirectory implements Closeable {
   private static SecureDirectoryStream<Path> descend(Path real) throws IOException {
     var parent = real.getParent();
     if (parent != null) {
-      try (var above = descend(parent)) {
-        return above.newDirectoryStream(real.getFileName(), NOFOLLOW_LINKS);
+      try (var parentDirectory = descend(parent)) {
+        return parentDirectory.newDirectoryStream(real.getFileName(), NOFOLLOW_LINKS);
       } catch (AccessDeniedException _) {
         // The parent is searchable but not readable, like many home directories. Root never gets
         // here.
@@ -465,11 +465,11 @@ public final class TrustedDirectory implements Closeable {
       throws StorageException {
     if (!Objects.equals(checked.fileKey(), opened.fileKey())
         || !checked.owner().equals(opened.owner())) {
-      throw replaced(path);
+      throw replacedError(path);
     }
   }
 
-  private static StorageException replaced(Path path) {
+  private static StorageException replacedError(Path path) {
     return new StorageException.Denied(
         path + " was replaced while it was being opened; check who else has write access there");
   }
@@ -487,23 +487,23 @@ public final class TrustedDirectory implements Closeable {
   /// @param trustsGroup whether a file of the directory's group is trusted regardless of its owner
   private PosixFileAttributes checkEntry(String name, boolean trustsGroup) throws IOException {
     var found =
-        at(
+        call(
             name,
             file ->
                 directory
                     .getFileAttributeView(file, PosixFileAttributeView.class, NOFOLLOW_LINKS)
                     .readAttributes());
     if (found.isSymbolicLink()) {
-      throw refusal(name, "is a link");
+      throw untrustedError(name, "is a link");
     }
     if (!isTrusted(found, attributes.owner())
         && !(trustsGroup && found.group().equals(attributes.group()))) {
-      throw refusal(name, "belongs to user " + found.owner().getName());
+      throw untrustedError(name, "belongs to user " + found.owner().getName());
     }
     if (found.isRegularFile()
         && isShared()
         && (int) Files.getAttribute(path.resolve(name), "unix:nlink", NOFOLLOW_LINKS) > 1) {
-      throw refusal(name, "is a hard link");
+      throw untrustedError(name, "is a hard link");
     }
     return found;
   }
@@ -514,7 +514,7 @@ public final class TrustedDirectory implements Closeable {
 
   private void requireUnshared(String name, PosixFileAttributes found) throws StorageException {
     if (othersCanWrite(found)) {
-      throw refusal(name, "is writable by other users");
+      throw untrustedError(name, "is writable by other users");
     }
   }
 
@@ -522,38 +522,38 @@ public final class TrustedDirectory implements Closeable {
     return found.permissions().contains(GROUP_WRITE) || found.permissions().contains(OTHERS_WRITE);
   }
 
-  private StorageException refusal(String name, String reason) {
+  private StorageException untrustedError(String name, String reason) {
     return new StorageException.Denied(
         "%s %s, so it is not trusted; find out who put it there, then correct it or move it away"
             .formatted(path.resolve(name), reason));
   }
 
-  private interface Call<T> {
-    T on(Path file) throws IOException;
+  private interface FileFunction<T> {
+    T apply(Path file) throws IOException;
   }
 
-  private interface Action {
-    void on(Path file) throws IOException;
+  private interface FileAction {
+    void apply(Path file) throws IOException;
   }
 
-  private void run(String name, Action action) throws IOException {
-    at(
+  private void run(String name, FileAction action) throws IOException {
+    call(
         name,
         file -> {
-          action.on(file);
+          action.apply(file);
           return file;
         });
   }
 
   /// Runs a file operation and adds the full path to its errors. Also works on an interrupted
   /// thread, as cleanup requires.
-  private <T> T at(String name, Call<T> call) throws IOException {
+  private <T> T call(String name, FileFunction<T> call) throws IOException {
     if (name.contains("/")) {
       throw new IllegalArgumentException("'%s' is a path, not a name".formatted(name));
     }
     boolean interrupted = Thread.interrupted();
     try {
-      return call.on(Path.of(name));
+      return call.apply(Path.of(name));
     } catch (FileSystemException e) {
       var file = path.resolve(name).toString();
       var named =

@@ -21,7 +21,7 @@ abstract class BlockDeviceContract {
   abstract BlockDevice device() throws IOException;
 
   @Test
-  void whatWasWrittenIsRead() throws IOException {
+  void readsBackWrittenData() throws IOException {
     try (var device = device()) {
       byte[] bytes = randomBytes(1, 10_000);
       device.write(777, MemorySegment.ofArray(bytes));
@@ -47,7 +47,7 @@ abstract class BlockDeviceContract {
   }
 
   @Test
-  void aLongHistoryMatchesAnArray() throws IOException {
+  void randomOperationsMatchAnArray() throws IOException {
     try (var device = device();
         var arena = Arena.ofConfined()) {
       var random = new Random(7);
@@ -146,7 +146,7 @@ abstract class BlockDeviceContract {
   }
 
   @Test
-  void nothingIsDoneForALengthOfZero() throws IOException {
+  void zeroLengthIsANoOp() throws IOException {
     try (var device = device()) {
       device.write(SIZE, MemorySegment.ofArray(new byte[0]));
       device.read(SIZE, MemorySegment.ofArray(new byte[0]));
@@ -157,7 +157,7 @@ abstract class BlockDeviceContract {
   }
 
   @Test
-  void whatIsReadAtOnceIsRead() throws IOException {
+  void tryReadReturnsCorrectData() throws IOException {
     try (var device = device();
         var arena = Arena.ofConfined()) {
       var source = arena.allocateFrom(ValueLayout.JAVA_BYTE, randomBytes(6, 5000));

@@ -3,7 +3,7 @@ package io.lumeo.block;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.lumeo.block.FileDevice.Access;
+import io.lumeo.block.FileDevice.AccessMode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -18,7 +18,7 @@ class DeviceLockTest {
   @Test
   void aSecondOpenerInThisProcessIsRefused() throws IOException {
     var path = Files.createFile(directory.resolve("pool.meta"));
-    try (var device = FileDevice.open(path, Access.READ_WRITE)) {
+    try (var device = FileDevice.open(path, AccessMode.READ_WRITE)) {
       device.lockExclusively();
       assertThatThrownBy(() -> DeviceLock.acquire(path))
           .isInstanceOf(StorageException.Busy.class)
@@ -31,10 +31,10 @@ class DeviceLockTest {
   }
 
   @Test
-  void closingAnotherOpeningDoesNotDropTheLock() throws IOException {
+  void closingAnotherDescriptorKeepsTheLock() throws IOException {
     var path = Files.createFile(directory.resolve("pool.meta"));
     try (var lock = DeviceLock.acquire(path)) {
-      FileDevice.open(path, Access.READ_WRITE).close();
+      FileDevice.open(path, AccessMode.READ_WRITE).close();
       Files.readAllBytes(path);
       assertThat(lock).isNotNull();
       assertThatThrownBy(() -> DeviceLock.acquire(path)).isInstanceOf(StorageException.Busy.class);
@@ -43,7 +43,7 @@ class DeviceLockTest {
 
   /// A starting child process briefly shares all open files of this process.
   @Test
-  void aLockEndsWithItsHolderWhileProgramsAreBeingStarted() throws Exception {
+  void closeReleasesTheLockDuringProcessStarts() throws Exception {
     var path = Files.createFile(directory.resolve("pool.meta"));
     var done = new AtomicBoolean();
     var starter =
@@ -106,15 +106,15 @@ class DeviceLockTest {
 
   @Test
   void aLongCommandLineKeepsItsEnds() {
-    assertThat(DeviceLock.abbreviated("lumeo up")).isEqualTo("lumeo up");
-    assertThat(DeviceLock.abbreviated("java " + "-Dx ".repeat(50) + "lumeo up"))
+    assertThat(DeviceLock.abbreviate("lumeo up")).isEqualTo("lumeo up");
+    assertThat(DeviceLock.abbreviate("java " + "-Dx ".repeat(50) + "lumeo up"))
         .startsWith("java -Dx")
         .endsWith("lumeo up")
         .hasSize(100);
   }
 
   @Test
-  void whatIsMissingCannotBeLocked() {
+  void aMissingFileCannotBeLocked() {
     assertThatThrownBy(() -> DeviceLock.acquire(directory.resolve("missing")))
         .isInstanceOf(StorageException.NotFound.class);
   }

@@ -3,9 +3,9 @@ package io.lumeo.block;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.lumeo.block.FileDevice.Access;
+import io.lumeo.block.FileDevice.AccessMode;
 import io.lumeo.block.linux.Errno;
-import io.lumeo.block.linux.Linux;
+import io.lumeo.block.linux.LinuxSyscalls;
 import java.io.IOException;
 import java.lang.Thread.State;
 import java.lang.foreign.Arena;
@@ -29,15 +29,15 @@ class FileDeviceErrorsTest {
   @TempDir Path directory;
   private final Arena arena = Arena.ofAuto();
   private Path path = Path.of("");
-  private ContraryKernel kernel;
+  private FaultyFileHandle kernel;
   private FileDevice device;
 
   @BeforeEach
   void openAFile() throws IOException {
     path = directory.resolve("pool.data");
     FileDevice.create(path, SIZE).close();
-    kernel = new ContraryKernel(path);
-    device = FileDevice.of(kernel, Access.READ_WRITE);
+    kernel = new FaultyFileHandle(path);
+    device = FileDevice.of(kernel, AccessMode.READ_WRITE);
   }
 
   @Test
@@ -94,12 +94,12 @@ class FileDeviceErrorsTest {
   /// Linux reports lost writes once per open file: of two concurrent flushes one fails, and the
   /// other succeeds although its writes are lost too.
   @Test
-  void ofTwoFlushesAtOnceBothFailWhenWritesWereLost() throws Exception {
+  void concurrentFlushesBothFailAfterLostWrites() throws Exception {
     var second = call(device::flush);
     kernel.syncInstead =
         () -> {
           kernel.syncInstead = () -> 0;
-          runAsFarAsItGets(second);
+          runUntilBlocked(second);
           return -Errno.EIO;
         };
     assertThatThrownBy(device::flush).hasMessageContaining("EIO");
@@ -107,12 +107,12 @@ class FileDeviceErrorsTest {
   }
 
   @Test
-  void aFileThatIsExtendedTwiceAtOnceIsNotCutShortAgain() throws Exception {
+  void concurrentExtensionsNeverTruncate() throws Exception {
     var larger = call(() -> device.extend(3 * SIZE));
     kernel.beforeTruncate =
         () -> {
           kernel.beforeTruncate = () -> {};
-          runAsFarAsItGets(larger);
+          runUntilBlocked(larger);
         };
     device.extend(2 * SIZE);
     larger.get();
@@ -132,7 +132,7 @@ class FileDeviceErrorsTest {
   }
 
   /// Runs the action on a new thread until it finishes or blocks.
-  private static void runAsFarAsItGets(FutureTask<Void> task) {
+  private static void runUntilBlocked(FutureTask<Void> task) {
     var thread = Thread.ofPlatform().daemon().start(task);
     while (thread.getState() != State.WAITING && thread.getState() != State.TERMINATED) {
       Thread.onSpinWait();
@@ -140,7 +140,7 @@ class FileDeviceErrorsTest {
   }
 
   @Test
-  void shortReadsAndWritesGoOnWhereTheyStopped() throws IOException {
+  void shortReadsAndWritesAreContinued() throws IOException {
     kernel.atMostBytes = 1000;
     var source =
         arena.allocateFrom(ValueLayout.JAVA_BYTE, BlockDeviceContract.randomBytes(1, 7500));
@@ -155,7 +155,7 @@ class FileDeviceErrorsTest {
   }
 
   @Test
-  void whatTheHostCannotIsDoneAnotherWayAndNotAskedForAgain() throws IOException {
+  void unsupportedOperationsFallBackAndAreNotRetried() throws IOException {
     kernel.allocateAnswer = -Errno.EOPNOTSUPP;
     kernel.writeDurablyAnswer = -Errno.EOPNOTSUPP;
     kernel.readNoWaitAnswer = -Errno.EOPNOTSUPP;
@@ -188,27 +188,27 @@ class FileDeviceErrorsTest {
   }
 
   @Test
-  void everyRefusalToOpenSaysWhatToDo() throws IOException {
-    assertThat(Descriptor.refusal(path, Errno.EROFS))
+  void openErrorsIncludeAdvice() throws IOException {
+    assertThat(NativeFileHandle.openError(path, Errno.EROFS))
         .isInstanceOf(StorageException.ReadOnly.class)
         .hasMessageContaining("open it read-only");
-    assertThat(Descriptor.refusal(path, Errno.ENOSPC))
+    assertThat(NativeFileHandle.openError(path, Errno.ENOSPC))
         .isInstanceOf(StorageException.OutOfSpace.class)
         .hasMessageContaining("free space");
     assertThat(Files.exists(path)).isTrue();
   }
 
   @Test
-  void whoMayNotOpenAFileIsToldWhoseItIs() throws IOException {
+  void permissionErrorsNameTheOwner() throws IOException {
     Files.setPosixFilePermissions(path, PosixFilePermissions.fromString("rw-------"));
     var owner = Files.getOwner(path).getName();
 
-    assertThat(Descriptor.refusal(path, Errno.EACCES))
+    assertThat(NativeFileHandle.openError(path, Errno.EACCES))
         .isInstanceOf(StorageException.Denied.class)
         .hasMessageStartingWith(
             "permission denied for %s: it belongs to %s (rw-------); run this as %s"
                 .formatted(path, owner, owner));
-    assertThat(Descriptor.refusal(path.resolveSibling("hidden/file"), Errno.EACCES))
+    assertThat(NativeFileHandle.openError(path.resolveSibling("hidden/file"), Errno.EACCES))
         .hasMessageContaining("hidden/file: %s belongs to %s".formatted(path.getParent(), owner));
   }
 
@@ -236,7 +236,7 @@ class FileDeviceErrorsTest {
   }
 
   /// Returns scripted results instead of calling the kernel; 1 passes the call through.
-  private static final class ContraryKernel extends Descriptor {
+  private static final class FaultyFileHandle extends NativeFileHandle {
     long readAnswer = 1;
     long readNoWaitAnswer = 1;
     long writeAnswer = 1;
@@ -253,8 +253,8 @@ class FileDeviceErrorsTest {
     /// The number of calls to an operation that was already reported as unsupported.
     int calls;
 
-    ContraryKernel(Path path) throws IOException {
-      super(path, Linux.O_RDWR);
+    FaultyFileHandle(Path path) throws IOException {
+      super(path, LinuxSyscalls.O_RDWR);
     }
 
     private MemorySegment cut(MemorySegment segment) {

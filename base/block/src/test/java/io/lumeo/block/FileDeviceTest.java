@@ -3,7 +3,7 @@ package io.lumeo.block;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.lumeo.block.FileDevice.Access;
+import io.lumeo.block.FileDevice.AccessMode;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -52,7 +52,7 @@ class FileDeviceTest extends BlockDeviceContract {
   }
 
   @Test
-  void whatIsThereIsNotCreatedAgain() throws IOException {
+  void createRejectsAnExistingFile() throws IOException {
     var path = Files.writeString(directory.resolve("there"), "keep me");
     assertThatThrownBy(() -> FileDevice.create(path, 10))
         .isInstanceOf(StorageException.AlreadyExists.class)
@@ -61,7 +61,7 @@ class FileDeviceTest extends BlockDeviceContract {
   }
 
   @Test
-  void aSizeThatNoFileHasIsRefusedAndNothingIsLeft() {
+  void anInvalidSizeLeavesNoFile() {
     var path = directory.resolve("huge");
     assertThatThrownBy(() -> FileDevice.create(path, -1))
         .isInstanceOf(StorageException.InvalidArgument.class);
@@ -72,25 +72,25 @@ class FileDeviceTest extends BlockDeviceContract {
   }
 
   @Test
-  void whatIsNoDeviceIsRefusedByName() {
+  void rejectsOtherFileTypes() {
     var missing = directory.resolve("missing");
-    assertThatThrownBy(() -> FileDevice.open(missing, Access.READ_WRITE))
+    assertThatThrownBy(() -> FileDevice.open(missing, AccessMode.READ_WRITE))
         .isInstanceOf(StorageException.NotFound.class)
         .hasMessage("cannot open " + missing + ": no such file; check the path");
-    for (var access : Access.values()) {
+    for (var access : AccessMode.values()) {
       assertThatThrownBy(() -> FileDevice.open(directory, access))
           .isInstanceOf(StorageException.InvalidArgument.class)
           .hasMessageContaining("is a directory");
     }
-    assertThatThrownBy(() -> FileDevice.open(Path.of("/dev/null"), Access.READ_ONLY))
+    assertThatThrownBy(() -> FileDevice.open(Path.of("/dev/null"), AccessMode.READ_ONLY))
         .isInstanceOf(StorageException.InvalidArgument.class)
         .hasMessageContaining("neither a regular file nor a block device");
     assertThatThrownBy(
-            () -> FileDevice.open(directory.resolve("missing").resolve("x"), Access.READ_ONLY))
+            () -> FileDevice.open(directory.resolve("missing").resolve("x"), AccessMode.READ_ONLY))
         .isInstanceOf(StorageException.NotFound.class);
     var loop = directory.resolve("loop");
     assertThatThrownBy(
-            () -> FileDevice.open(Files.createSymbolicLink(loop, loop), Access.READ_ONLY))
+            () -> FileDevice.open(Files.createSymbolicLink(loop, loop), AccessMode.READ_ONLY))
         .isInstanceOf(IOException.class)
         .hasMessageContaining("ELOOP");
   }
@@ -98,7 +98,7 @@ class FileDeviceTest extends BlockDeviceContract {
   @Test
   void aReadOnlyDeviceRefusesEveryChange() throws IOException {
     var path = Files.writeString(directory.resolve("fixed"), "0123456789");
-    try (var device = FileDevice.open(path, Access.READ_ONLY)) {
+    try (var device = FileDevice.open(path, AccessMode.READ_ONLY)) {
       var one = MemorySegment.ofArray(new byte[1]);
       assertThat(device.isReadOnly()).isTrue();
       assertThatThrownBy(() -> device.write(0, one)).isInstanceOf(StorageException.ReadOnly.class);
@@ -114,7 +114,7 @@ class FileDeviceTest extends BlockDeviceContract {
   }
 
   @Test
-  void aDiscardGivesTheSpaceBack() throws IOException {
+  void discardFreesSpace() throws IOException {
     try (var device = (FileDevice) device()) {
       device.write(0, MemorySegment.ofArray(randomBytes(1, SIZE)));
       device.flush();
@@ -156,7 +156,7 @@ class FileDeviceTest extends BlockDeviceContract {
   }
 
   @Test
-  void aFileCutShortByAnotherIsAnError() throws IOException {
+  void externalTruncationIsAnError() throws IOException {
     var path = directory.resolve("short");
     try (var device = FileDevice.create(path, SIZE);
         var channel = FileChannel.open(path, StandardOpenOption.WRITE)) {
@@ -168,7 +168,7 @@ class FileDeviceTest extends BlockDeviceContract {
   }
 
   @Test
-  void aReadThatIsInThePageCacheIsDoneAtOnce() throws IOException {
+  void tryReadSucceedsFromThePageCache() throws IOException {
     try (var device = device();
         var arena = Arena.ofConfined()) {
       device.write(0, MemorySegment.ofArray(randomBytes(1, 8192)));
@@ -180,12 +180,12 @@ class FileDeviceTest extends BlockDeviceContract {
   }
 
   @Test
-  void closedDevicesLeaveNoFileAndNoNumberBehind() throws IOException {
+  void closeLeaksNoDescriptors() throws IOException {
     var path = directory.resolve("many");
     FileDevice.create(path, 10).close();
     var before = openFiles();
     for (int i = 0; i < 100; i++) {
-      FileDevice.open(path, Access.READ_WRITE).close();
+      FileDevice.open(path, AccessMode.READ_WRITE).close();
     }
     assertThat(openFiles()).doesNotContain(path.toString()).hasSizeLessThan(before.size() + 50);
   }
@@ -206,18 +206,18 @@ class FileDeviceTest extends BlockDeviceContract {
 
   /// The kernel reuses the most recently closed descriptor.
   @Test
-  void aReadOnItsWayWhileTheDeviceIsClosedNeverSeesAnotherFile() throws Exception {
+  void aReadRacingWithCloseNeverSeesAnotherFile() throws Exception {
     var mine = filledWith("mine", 1);
     var other = filledWith("other", 2);
     for (int round = 0; round < 500; round++) {
-      var device = FileDevice.open(mine, Access.READ_ONLY);
+      var device = FileDevice.open(mine, AccessMode.READ_ONLY);
       try (var readers = Executors.newFixedThreadPool(2)) {
         var reads =
             List.of(
                 readers.submit(() -> readUntilClosed(device)),
                 readers.submit(() -> readUntilClosed(device)));
         device.close();
-        try (var next = FileDevice.open(other, Access.READ_ONLY)) {
+        try (var next = FileDevice.open(other, AccessMode.READ_ONLY)) {
           assertThat(read(next, 0, 512)).containsOnly(2);
         }
         for (var read : reads) {

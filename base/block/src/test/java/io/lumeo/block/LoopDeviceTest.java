@@ -14,14 +14,14 @@ class LoopDeviceTest {
 
   /// Every pool is opened this way, so another program's loop device must not fail it.
   @Test
-  void thoseThatCannotBeReadHideNoOther() throws IOException {
+  void unreadableDevicesAreSkipped() throws IOException {
     var file = Files.createFile(disks.resolve("pool.meta")).toRealPath();
     Files.createDirectory(disks.resolve("loop0"));
     Files.createDirectory(backingFile("loop1")); // it opens and reading fails, as while detaching
     Files.write(backingFile("loop2"), new byte[] {'/', (byte) 0xff, '\n'});
     Files.writeString(backingFile("loop3"), file + "\n");
 
-    assertThat(LoopDevice.showing(disks, file)).containsExactly(Path.of("/dev/loop3"));
+    assertThat(LoopDevice.backedBy(disks, file)).containsExactly(Path.of("/dev/loop3"));
   }
 
   private Path backingFile(String device) throws IOException {

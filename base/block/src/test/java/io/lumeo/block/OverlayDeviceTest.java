@@ -35,7 +35,7 @@ class OverlayDeviceTest extends BlockDeviceContract {
   }
 
   @Test
-  void aBaseThatIsGoneIsToldFromAScratchDeviceThatFails() throws IOException {
+  void distinguishesBaseFailureFromScratchFailure() throws IOException {
     var base = new MemoryDevice(SIZE);
     try (var overlay = new OverlayDevice(base, new MemoryDevice(SIZE))) {
       base.close();
@@ -48,7 +48,7 @@ class OverlayDeviceTest extends BlockDeviceContract {
   }
 
   @Test
-  void aLargeBaseNeedsScratchSpaceOnlyForWhatIsWritten() throws IOException {
+  void onlyWrittenPagesUseScratchSpace() throws IOException {
     long size = 1L << 50;
     var one = MemorySegment.ofArray(new byte[] {7});
 

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 
 class ReadOnlyDeviceTest {
   @Test
-  void itReadsAsTheOtherAndTakesNoWrites() throws IOException {
+  void delegatesReadsAndRejectsWrites() throws IOException {
     var other = new MemoryDevice(100_000);
     other.write(5, MemorySegment.ofArray(new byte[] {1, 2, 3}));
     var one = MemorySegment.ofArray(new byte[1]);
@@ -36,7 +36,7 @@ class ReadOnlyDeviceTest {
   }
 
   @Test
-  void theDefaultsOfTheContractAreTheCautiousOnes() throws IOException {
+  void interfaceDefaultsAreConservative() throws IOException {
     var bare = new BareDevice();
     var one = MemorySegment.ofArray(new byte[1]);
     assertThat(bare.isReadOnly()).isFalse();

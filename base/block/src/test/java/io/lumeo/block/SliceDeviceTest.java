@@ -24,7 +24,7 @@ class SliceDeviceTest extends BlockDeviceContract {
   }
 
   @Test
-  void aWindowIsAPieceOfTheWhole() throws IOException {
+  void aSliceMapsToARangeOfItsParent() throws IOException {
     try (var whole = new MemoryDevice(SIZE)) {
       var window = new SliceDevice(whole, 1000, 50);
       window.write(10, MemorySegment.ofArray(new byte[] {1, 2, 3}));

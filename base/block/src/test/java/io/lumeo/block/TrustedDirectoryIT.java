@@ -13,17 +13,17 @@ import org.junit.jupiter.api.Test;
 /// Files of other users. Needs root.
 class TrustedDirectoryIT extends TrustedDirectoryTestBase {
   private static final int OWNER = 54321;
-  private static final int STRANGER = 54322;
+  private static final int OTHER_USER = 54322;
 
   @Test
-  void ordersAreReadOnlyFromAFileThatNobodyElseCanHaveWritten() throws IOException {
+  void ownedReadRejectsFilesWritableByOthers() throws IOException {
     try (var directory = TrustedDirectory.open(pool)) {
       directory.write("file", "text".getBytes(UTF_8), TrustedDirectory.PRIVATE);
-      assertThat(directory.readOwn("file", 4)).asString(UTF_8).isEqualTo("text");
-      assertThatThrownBy(() -> directory.readOwn("file", 3))
+      assertThat(directory.readOwnedByCaller("file", 4)).asString(UTF_8).isEqualTo("text");
+      assertThatThrownBy(() -> directory.readOwnedByCaller("file", 3))
           .hasMessageContaining("larger than 3 bytes");
-      Files.setAttribute(file, "unix:uid", STRANGER);
-      assertThatThrownBy(() -> directory.readOwn("file", 4)).isInstanceOf(StorageException.class);
+      Files.setAttribute(file, "unix:uid", OTHER_USER);
+      assertThatThrownBy(() -> directory.readOwnedByCaller("file", 4)).isInstanceOf(StorageException.class);
     }
   }
 
@@ -31,7 +31,7 @@ class TrustedDirectoryIT extends TrustedDirectoryTestBase {
   void aHardLinkIsRefusedWhereAnotherUserCanHaveMadeIt() throws IOException {
     Files.createLink(file, secret);
     try (var directory = TrustedDirectory.open(pool)) {
-      assertThat(directory.has("file")).isTrue();
+      assertThat(directory.exists("file")).isTrue();
     }
     give(pool, OWNER);
     assertFileIsRefused("is a hard link");
@@ -40,15 +40,15 @@ class TrustedDirectoryIT extends TrustedDirectoryTestBase {
   @Test
   void aFileMustBelongToTheOwnerOfItsDirectoryTheCallerOrRoot() throws IOException {
     give(pool, OWNER);
-    give(Files.createFile(file), STRANGER);
-    assertFileIsRefused("belongs to user " + STRANGER);
+    give(Files.createFile(file), OTHER_USER);
+    assertFileIsRefused("belongs to user " + OTHER_USER);
 
     give(file, OWNER);
     try (var directory = TrustedDirectory.open(pool)) {
       assertThat(directory.read("file", 0)).isEmpty();
       assertThat(directory.foreignOwner()).hasValue(String.valueOf(OWNER));
-      assertDenied(directory::requireOwn, pool + " belongs to user " + OWNER);
-      assertDenied(() -> directory.requireOwn("file"), file + " belongs to user " + OWNER);
+      assertDenied(directory::requireOwnedByCaller, pool + " belongs to user " + OWNER);
+      assertDenied(() -> directory.requireOwnedByCaller("file"), file + " belongs to user " + OWNER);
     }
   }
 
@@ -66,9 +66,9 @@ class TrustedDirectoryIT extends TrustedDirectoryTestBase {
   }
 
   @Test
-  void whatRootMakesInTheDirectoryOfAServiceBecomesItsAndFollowsNoLinkOfIt() throws IOException {
+  void rootCreatesFilesForTheServiceOwnerWithoutFollowingLinks() throws IOException {
     give(pool, OWNER);
-    try (var locks = TrustedDirectory.makeForOwner(pool.resolve("locks/host"))) {
+    try (var locks = TrustedDirectory.openOrCreateForOwner(pool.resolve("locks/host"))) {
       locks.openLock("lock").close();
     }
     give(Files.createSymbolicLink(pool.resolve("plans"), scratch.resolve("other")), OWNER);
@@ -78,28 +78,28 @@ class TrustedDirectoryIT extends TrustedDirectoryTestBase {
           .hasSize(3)
           .allSatisfy(one -> assertThat(Files.getAttribute(one, "unix:uid")).isEqualTo(OWNER));
     }
-    assertThatThrownBy(() -> TrustedDirectory.makeForOwner(pool.resolve("plans/host")))
+    assertThatThrownBy(() -> TrustedDirectory.openOrCreateForOwner(pool.resolve("plans/host")))
         .hasMessageContaining("is a link owned by user " + OWNER);
     assertThat(scratch.resolve("other/host")).doesNotExist();
   }
 
   @Test
   void aGroupThatCanWriteTheDirectorySharesItsLocksAndNothingElse() throws IOException {
-    give(Files.createFile(file), STRANGER);
+    give(Files.createFile(file), OTHER_USER);
     try (var directory = TrustedDirectory.open(pool)) {
-      assertDenied(() -> directory.openLock("file"), "belongs to user " + STRANGER);
+      assertDenied(() -> directory.openLock("file"), "belongs to user " + OTHER_USER);
     }
     Files.setAttribute(pool, "unix:mode", 02775);
     try (var directory = TrustedDirectory.open(pool)) {
       directory.openLock("file").close();
       assertThat(directory.readShared("file", 0)).isEmpty();
-      assertDenied(() -> directory.readOwn("file", 0), "belongs to user " + STRANGER);
-      assertFileIsRefused("belongs to user " + STRANGER);
+      assertDenied(() -> directory.readOwnedByCaller("file", 0), "belongs to user " + OTHER_USER);
+      assertFileIsRefused("belongs to user " + OTHER_USER);
 
       Files.createLink(scratch.resolve("second"), file);
       assertDenied(() -> directory.openLock("file"), "is a hard link");
-      Files.setAttribute(file, "unix:gid", STRANGER);
-      assertDenied(() -> directory.openLock("file"), "belongs to user " + STRANGER);
+      Files.setAttribute(file, "unix:gid", OTHER_USER);
+      assertDenied(() -> directory.openLock("file"), "belongs to user " + OTHER_USER);
     }
   }
 

@@ -1,6 +1,6 @@
 package io.lumeo.block;
 
-import static io.lumeo.block.FileDevice.Access.READ_WRITE;
+import static io.lumeo.block.FileDevice.AccessMode.READ_WRITE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -15,8 +15,8 @@ import org.junit.jupiter.api.Test;
 class TrustedDirectoryTest extends TrustedDirectoryTestBase {
 
   @Test
-  void whatIsWrittenIsReadUntilItIsDeleted() throws IOException {
-    try (var directory = TrustedDirectory.around(file)) {
+  void writesReadsAndDeletes() throws IOException {
+    try (var directory = TrustedDirectory.openParentOf(file)) {
       directory.write("file", "text".getBytes(UTF_8), TrustedDirectory.PRIVATE);
 
       assertThat(directory.read("file", 4)).asString(UTF_8).isEqualTo("text");
@@ -26,7 +26,7 @@ class TrustedDirectoryTest extends TrustedDirectoryTestBase {
         assertThat(device.path()).isEqualTo(file);
       }
       directory.delete("file");
-      assertThat(directory.has("file")).isFalse();
+      assertThat(directory.exists("file")).isFalse();
       assertThatThrownBy(() -> directory.read("file", 4))
           .isInstanceOf(NoSuchFileException.class)
           .hasMessage(file.toString());
@@ -37,17 +37,17 @@ class TrustedDirectoryTest extends TrustedDirectoryTestBase {
   }
 
   @Test
-  void namesAreListedInOrderAndLinksAmongThem() throws IOException {
+  void listsNamesSortedIncludingLinks() throws IOException {
     Files.createSymbolicLink(pool.resolve("link"), secret);
     try (var directory = TrustedDirectory.open(pool)) {
       directory.write("z", new byte[1], TrustedDirectory.PRIVATE);
       directory.write("a", new byte[1], TrustedDirectory.PRIVATE);
-      assertThat(directory.names()).containsExactly("a", "link", "z");
+      assertThat(directory.list()).containsExactly("a", "link", "z");
     }
   }
 
   @Test
-  void aThreadThatIsInterruptedCanStillTidyUp() throws IOException {
+  void anInterruptedThreadCanCleanUp() throws IOException {
     Thread.currentThread().interrupt();
     try (var directory = TrustedDirectory.open(pool)) {
       directory.write("file", new byte[1], TrustedDirectory.READABLE);
@@ -78,27 +78,27 @@ class TrustedDirectoryTest extends TrustedDirectoryTestBase {
       assertThatThrownBy(() -> directory.write("file", new byte[1], TrustedDirectory.READABLE))
           .isInstanceOf(FileSystemException.class)
           .hasMessageStartingWith(file.toString());
-      assertThat(directory.has("file.new")).isFalse();
+      assertThat(directory.exists("file.new")).isFalse();
     }
     assertThatThrownBy(() -> TrustedDirectory.open(secret))
         .hasMessageContaining("is not a directory");
   }
 
   @Test
-  void aDirectoryThatAllCanWriteIsOnesOwnOnlyIfItIsSticky() throws IOException {
+  void aWorldWritableDirectoryMustBeSticky() throws IOException {
     Files.setAttribute(pool, "unix:mode", 01777);
     try (var directory = TrustedDirectory.open(pool)) {
-      directory.requireOwn();
+      directory.requireOwnedByCaller();
       Files.setAttribute(pool, "unix:mode", 0777);
-      assertDenied(directory::requireOwn, "any user can replace the files in " + pool);
+      assertDenied(directory::requireOwnedByCaller, "any user can replace the files in " + pool);
     }
   }
 
   @Test
-  void anExclusiveDirectoryIsNotEvenTheGroups() throws IOException {
+  void anExclusiveDirectoryMustNotBeGroupWritable() throws IOException {
     try (var directory = TrustedDirectory.open(pool)) {
-      directory.makeDirectory("inner", "rwx------");
-      directory.makeDirectory("inner", "rwxrwxrwx");
+      directory.createDirectory("inner", "rwx------");
+      directory.createDirectory("inner", "rwxrwxrwx");
       var record = Files.setAttribute(Files.createFile(pool.resolve("inner/r")), "unix:mode", 0664);
       try (var inner = directory.openExclusive("inner")) {
         assertDenied(() -> inner.read("r", 0), record + " is writable by other users");
@@ -109,7 +109,7 @@ class TrustedDirectoryTest extends TrustedDirectoryTestBase {
   }
 
   @Test
-  void replacingTheDirectoryAfterItWasOpenedGainsNothing() throws IOException {
+  void replacingAnOpenDirectoryHasNoEffect() throws IOException {
     Files.writeString(file, "text");
     try (var directory = TrustedDirectory.open(pool)) {
       Files.move(pool, scratch.resolve("away"));

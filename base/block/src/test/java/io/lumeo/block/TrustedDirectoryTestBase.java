@@ -1,6 +1,6 @@
 package io.lumeo.block;
 
-import static io.lumeo.block.FileDevice.Access.READ_WRITE;
+import static io.lumeo.block.FileDevice.AccessMode.READ_WRITE;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
@@ -23,7 +23,7 @@ abstract class TrustedDirectoryTestBase {
   @BeforeEach
   void makeADirectory() throws IOException {
     pool = scratch.resolve("pool");
-    TrustedDirectory.make(pool).close();
+    TrustedDirectory.openOrCreate(pool).close();
     Files.setAttribute(pool, "unix:mode", 0755);
     file = pool.resolve("file");
     secret =

@@ -4,7 +4,7 @@ import java.time.Duration;
 
 /// The exit status and output of a command.
 ///
-/// @param exit 0 to 255; 128 + n if it was killed by signal n
+/// @param exitCode 0 to 255; 128 + n if it was killed by signal n
 /// @param stdout decoded as UTF-8, with U+FFFD for malformed bytes; one character per byte for a
 ///     binary command
 /// @param stderr decoded as UTF-8
@@ -12,15 +12,15 @@ import java.time.Duration;
 /// @param truncated whether an output is incomplete: it exceeded the limit, could not be read, or
 ///     was not consumed by its sink within one timeout after the exit
 public record CommandResult(
-    int exit, String stdout, String stderr, Duration duration, boolean truncated) {
+    int exitCode, String stdout, String stderr, Duration duration, boolean truncated) {
 
   /// Whether the exit status is 0.
   public boolean succeeded() {
-    return exit == 0;
+    return exitCode == 0;
   }
 
   /// One line for messages: the last non-blank line of stderr, else of stdout.
-  public String complaint() {
+  public String errorLine() {
     var line = lastLine(stderr);
     return line.isEmpty() ? lastLine(stdout) : line;
   }

@@ -10,7 +10,7 @@ import java.util.List;
 /// ```
 /// sudo -n -- env -i LC_ALL=C … timeout -k 2 60 lvm lvs
 /// ```
-record CommandWrapper(Command command, boolean sudo) {
+record CommandWrapper(HostCommand command, boolean sudo) {
   private static final int KILL_AFTER_SECONDS = 2;
   private static final int TIMED_OUT = 124;
   private static final int NOT_EXECUTABLE = 126;
@@ -33,7 +33,7 @@ record CommandWrapper(Command command, boolean sudo) {
       all.addAll(List.of("sudo", "-n", "--"));
     }
     all.addAll(List.of("env", "-i"));
-    command.wholeEnvironment().forEach((name, value) -> all.add(name + "=" + value));
+    command.effectiveEnvironment().forEach((name, value) -> all.add(name + "=" + value));
     all.addAll(
         List.of("timeout", "-k", String.valueOf(KILL_AFTER_SECONDS), String.valueOf(seconds())));
     all.addAll(command.arguments());
@@ -42,49 +42,49 @@ record CommandWrapper(Command command, boolean sudo) {
 
   /// The timeout in whole seconds, rounded up; older versions of `timeout` accept no fractions.
   private long seconds() {
-    return command.deadline().plusNanos(999_999_999).toSeconds();
+    return command.timeout().plusNanos(999_999_999).toSeconds();
   }
 
-  Duration outerDeadline() {
+  Duration outerTimeout() {
     return Duration.ofSeconds(seconds()).plus(GRACE);
   }
 
   /// Runs the wrapped command. A timeout here means that `timeout` could not kill it, so it is
   /// stuck in the kernel.
-  CommandResult run(ProcessRun run, ProcessBuilder builder)
-      throws CommandFailure, InterruptedException {
+  CommandResult run(ProcessRunner run, ProcessBuilder builder)
+      throws HostCommandException, InterruptedException {
     try {
       return run.run(builder);
-    } catch (CommandFailure.TimedOut stillThere) {
-      throw new CommandFailure.Stuck(
+    } catch (HostCommandException.TimedOut stillRunning) {
+      throw new HostCommandException.Stuck(
           ("%s on %s timed out after %d s and cannot be killed; check for a suspended or"
               + " missing device before changing anything on that host")
-              .formatted(command.inShort(), run.host(), seconds()));
+              .formatted(command.toShortString(), run.host(), seconds()));
     }
   }
 
   /// Separates failures of `timeout`, `env` and `sudo` from the command's.
-  CommandResult interpret(CommandResult result, String host) throws CommandFailure {
+  CommandResult interpret(CommandResult result, String host) throws HostCommandException {
     boolean overdue = result.duration().compareTo(Duration.ofSeconds(seconds())) >= 0;
-    if (overdue && (result.exit() == TIMED_OUT || result.exit() == KILLED)) {
-      throw new CommandFailure.TimedOut(
+    if (overdue && (result.exitCode() == TIMED_OUT || result.exitCode() == KILLED)) {
+      throw new HostCommandException.TimedOut(
           "%s on %s timed out after %d s; check its effects before retrying"
-              .formatted(command.inShort(), host, seconds()));
+              .formatted(command.toShortString(), host, seconds()));
     }
     if (isNotStarted(result)) {
-      throw new CommandFailure.NotStarted(
+      throw new HostCommandException.NotStarted(
           "%s could not be started on %s: %s"
-              .formatted(command.inShort(), host, result.complaint()));
+              .formatted(command.toShortString(), host, result.errorLine()));
     }
     return result;
   }
 
   private boolean isNotStarted(CommandResult result) {
-    var said = result.stderr();
-    return switch (result.exit()) {
+    var stderr = result.stderr();
+    return switch (result.exitCode()) {
       case NOT_FOUND, NOT_EXECUTABLE ->
-          said.contains("timeout: ") || said.contains("env: ") || (sudo && said.contains("sudo: "));
-      case 1 -> sudo && said.startsWith("sudo: ");
+          stderr.contains("timeout: ") || stderr.contains("env: ") || (sudo && stderr.contains("sudo: "));
+      case 1 -> sudo && stderr.startsWith("sudo: ");
       default -> false;
     };
   }

@@ -21,7 +21,7 @@ public final class FileSystemFreeze {
 
   /// The argument vector that runs `program` while the file systems at these mount points are
   /// frozen.
-  public static List<String> around(List<String> mountPoints, List<String> program) {
+  public static List<String> wrap(List<String> mountPoints, List<String> program) {
     var arguments = new ArrayList<String>();
     mountPoints.forEach(path -> arguments.addAll(List.of("sh", "-c", SCRIPT, "sh", path)));
     arguments.addAll(program);

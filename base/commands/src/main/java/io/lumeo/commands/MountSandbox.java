@@ -61,8 +61,8 @@ public final class MountSandbox {
   ///
   /// @param sizeBytes more than 0
   public static List<String> onRange(
-      String device, long offsetBytes, long sizeBytes, boolean writeable, List<String> program) {
-    var all = new ArrayList<>(List.of("sh", "-c", RANGE_SCRIPT, "sh", writeable ? "rw" : "ro"));
+      String device, long offsetBytes, long sizeBytes, boolean writable, List<String> program) {
+    var all = new ArrayList<>(List.of("sh", "-c", RANGE_SCRIPT, "sh", writable ? "rw" : "ro"));
     all.addAll(List.of(Long.toString(offsetBytes), Long.toString(sizeBytes), device));
     all.addAll(program);
     return all;

@@ -12,7 +12,7 @@ import java.util.concurrent.TimeUnit;
 /// Starting a process blocks in the kernel until the program is loaded, which would pin one of the
 /// few carrier threads. With a hundred hosts queried at once, everything else would starve.
 final class ProcessStarter {
-  private static final int AT_ONCE = 4;
+  private static final int THREAD_COUNT = 4;
   private static final ThreadPoolExecutor THREADS = threads();
 
   private ProcessStarter() {}
@@ -20,8 +20,8 @@ final class ProcessStarter {
   private static ThreadPoolExecutor threads() {
     var threads =
         new ThreadPoolExecutor(
-            AT_ONCE,
-            AT_ONCE,
+            THREAD_COUNT,
+            THREAD_COUNT,
             10,
             TimeUnit.SECONDS,
             new LinkedBlockingQueue<>(),

@@ -35,14 +35,14 @@ public final class DurableFiles {
   /// @throws IOException if the rename or the directory sync fails
   public static void rename(Path from, Path to) throws IOException {
     Files.move(from, to, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
-    forceName(from);
+    syncParentDirectory(from);
   }
 
   /// Syncs the directory of a file. Without this, a power failure may undo the file's creation or
   /// rename.
   ///
   /// @throws IOException if the directory cannot be opened or synced
-  public static void forceName(Path file) throws IOException {
+  public static void syncParentDirectory(Path file) throws IOException {
     try (var directory = FileChannel.open(file.toAbsolutePath().resolveSibling(""), READ)) {
       directory.force(true);
     }

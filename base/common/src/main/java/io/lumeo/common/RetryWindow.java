@@ -8,24 +8,24 @@ import java.util.concurrent.locks.LockSupport;
 ///
 /// Single-use; the timeout starts at construction.
 public final class RetryWindow {
-  private final long endNanos;
-  private final Duration pause;
+  private final long deadlineNanos;
+  private final Duration interval;
 
-  /// @param longest the total time to keep retrying
-  /// @param pause the delay between attempts
-  public RetryWindow(Duration longest, Duration pause) {
-    this.endNanos = System.nanoTime() + longest.toNanos();
-    this.pause = pause;
+  /// @param timeout the total time to keep retrying
+  /// @param interval the delay between attempts
+  public RetryWindow(Duration timeout, Duration interval) {
+    this.deadlineNanos = System.nanoTime() + timeout.toNanos();
+    this.interval = interval;
   }
 
   /// Pauses until the next attempt.
   ///
   /// @return false after the deadline, or if the thread is interrupted; the flag stays set
-  public boolean goesOn() {
-    if (Thread.currentThread().isInterrupted() || System.nanoTime() - endNanos >= 0) {
+  public boolean awaitNextAttempt() {
+    if (Thread.currentThread().isInterrupted() || System.nanoTime() - deadlineNanos >= 0) {
       return false;
     }
-    LockSupport.parkNanos(pause.toNanos());
+    LockSupport.parkNanos(interval.toNanos());
     return !Thread.currentThread().isInterrupted();
   }
 }

@@ -10,44 +10,44 @@ import java.util.regex.Pattern;
 /// @see <a href="https://github.com/ulid/spec">The ULID specification</a>
 public record Ulid(String text) {
   private static final String ALPHABET = "0123456789ABCDEFGHJKMNPQRSTVWXYZ";
-  private static final Pattern FORM = Pattern.compile("[0-7][0-9A-HJKMNP-TV-Z]{25}");
-  private static final long LATEST_MILLIS = (1L << 48) - 1;
-  private static final int TIME_LETTERS = 10;
-  private static final int RANDOM_LETTERS = 16;
+  private static final Pattern PATTERN = Pattern.compile("[0-7][0-9A-HJKMNP-TV-Z]{25}");
+  private static final long MAX_MILLIS = (1L << 48) - 1;
+  private static final int TIME_LENGTH = 10;
+  private static final int RANDOM_LENGTH = 16;
   private static final int BITS = 5;
 
   /// Validates the text.
   ///
   /// @throws IllegalArgumentException if it is not a ULID
   public Ulid {
-    if (!isOne(text)) {
+    if (!isValid(text)) {
       throw new IllegalArgumentException("'" + text + "' is not a ULID");
     }
   }
 
   /// Generates a ULID with this timestamp, truncated to milliseconds. Times before 1970 are
   /// clamped.
-  public static Ulid at(Instant moment, RandomGenerator random) {
-    long millis = Math.clamp(moment.toEpochMilli(), 0, LATEST_MILLIS);
+  public static Ulid generate(Instant timestamp, RandomGenerator random) {
+    long millis = Math.clamp(timestamp.toEpochMilli(), 0, MAX_MILLIS);
     var letters = new StringBuilder();
-    for (int i = TIME_LETTERS - 1; i >= 0; i--) {
+    for (int i = TIME_LENGTH - 1; i >= 0; i--) {
       letters.append(ALPHABET.charAt((int) (millis >>> (i * BITS)) & 31));
     }
-    for (int i = 0; i < RANDOM_LETTERS; i++) {
+    for (int i = 0; i < RANDOM_LENGTH; i++) {
       letters.append(ALPHABET.charAt(random.nextInt(32)));
     }
     return new Ulid(letters.toString());
   }
 
   /// Whether the text is a valid ULID.
-  public static boolean isOne(String text) {
-    return FORM.matcher(text).matches();
+  public static boolean isValid(String text) {
+    return PATTERN.matcher(text).matches();
   }
 
   /// The embedded creation time.
-  public Instant moment() {
+  public Instant timestamp() {
     long millis = 0;
-    for (int i = 0; i < TIME_LETTERS; i++) {
+    for (int i = 0; i < TIME_LENGTH; i++) {
       millis = millis << BITS | ALPHABET.indexOf(text.charAt(i));
     }
     return Instant.ofEpochMilli(millis);

@@ -14,7 +14,7 @@ class DurableFilesTest {
   @TempDir Path directory;
 
   @Test
-  void nothingIsLeftOfWhatIsOverwrittenOrReplaced() throws IOException {
+  void overwriteAndRenameReplaceAllContent() throws IOException {
     var file = Files.writeString(directory.resolve("file"), "the old content");
     var next = Files.writeString(directory.resolve("file.new"), "left by a crash");
     DurableFiles.write(next, "new".getBytes(UTF_8));

@@ -8,15 +8,15 @@ import org.junit.jupiter.api.Test;
 class RetryWindowTest {
   @Test
   void endsAtItsDeadline() {
-    assertThat(new RetryWindow(Duration.ZERO, Duration.ZERO).goesOn()).isFalse();
+    assertThat(new RetryWindow(Duration.ZERO, Duration.ZERO).awaitNextAttempt()).isFalse();
   }
 
   @Test
   void endsOnAnInterruptAndKeepsTheFlag() {
     var window = new RetryWindow(Duration.ofDays(1), Duration.ZERO);
-    assertThat(window.goesOn()).isTrue();
+    assertThat(window.awaitNextAttempt()).isTrue();
     Thread.currentThread().interrupt();
-    assertThat(window.goesOn()).isFalse();
+    assertThat(window.awaitNextAttempt()).isFalse();
     assertThat(Thread.interrupted()).isTrue();
   }
 }

@@ -11,13 +11,13 @@ class UlidTest {
   @Test
   void encodesItsTimeInTheFirstTenCharacters() {
     var time = Instant.ofEpochMilli(1_469_918_176_385L);
-    var id = Ulid.at(time, new Random(1));
+    var id = Ulid.generate(time, new Random(1));
     assertThat(id.text()).startsWith("01ARYZ6S41").hasSize(26);
-    assertThat(id.moment()).isEqualTo(time);
+    assertThat(id.timestamp()).isEqualTo(time);
   }
 
   @Test
-  void nextCarries() {
+  void nextPropagatesOverflow() {
     assertThat(new Ulid("0".repeat(23) + "HZZ").next()).hasToString("0".repeat(23) + "J00");
   }
 

@@ -27,7 +27,7 @@ public record Remedy(
     /// A change that the planner has accepted. A program may apply it.
     CHANGE,
     /// An action that changes nothing.
-    LOOK,
+    READ_ONLY,
     /// A step that the operator must decide on or perform, such as replacing a disk.
     MANUAL
   }
@@ -46,7 +46,7 @@ public record Remedy(
   }
 
   /// A third-party command line that changes nothing.
-  public static Remedy look(String command) {
+  public static Remedy inspect(String command) {
     return RemedyAction.RUN_PROGRAM.of(command).readOnly();
   }
 
@@ -64,7 +64,7 @@ public record Remedy(
 
   /// The action's command line; empty if there is no action.
   public String command() {
-    return action.isBuiltIn() ? Installed.FORMATTER.format(this) : argument("command");
+    return action.isBuiltIn() ? FormatterHolder.FORMATTER.format(this) : argument("command");
   }
 
   /// The instruction with its command line.
@@ -74,7 +74,7 @@ public record Remedy(
 
   /// The [#text], with a shell comment if the command changes nothing.
   public String line() {
-    return kind == Kind.LOOK ? text() + " # read-only" : text();
+    return kind == Kind.READ_ONLY ? text() + " # read-only" : text();
   }
 
   /// Whether the instruction ends with the command, which can then be shown on a line of its own.
@@ -82,9 +82,9 @@ public record Remedy(
     return instruction.endsWith(COMMAND);
   }
 
-  /// A copy of kind [Kind#LOOK].
+  /// A copy of kind [Kind#READ_ONLY].
   public Remedy readOnly() {
-    return withKind(Kind.LOOK);
+    return withKind(Kind.READ_ONLY);
   }
 
   public Remedy withKind(Kind other) {
@@ -114,20 +114,20 @@ public record Remedy(
   }
 
   /// Loads the formatter on first use.
-  private static final class Installed {
+  private static final class FormatterHolder {
     static final CommandFormatter FORMATTER =
         ServiceLoader.load(CommandFormatter.class, Remedy.class.getClassLoader())
             .findFirst()
-            .orElse(Installed::describe);
+            .orElse(FormatterHolder::describe);
 
     /// For a program without the CLI module: `extend-pool-data vg0/thin 20G`.
     private static String describe(Remedy remedy) {
-      var words = new ArrayList<String>();
-      words.add(remedy.action().name().toLowerCase(Locale.ROOT).replace('_', '-'));
-      remedy.action().parameters().forEach(name -> words.add(remedy.argument(name)));
-      words.addAll(remedy.options());
-      words.removeIf(String::isEmpty);
-      return String.join(" ", words);
+      var parts = new ArrayList<String>();
+      parts.add(remedy.action().name().toLowerCase(Locale.ROOT).replace('_', '-'));
+      remedy.action().parameters().forEach(name -> parts.add(remedy.argument(name)));
+      parts.addAll(remedy.options());
+      parts.removeIf(String::isEmpty);
+      return String.join(" ", parts);
     }
   }
 }

@@ -12,7 +12,7 @@ public enum Severity {
   CRITICAL;
 
   /// The name in messages and labels: `info`, `warning`, `critical`.
-  public String word() {
+  public String label() {
     return name().toLowerCase(Locale.ROOT);
   }
 }

@@ -60,6 +60,6 @@ class ProblemCodesPageTest {
         .formatted(
             code.id(),
             MessageCatalog.title(code, names),
-            more.isEmpty() ? "" : " %s | %s |".formatted(code.severity().word(), more));
+            more.isEmpty() ? "" : " %s | %s |".formatted(code.severity().label(), more));
   }
 }

@@ -53,7 +53,7 @@ class ProblemTest {
   @Test
   void aThirdPartyCommandTakesNoOptions() {
     assertThat(
-            Remedy.look("lvs")
+            Remedy.inspect("lvs")
                 .withOptions(List.of("--sudo"))
                 .mapArguments(it -> "ssh db1 " + it)
                 .line())

@@ -4,9 +4,9 @@ import io.lumeo.block.StorageException;
 import io.lumeo.block.linux.Errno;
 import io.lumeo.block.linux.FuseDevice;
 import io.lumeo.cluster.files.FileStore;
-import io.lumeo.commands.Command;
-import io.lumeo.commands.CommandFailure;
-import io.lumeo.commands.LocalCommands;
+import io.lumeo.commands.HostCommand;
+import io.lumeo.commands.HostCommandException;
+import io.lumeo.commands.LocalCommandRunner;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -126,7 +126,7 @@ public final class DirectoryMount implements Closeable {
       throw new StorageException.NotFound(
           "directory %s does not exist; create it first".formatted(directory));
     } catch (AccessDeniedException _) {
-      throw StorageException.Denied.to(directory);
+      throw StorageException.Denied.forPath(directory);
     } catch (FileSystemException e) {
       throw new StorageException.Failed(
           "cannot read %s: %s; if it is a stale mount, remove it with 'fusermount3 -u'"
@@ -157,12 +157,12 @@ public final class DirectoryMount implements Closeable {
 
   private void unmount() throws IOException {
     try {
-      var command = Command.of("fusermount3", "-u", "-z", "--", directory.toString());
-      var result = LocalCommands.direct().run(command);
-      if (result.exit() != 0) {
+      var command = HostCommand.of("fusermount3", "-u", "-z", "--", directory.toString());
+      var result = LocalCommandRunner.direct().run(command);
+      if (result.exitCode() != 0) {
         throw notUnmounted(result.stderr().strip());
       }
-    } catch (CommandFailure e) {
+    } catch (HostCommandException e) {
       throw notUnmounted(String.valueOf(e.getMessage()));
     } catch (InterruptedException _) {
       Thread.currentThread().interrupt();

@@ -3,7 +3,7 @@ package io.lumeo.s3;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.lumeo.cluster.protocol.files.FileVersion;
-import io.lumeo.common.json.Records;
+import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.http.Role;
 import io.lumeo.s3.S3Exception.Code;
 import io.lumeo.s3.auth.AccessKey;
@@ -57,7 +57,7 @@ record Call(
     if (!caller.role().includes(role)) {
       throw Code.ACCESS_DENIED.because(
           "this operation requires the %s role, but access key '%s' has the %s role"
-              .formatted(Records.word(role), caller.name(), Records.word(caller.role())));
+              .formatted(JsonRecordMapper.enumName(role), caller.name(), JsonRecordMapper.enumName(caller.role())));
     }
   }
 }

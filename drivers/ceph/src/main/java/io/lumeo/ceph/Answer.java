@@ -1,6 +1,6 @@
 package io.lumeo.ceph;
 
-import io.lumeo.common.json.InvalidJson;
+import io.lumeo.common.json.InvalidJsonException;
 import io.lumeo.common.json.Json;
 import io.lumeo.storage.StorageFailure.CommandFailed;
 import java.time.Instant;
@@ -26,7 +26,7 @@ record Answer(String program, String path, @Nullable Object value) {
   static Answer parse(String program, String output) throws CommandFailed {
     try {
       return new Answer(program, "", output.isBlank() ? null : Json.readOutput(program, output));
-    } catch (InvalidJson e) {
+    } catch (InvalidJsonException e) {
       throw new CommandFailed(String.valueOf(e.getMessage()), e);
     }
   }

@@ -1,10 +1,10 @@
 package io.lumeo.ceph;
 
-import io.lumeo.commands.Command;
-import io.lumeo.commands.CommandFailure;
+import io.lumeo.commands.HostCommand;
+import io.lumeo.commands.HostCommandException;
 import io.lumeo.commands.CommandResult;
-import io.lumeo.commands.Commands;
-import io.lumeo.common.text.Words;
+import io.lumeo.commands.CommandRunner;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.AlreadyExists;
 import io.lumeo.storage.StorageFailure.Busy;
@@ -26,7 +26,7 @@ import java.util.stream.Stream;
 
 /// Runs Ceph's command-line tools on one host and maps their errors to storage exceptions.
 /// Thread-safe.
-record CephClient(Commands commands, CephSettings settings) {
+record CephClient(CommandRunner commands, CephSettings settings) {
   /// The timeout for commands that process an entire image.
   static final Duration LONG = Duration.ofHours(24);
 
@@ -99,39 +99,39 @@ record CephClient(Commands commands, CephSettings settings) {
     line.add(program);
     identity.forEach((option, value) -> line.addAll(List.of("--" + option, value)));
     line.addAll(List.of(arguments));
-    return Command.of(line).toString();
+    return HostCommand.of(line).toString();
   }
 
   /// Builds a command with JSON output.
-  static Command query(List<String> line) {
-    return Command.of(Stream.concat(line.stream(), Stream.of("--format", "json")).toList());
+  static HostCommand query(List<String> line) {
+    return HostCommand.of(Stream.concat(line.stream(), Stream.of("--format", "json")).toList());
   }
 
   Answer ask(List<String> line) throws StorageFailure {
     return ask(query(line));
   }
 
-  Answer ask(Command query) throws StorageFailure {
+  Answer ask(HostCommand query) throws StorageFailure {
     return Answer.parse(query.program(), expectSuccess(query));
   }
 
-  /// Returns a client with these commands prefetched; see [Commands#ahead].
-  CephClient ahead(List<Command> batch) throws StorageFailure {
-    return call(() -> new CephClient(commands.ahead(batch), settings));
+  /// Returns a client with these commands prefetched; see [CommandRunner#prefetch].
+  CephClient ahead(List<HostCommand> batch) throws StorageFailure {
+    return call(() -> new CephClient(commands.prefetch(batch), settings));
   }
 
   /// Runs a command and returns its result regardless of the exit status.
-  CommandResult run(Command command) throws StorageFailure {
+  CommandResult run(HostCommand command) throws StorageFailure {
     return call(() -> commands.run(command));
   }
 
   /// Runs a command and returns its output. A non-zero status or truncated output is an error.
-  String expectSuccess(Command command) throws StorageFailure {
+  String expectSuccess(HostCommand command) throws StorageFailure {
     return output(command, run(command));
   }
 
   /// Like [#expectSuccess], for a command that has already run.
-  String output(Command command, CommandResult result) throws StorageFailure {
+  String output(HostCommand command, CommandResult result) throws StorageFailure {
     if (!result.succeeded()) {
       throw failed(command, result);
     }
@@ -143,19 +143,19 @@ record CephClient(Commands commands, CephSettings settings) {
     return result.stdout();
   }
 
-  StorageFailure failed(Command command, CommandResult result) {
-    if (INTERRUPTED.contains(result.exit())) {
+  StorageFailure failed(HostCommand command, CommandResult result) {
+    if (INTERRUPTED.contains(result.exitCode())) {
       return new CommandFailed(
           "%s on %s was interrupted by a signal; Ceph reported no error"
-              .formatted(command.inShort(), commands.host()));
+              .formatted(command.toShortString(), commands.host()));
     }
     var message =
         "%s on %s exited with status %d: %s"
             .formatted(
-                command.inShort(),
+                command.toShortString(),
                 commands.host(),
-                result.exit(),
-                KEY.matcher(result.complaint()).replaceAll("…"));
+                result.exitCode(),
+                KEY.matcher(result.errorLine()).replaceAll("…"));
     var missing = MISSING_KEYRING.matcher(result.stderr());
     var denied =
         new Denied(
@@ -163,7 +163,7 @@ record CephClient(Commands commands, CephSettings settings) {
                 ? ("the keyring %s is missing on %s; install it, or set the 'keyring'"
                     + " option to the correct file")
                     .formatted(
-                        Words.printable(KEY.matcher(missing.group(1)).replaceAll("…")),
+                        HumanFormat.sanitize(KEY.matcher(missing.group(1)).replaceAll("…")),
                         commands.host())
                 : "%s; check the user, its keyring and its capabilities".formatted(message));
     boolean hasNoKey = NO_KEYRING.matcher(result.stderr()).find();
@@ -183,7 +183,7 @@ record CephClient(Commands commands, CephSettings settings) {
   }
 
   private static int errno(CommandResult result) {
-    if (result.complaint().equals("timed out")) {
+    if (result.errorLine().equals("timed out")) {
       return 110;
     }
     return ERRNO
@@ -195,18 +195,18 @@ record CephClient(Commands commands, CephSettings settings) {
   }
 
   private interface Call<T> {
-    T make() throws CommandFailure, InterruptedException;
+    T make() throws HostCommandException, InterruptedException;
   }
 
   private <T> T call(Call<T> call) throws StorageFailure {
     try {
       return call.make();
-    } catch (CommandFailure e) {
+    } catch (HostCommandException e) {
       var message = String.valueOf(e.getMessage());
       throw switch (e) {
-        case CommandFailure.NotStarted _ -> new CommandFailed(message, e);
-        case CommandFailure.TimedOut _, CommandFailure.Stuck _ -> new TimedOut(message);
-        case CommandFailure.Unreachable _ -> new Unreachable(message, e);
+        case HostCommandException.NotStarted _ -> new CommandFailed(message, e);
+        case HostCommandException.TimedOut _, HostCommandException.Stuck _ -> new TimedOut(message);
+        case HostCommandException.Unreachable _ -> new Unreachable(message, e);
       };
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

@@ -1,6 +1,6 @@
 package io.lumeo.ceph;
 
-import io.lumeo.commands.Commands;
+import io.lumeo.commands.CommandRunner;
 import io.lumeo.storage.StorageDriver;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageSystem;
@@ -86,7 +86,7 @@ public final class CephDriver implements StorageDriver {
   /// @param inspector inspects volumes on that host
   /// @throws StorageFailure if an option is invalid
   public static StorageSystem on(
-      Commands host,
+      CommandRunner host,
       String name,
       Map<String, String> options,
       Path state,

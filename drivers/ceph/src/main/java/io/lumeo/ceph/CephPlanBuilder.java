@@ -251,7 +251,7 @@ final class CephPlanBuilder extends PlanBuilder<Step, CephPlanBuilder> {
 
   /// Labels a volume created by [#make].
   void labelNew(String path, String name, Label label) {
-    var text = Json.text(label);
+    var text = Json.writeString(label);
     step(
         "change the tags of '%s'".formatted(name),
         new Step(
@@ -271,7 +271,7 @@ final class CephPlanBuilder extends PlanBuilder<Step, CephPlanBuilder> {
   }
 
   void label(Item item, Label label) {
-    var text = Json.text(label);
+    var text = Json.writeString(label);
     step(
         "change the tags of '%s'".formatted(item.name()),
         new Step(
@@ -280,7 +280,7 @@ final class CephPlanBuilder extends PlanBuilder<Step, CephPlanBuilder> {
             item.key(),
             text,
             labels("setomapval", item.key(), text),
-            labels("setomapval", item.key(), Json.text(item.label()))));
+            labels("setomapval", item.key(), Json.writeString(item.label()))));
   }
 
   private List<String> labels(String verb, String... arguments) {

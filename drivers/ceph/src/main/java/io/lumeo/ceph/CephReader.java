@@ -1,7 +1,7 @@
 package io.lumeo.ceph;
 
-import io.lumeo.commands.Command;
-import io.lumeo.common.text.Words;
+import io.lumeo.commands.HostCommand;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.NotFound;
 import io.lumeo.storage.StorageFailure.TimedOut;
@@ -88,7 +88,7 @@ final class CephReader {
 
   /// Empty if no manager responds or the user lacks manager capabilities.
   private Optional<Answer> sums() throws StorageFailure {
-    var query = CephClient.query(client.ceph("pg", "dump", "pools")).within(MANAGER);
+    var query = CephClient.query(client.ceph("pg", "dump", "pools")).withTimeout(MANAGER);
     try {
       var result = client.run(query);
       return result.succeeded()
@@ -108,7 +108,7 @@ final class CephReader {
       if (map.pool(name).isEmpty()) {
         throw new NotFound(
             "Ceph pool '%s' does not exist; fix 'pools' in the configuration"
-                .formatted(Words.printable(name)));
+                .formatted(HumanFormat.sanitize(name)));
       }
     }
     var found = new ArrayList<Namespace>();
@@ -141,7 +141,7 @@ final class CephReader {
       warnings.accept(
           ("skipping the images of '%s': rbd cannot address a name that contains '/' or '@'"
               + " or starts with '-'")
-              .formatted(Words.printable(prefix + name)));
+              .formatted(HumanFormat.sanitize(prefix + name)));
     }
     return is;
   }
@@ -191,7 +191,7 @@ final class CephReader {
   }
 
   private Label label(Namespace namespace, String key) throws StorageFailure {
-    var command = Command.of(client.rados(namespace, "getomapval", Label.OBJECT, key));
+    var command = HostCommand.of(client.rados(namespace, "getomapval", Label.OBJECT, key));
     var result = client.run(command);
     if (NO_KEY.matcher(result.stdout() + result.stderr()).find()) {
       return Label.NONE;
@@ -210,7 +210,7 @@ final class CephReader {
     }
     var images = large(CephClient.query(client.rbd("ls", "--long", namespace.spec())));
     var trash = CephClient.query(client.rbd("trash", "ls", namespace.spec()));
-    var labels = large(Command.of(client.rados(namespace, "listomapvals", Label.OBJECT)));
+    var labels = large(HostCommand.of(client.rados(namespace, "listomapvals", Label.OBJECT)));
     var host = client.ahead(List.of(images, trash, labels));
     var listed = host.run(images);
     for (int attempt = 1;
@@ -239,14 +239,14 @@ final class CephReader {
     unreadable.forEach(name ->
         warnings.add(
             "rbd cannot open %s, so it and its snapshots may be missing here"
-                .formatted(Words.printable(namespace.spec(name)))));
+                .formatted(HumanFormat.sanitize(namespace.spec(name)))));
     var parsed =
         Label.parse(
             unlessGone(host, labels).orElse(""),
             key ->
                 warnings.add(
                     "cannot read label %s in %s; its tags are lost"
-                        .formatted(Words.printable(key), namespace.spec())));
+                        .formatted(HumanFormat.sanitize(key), namespace.spec())));
     return Listing.of(
         namespace, withDataPools(map, namespace, all, warnings), parsed, warnings, unreadable);
   }
@@ -293,8 +293,8 @@ final class CephReader {
   }
 
   /// Raises the limits of a command whose time and output grow with the number of images.
-  private static Command large(Command command) {
-    return command.within(LISTING).keeping(1 << 30);
+  private static HostCommand large(HostCommand command) {
+    return command.withTimeout(LISTING).withOutputLimit(1 << 30);
   }
 
   private List<Image> trashed(Namespace namespace, Answer rows) throws StorageFailure {
@@ -375,7 +375,7 @@ final class CephReader {
     SLOW_TO_COUNT
         .matcher(result.stderr())
         .results()
-        .map(found -> Words.printable(namespace.spec(found.group(1))))
+        .map(found -> HumanFormat.sanitize(namespace.spec(found.group(1))))
         .forEach(spec ->
             warnings.accept(
                 "%s is slow to measure because its object map is invalid; rebuild it: %s"
@@ -413,14 +413,14 @@ final class CephReader {
     if (quickly) {
       diff.add("--whole-object");
     }
-    return client.ask(CephClient.query(diff).within(LISTING)).each().isEmpty();
+    return client.ask(CephClient.query(diff).withTimeout(LISTING)).each().isEmpty();
   }
 
   private Answer askUnlessGone(List<String> line) throws StorageFailure {
     return Answer.parse("rbd", unlessGone(client, CephClient.query(line)).orElse(""));
   }
 
-  private static Optional<String> unlessGone(CephClient host, Command command)
+  private static Optional<String> unlessGone(CephClient host, HostCommand command)
       throws StorageFailure {
     try {
       return Optional.of(host.expectSuccess(command));

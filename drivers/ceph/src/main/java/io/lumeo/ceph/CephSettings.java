@@ -1,8 +1,8 @@
 package io.lumeo.ceph;
 
-import io.lumeo.commands.Commands;
-import io.lumeo.commands.LocalCommands;
-import io.lumeo.commands.SshCommands;
+import io.lumeo.commands.CommandRunner;
+import io.lumeo.commands.LocalCommandRunner;
+import io.lumeo.commands.SshCommandRunner;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.InvalidArgument;
 import io.lumeo.storage.content.VolumeInspector;
@@ -64,15 +64,15 @@ record CephSettings(
     return pool.isReplicated() && (pools.isEmpty() ? pool.isForRbd() : pools.contains(pool.name()));
   }
 
-  Commands commands() throws InvalidArgument {
+  CommandRunner commands() throws InvalidArgument {
     if (client.isEmpty()) {
-      return sudo ? LocalCommands.throughSudo() : LocalCommands.direct();
+      return sudo ? LocalCommandRunner.withSudo() : LocalCommandRunner.direct();
     }
     try {
       var ssh =
-          SshCommands.to(
-              client, SshCommands.usualDirectory(name -> Optional.ofNullable(System.getenv(name))));
-      return sudo ? ssh.throughSudo() : ssh;
+          SshCommandRunner.forDestination(
+              client, SshCommandRunner.defaultRuntimeDirectory(name -> Optional.ofNullable(System.getenv(name))));
+      return sudo ? ssh.withSudo() : ssh;
     } catch (IllegalArgumentException e) {
       throw new InvalidArgument(String.valueOf(e.getMessage()));
     }

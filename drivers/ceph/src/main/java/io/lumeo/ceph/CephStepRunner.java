@@ -1,7 +1,7 @@
 package io.lumeo.ceph;
 
-import io.lumeo.commands.Command;
-import io.lumeo.common.Progress;
+import io.lumeo.commands.HostCommand;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.json.Json;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.Busy;
@@ -164,7 +164,7 @@ final class CephStepRunner implements StepRunner<Step> {
     var item = find(step);
     return switch (step.action()) {
       case MAKE -> item.isPresent();
-      case LABEL -> item.filter(it -> Json.text(it.label()).equals(step.value())).isPresent();
+      case LABEL -> item.filter(it -> Json.writeString(it.label()).equals(step.value())).isPresent();
       case RENAME ->
           step.key().isEmpty()
               ? item.isEmpty() && published(step).isPresent()
@@ -236,7 +236,7 @@ final class CephStepRunner implements StepRunner<Step> {
   /// Whether another process changed state that the step overwrites or relies on.
   private boolean isOvertaken(Step step, Item item) {
     return switch (step.action()) {
-      case LABEL -> !List.of(step.value(), step.undo().getLast()).contains(Json.text(item.label()));
+      case LABEL -> !List.of(step.value(), step.undo().getLast()).contains(Json.writeString(item.label()));
       case SHRINK -> step.value().equals("0") && !item.label().hidden();
       case ROLL_BACK ->
           listing(step)
@@ -251,12 +251,12 @@ final class CephStepRunner implements StepRunner<Step> {
   /// copy, the first must not be rolled back.
   private boolean isSuperseded(Step step) {
     return step.action() == Step.Action.LABEL
-        && step.value().equals(Json.text(Label.hiding(null)))
+        && step.value().equals(Json.writeString(Label.hiding(null)))
         && find(step).filter(it -> isOvertaken(step, it)).isPresent();
   }
 
   @Override
-  public void run(Step step, Progress progress) throws StepFailed, StorageFailure {
+  public void run(Step step, ProgressMonitor progress) throws StepFailed, StorageFailure {
     if (isSuperseded(step)) {
       return;
     }
@@ -265,7 +265,7 @@ final class CephStepRunner implements StepRunner<Step> {
     }
     var command = command(step, step.arguments());
     if (step.action() == Step.Action.SNAPSHOT_AT_ONCE) {
-      command = command.within(AT_ONCE).reading(snapshots(step));
+      command = command.withTimeout(AT_ONCE).withInput(snapshots(step));
     }
     var result = client.run(command);
     if (!result.succeeded()) {
@@ -295,7 +295,7 @@ final class CephStepRunner implements StepRunner<Step> {
     var path = step.path() + "@lumeo-before-finish-" + new PlanId(draft.plan().id()).brief();
     if (listing(step).byPath(path).isEmpty()) {
       client.expectSuccess(
-          Command.of(client.rbd("snap", "create", "--no-progress", spec(step, path))));
+          HostCommand.of(client.rbd("snap", "create", "--no-progress", spec(step, path))));
     }
     effects.add(
         "the image's content from before the resumed rollback is kept in %s"
@@ -324,7 +324,7 @@ final class CephStepRunner implements StepRunner<Step> {
     boolean isLabeled =
         listing.byKey(key).filter(item -> !item.label().equals(Label.NONE)).isPresent();
     if (isLabeled && !namespace.pool().isFull()) {
-      var _ = client.run(Command.of(client.rados(namespace, "rmomapkey", Label.OBJECT, key)));
+      var _ = client.run(HostCommand.of(client.rados(namespace, "rmomapkey", Label.OBJECT, key)));
     }
   }
 
@@ -336,22 +336,22 @@ final class CephStepRunner implements StepRunner<Step> {
     if (step.action() == Step.Action.SNAPSHOT_AT_ONCE) {
       for (var snapshot : free) {
         client.expectSuccess(
-            Command.of(Stream.concat(step.undo().stream(), Stream.of(snapshot.spec())).toList()));
+            HostCommand.of(Stream.concat(step.undo().stream(), Stream.of(snapshot.spec())).toList()));
       }
     } else if (isToBeSeen(step) && (!step.key().isEmpty() || !free.isEmpty())) {
       client.expectSuccess(command(step, step.undo()));
     }
   }
 
-  private Command command(Step step, List<String> arguments) throws StorageFailure {
+  private HostCommand command(Step step, List<String> arguments) throws StorageFailure {
     var line = new ArrayList<>(arguments);
     if (line.contains(Step.NEW_KEY)) {
       line.set(line.indexOf(Step.NEW_KEY), keyOfNew(step));
     }
     return switch (step.action()) {
       case REMOVE, EXTEND, SHRINK, ROLL_BACK, REPEATABLE ->
-          Command.of(line).within(CephClient.LONG);
-      default -> Command.of(line);
+          HostCommand.of(line).withTimeout(CephClient.LONG);
+      default -> HostCommand.of(line);
     };
   }
 

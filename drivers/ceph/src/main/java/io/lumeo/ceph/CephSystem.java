@@ -1,7 +1,7 @@
 package io.lumeo.ceph;
 
-import io.lumeo.common.Progress;
-import io.lumeo.common.text.Words;
+import io.lumeo.common.ProgressMonitor;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.SnapshotSpace;
 import io.lumeo.storage.StorageFailure;
@@ -245,11 +245,11 @@ final class CephSystem implements StorageSystem {
   @Override
   public List<SnapshotSpace> snapshotSpace(String pool) throws StorageFailure {
     return spaces(
-        directory.list(recentMap(), List.of(pool)).getFirst(), _ -> true, Progress.none());
+        directory.list(recentMap(), List.of(pool)).getFirst(), _ -> true, ProgressMonitor.none());
   }
 
   /// Measures the images that have a matching snapshot.
-  private List<SnapshotSpace> spaces(Listing listing, Predicate<Item> wanted, Progress progress)
+  private List<SnapshotSpace> spaces(Listing listing, Predicate<Item> wanted, ProgressMonitor progress)
       throws StorageFailure {
     var images =
         listing.all().stream()
@@ -272,7 +272,7 @@ final class CephSystem implements StorageSystem {
   }
 
   @Override
-  public Map<String, Long> exclusiveBytes(Set<String> volumes, Progress progress)
+  public Map<String, Long> exclusiveBytes(Set<String> volumes, ProgressMonitor progress)
       throws StorageFailure {
     var map = recentMap();
     if (volumes.stream().anyMatch(uuid -> directory.namespaceOf(map, uuid).isEmpty())) {
@@ -325,7 +325,7 @@ final class CephSystem implements StorageSystem {
   }
 
   @Override
-  public Inspection inspect(InspectionRequest request, Progress progress) throws StorageFailure {
+  public Inspection inspect(InspectionRequest request, ProgressMonitor progress) throws StorageFailure {
     return inspections().inspect(request, progress);
   }
 
@@ -395,11 +395,11 @@ final class CephSystem implements StorageSystem {
   /// Replans, and applies the plan only if it is unchanged. Changes to other images, which are
   /// frequent in a cluster, do not invalidate it.
   @Override
-  public Outcome apply(Plan plan, Progress progress) throws StorageFailure {
+  public Outcome apply(Plan plan, ProgressMonitor progress) throws StorageFailure {
     if (!plan.system().equals(name)
         || !PlanId.isOne(plan.id())
         || !plan.pool().matches("[0-9a-f-]+")) {
-      throw new NotFound("plan %s does not belong to %s".formatted(Words.printable(plan.id()), name));
+      throw new NotFound("plan %s does not belong to %s".formatted(HumanFormat.sanitize(plan.id()), name));
     }
     if (plan.isEmpty()) {
       return new Outcome(plan.id(), Outcome.Result.UNCHANGED, List.of(), List.of(), List.of());
@@ -410,7 +410,7 @@ final class CephSystem implements StorageSystem {
         leases -> run(plan, recentMap(), leases, progress));
   }
 
-  private Outcome run(Plan plan, OsdMap map, List<Lease> leases, Progress progress)
+  private Outcome run(Plan plan, OsdMap map, List<Lease> leases, ProgressMonitor progress)
       throws StorageFailure {
     var again = draftAnew(plan.change(), new PlanId(plan.id()), map);
     var draft = again.draft();
@@ -466,7 +466,7 @@ final class CephSystem implements StorageSystem {
   }
 
   @Override
-  public Outcome finish(UnfinishedPlan plan, Progress progress) throws StorageFailure {
+  public Outcome finish(UnfinishedPlan plan, ProgressMonitor progress) throws StorageFailure {
     if (CloneInspector.isLeftover(plan) && journal.unfinished(plan.plan().id()).isEmpty()) {
       return inspections().removeLeftover(plan);
     }
@@ -474,7 +474,7 @@ final class CephSystem implements StorageSystem {
   }
 
   @Override
-  public Outcome undo(UnfinishedPlan plan, Progress progress) throws StorageFailure {
+  public Outcome undo(UnfinishedPlan plan, ProgressMonitor progress) throws StorageFailure {
     return resume(plan, progress, PlanExecution::undo);
   }
 
@@ -482,7 +482,7 @@ final class CephSystem implements StorageSystem {
     Outcome of(PlanExecution<Step> execution) throws StorageFailure;
   }
 
-  private Outcome resume(UnfinishedPlan half, Progress progress, Ending ending)
+  private Outcome resume(UnfinishedPlan half, ProgressMonitor progress, Ending ending)
       throws StorageFailure {
     var plan = half.plan();
     var begun = journal.toResume(plan.id());

@@ -1,6 +1,6 @@
 package io.lumeo.ceph;
 
-import io.lumeo.common.text.Words;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.Refused;
 import io.lumeo.storage.StorageFailure.Unsupported;
@@ -36,7 +36,7 @@ record CreationPlans(CephPlanBuilder draft, Witness witness) {
               .formatted(pool.name()));
     }
     PlanBuilder.checkSize(sizeBytes);
-    var size = Words.bytes(sizeBytes);
+    var size = HumanFormat.bytes(sizeBytes);
     draft.make(
         "create volume '%s' of %s".formatted(name, size),
         path,

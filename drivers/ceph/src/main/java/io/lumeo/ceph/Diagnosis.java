@@ -1,6 +1,6 @@
 package io.lumeo.ceph;
 
-import io.lumeo.common.text.Words;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.Remedy;
 import io.lumeo.problem.RemedyAction;
@@ -145,7 +145,7 @@ record Diagnosis(CephClient client, Look look, Advisor advisor, ProblemCollector
               Remedy.manual("Check the disk and network of the slowest OSD."));
       case "MON_CLOCK_SKEW" ->
           add(
-              ProblemCode.CLOCKS_DIFFER,
+              ProblemCode.CLOCK_SKEW,
               check,
               look("time-sync-status"),
               Remedy.manual(
@@ -175,7 +175,7 @@ record Diagnosis(CephClient client, Look look, Advisor advisor, ProblemCollector
   }
 
   private Remedy look(String... query) {
-    return Remedy.look(client.typed("ceph", query));
+    return Remedy.inspect(client.typed("ceph", query));
   }
 
   private Remedy run(String sentence, String... command) {
@@ -204,7 +204,7 @@ record Diagnosis(CephClient client, Look look, Advisor advisor, ProblemCollector
           "%d × %s"
               .formatted(
                   daemons.at(version).whole(),
-                  Words.printable(version.replaceAll("ceph version | \\([0-9a-f]{7,}\\)", ""))));
+                  HumanFormat.sanitize(version.replaceAll("ceph version | \\([0-9a-f]{7,}\\)", ""))));
     }
     if (counts.size() > 1) {
       problems.add(
@@ -272,11 +272,11 @@ record Diagnosis(CephClient client, Look look, Advisor advisor, ProblemCollector
             ProblemCode.SNAPSHOTS_HOLD_SPACE,
             volume,
             "the snapshots of %s hold up to %s that it no longer needs"
-                .formatted(advisor.inventory().nameOf(volume), Words.bytes(held)),
+                .formatted(advisor.inventory().nameOf(volume), HumanFormat.bytes(held)),
             Stream.concat(
                     advisor.deleteOldestSnapshot(volume).stream(),
                     Stream.of(
-                        Remedy.look(
+                        Remedy.inspect(
                             client.typed("rbd", "du", listing.namespace().spec(image.path()))),
                         Remedy.manual("Delete the oldest snapshots, or reduce the policy's retention.")))
                 .toList());
@@ -295,7 +295,7 @@ record Diagnosis(CephClient client, Look look, Advisor advisor, ProblemCollector
             "%s has no clients and was last read or written %d days ago"
                 .formatted(name, Duration.between(since, look.takenAt()).toDays()),
             List.of(
-                Remedy.look(client.typed("rbd", "info", name)),
+                Remedy.inspect(client.typed("rbd", "info", name)),
                 Remedy.manual(
                     "Check with its owner. The kernel client does not update timestamps,"
                         + " so it may have been used since.")));

@@ -2,7 +2,7 @@ package io.lumeo.ceph;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
-import io.lumeo.commands.Command;
+import io.lumeo.commands.HostCommand;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.CommandFailed;
 import java.io.BufferedInputStream;
@@ -53,12 +53,12 @@ final class DiffStream implements AutoCloseable {
     }
     in = new BufferedInputStream(Channels.newInputStream(pipe.source()), 1 << 16);
     var command =
-        Command.of(range.line(client, "export-diff", "-", "--no-progress", PATIENCE))
-            .within(CephClient.LONG.multipliedBy(7));
+        HostCommand.of(range.line(client, "export-diff", "-", "--no-progress", PATIENCE))
+            .withTimeout(CephClient.LONG.multipliedBy(7));
     export =
         new FutureTask<>(() -> {
           try (var sink = pipe.sink()) {
-            return client.expectSuccess(command.to(sink));
+            return client.expectSuccess(command.withSink(sink));
           }
         });
     Thread.ofPlatform().daemon().name("export-diff").start(export);

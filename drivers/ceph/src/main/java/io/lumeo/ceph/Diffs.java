@@ -1,6 +1,6 @@
 package io.lumeo.ceph;
 
-import io.lumeo.common.Progress;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.storage.SnapshotSpace;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.Cancelled;
@@ -71,8 +71,8 @@ record Diffs(CephClient client) {
     var emptied = new ArrayList<Extent>();
     var query =
         CephClient.query(range.line(client, "diff", options))
-            .within(CephClient.LONG)
-            .keeping(1 << 30);
+            .withTimeout(CephClient.LONG)
+            .withOutputLimit(1 << 30);
     long end = 0;
     for (var row : client.ask(query).each()) {
       if (row.at("length").whole() > 0) {
@@ -96,7 +96,7 @@ record Diffs(CephClient client) {
 
   /// Returns an upper bound, in full objects, of the space that removing each snapshot frees: the
   /// data written both before and after it.
-  List<SnapshotSpace> spaces(Listing listing, Item image, Progress progress) throws StorageFailure {
+  List<SnapshotSpace> spaces(Listing listing, Item image, ProgressMonitor progress) throws StorageFailure {
     var line =
         new ArrayList<>(
             listing.all().stream()

@@ -1,6 +1,6 @@
 package io.lumeo.ceph;
 
-import io.lumeo.commands.Command;
+import io.lumeo.commands.HostCommand;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.InvalidArgument;
 import io.lumeo.storage.StorageFailure.Refused;
@@ -140,7 +140,7 @@ final class ImageParts implements VolumeParts {
               .put(DiffStream.END);
       records.reset();
       var line = client.rbd("import-diff", "--no-progress", "--sparse-size", "0", "-", item.spec());
-      client.expectSuccess(Command.of(line).reading(diff.flip()).within(Duration.ofMinutes(10)));
+      client.expectSuccess(HostCommand.of(line).withInput(diff.flip()).withTimeout(Duration.ofMinutes(10)));
     }
   }
 
@@ -186,7 +186,7 @@ final class ImageParts implements VolumeParts {
             info.at("data_pool").textOr(item.namespace().pool().name()), item.namespace().name()));
     var sum =
         client.expectSuccess(
-            Command.of(line).reading(pieces.toString()).within(Duration.ofHours(1)));
+            HostCommand.of(line).withInput(pieces.toString()).withTimeout(Duration.ofHours(1)));
     return HexFormat.of().parseHex(sum.split(" ", 2)[0]);
   }
 

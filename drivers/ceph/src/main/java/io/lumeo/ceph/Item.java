@@ -1,6 +1,6 @@
 package io.lumeo.ceph;
 
-import io.lumeo.common.text.Words;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.storage.StorageFailure.Refused;
 import io.lumeo.storage.naming.OwnTags;
 import io.lumeo.storage.naming.RbdAddress;
@@ -61,7 +61,7 @@ record Item(Namespace namespace, Image image, Image.@Nullable Snapshot snapshot,
     if (!isAddressable()) {
       throw new Refused(
           "rbd cannot address '%s'; rename it without '/' and '@'"
-              .formatted(Words.printable(path())));
+              .formatted(HumanFormat.sanitize(path())));
     }
     return namespace.spec(path());
   }

@@ -2,9 +2,9 @@ package io.lumeo.ceph;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.lumeo.common.json.InvalidJson;
+import io.lumeo.common.json.InvalidJsonException;
 import io.lumeo.common.json.Json;
-import io.lumeo.common.json.Records;
+import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.storage.naming.OwnTags;
 import java.time.Instant;
 import java.util.Collections;
@@ -86,8 +86,8 @@ record Label(
   static Optional<Label> of(String json) {
     try {
       return Optional.of(
-          Records.fromStoredTree(Json.read("a label", json.getBytes(UTF_8)), Label.class));
-    } catch (InvalidJson _) {
+          JsonRecordMapper.fromStoredTree(Json.read("a label", json.getBytes(UTF_8)), Label.class));
+    } catch (InvalidJsonException _) {
       return Optional.empty();
     }
   }

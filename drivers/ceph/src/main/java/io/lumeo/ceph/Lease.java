@@ -1,8 +1,8 @@
 package io.lumeo.ceph;
 
-import io.lumeo.commands.Command;
+import io.lumeo.commands.HostCommand;
 import io.lumeo.common.RetryWindow;
-import io.lumeo.common.text.Words;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.Busy;
 import io.lumeo.storage.StorageFailure.NotFound;
@@ -16,7 +16,7 @@ import java.util.List;
 /// holder must also hold the lock in its own state directory. Not thread-safe.
 final class Lease implements AutoCloseable {
   /// A step begins within this time, and a label is written in no more than
-  /// [Command#DEFAULT_DEADLINE]: both well before the lock ends.
+  /// [HostCommand#DEFAULT_TIMEOUT]: both well before the lock ends.
   static final Duration FRESH = Duration.ofMinutes(1);
 
   private static final Duration LASTS = Duration.ofMinutes(3);
@@ -62,11 +62,11 @@ final class Lease implements AutoCloseable {
   private void take() throws StorageFailure {
     var waiting = new RetryWindow(holder.patience(), BETWEEN_TRIES);
     while (!tryToTake()) {
-      if (!release() && !waiting.goesOn()) {
+      if (!release() && !waiting.awaitNextAttempt()) {
         throw new Busy(
             ("%s is being changed by Lumeo on another host; try again, or wait %d minutes"
                 + " if that process was killed")
-                .formatted(Words.printable(namespace.spec()), LASTS.toMinutes()));
+                .formatted(HumanFormat.sanitize(namespace.spec()), LASTS.toMinutes()));
       }
     }
   }
@@ -100,7 +100,7 @@ final class Lease implements AutoCloseable {
   }
 
   private void run(String verb, String... more) throws StorageFailure {
-    client.expectSuccess(Command.of(line(verb, more)));
+    client.expectSuccess(HostCommand.of(line(verb, more)));
   }
 
   private List<String> line(String verb, String... more) {

@@ -1,6 +1,6 @@
 package io.lumeo.ceph;
 
-import io.lumeo.common.text.Words;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.storage.StorageFailure.NotFound;
 import io.lumeo.storage.naming.OwnTags;
 import io.lumeo.storage.naming.VolumeRef;
@@ -110,7 +110,7 @@ record Listing(
 
   static NotFound gone(String uuid, String where) {
     return new NotFound(
-        "%s no longer exists on %s".formatted(Words.printable(uuid), where));
+        "%s no longer exists on %s".formatted(HumanFormat.sanitize(uuid), where));
   }
 
   Optional<Item> byKey(String key) {

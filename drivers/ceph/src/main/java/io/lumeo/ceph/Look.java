@@ -171,7 +171,7 @@ record Look(
             Map.of(),
             "Ceph repairs itself automatically; its health status shows what is blocking"
                 + " recovery.",
-            Remedy.look(client.typed("ceph", "health", "detail")),
+            Remedy.inspect(client.typed("ceph", "health", "detail")),
             pool.quotaBytes() == 0
                 ? Remedy.manual("Add an OSD to the cluster.")
                 : RemedyAction.RUN_PROGRAM

@@ -1,6 +1,6 @@
 package io.lumeo.ceph;
 
-import io.lumeo.commands.Command;
+import io.lumeo.commands.HostCommand;
 import io.lumeo.storage.FileSystem;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.Usage;
@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
 /// @param fileSystem the file system mounted directly from the device, or null
 /// @param imageId empty if unknown
 record Mapping(String device, @Nullable FileSystem fileSystem, String imageId) {
-  private static final Command MOUNTS =
-      Command.of(
+  private static final HostCommand MOUNTS =
+      HostCommand.of(
           "findmnt",
           "--json",
           "--list",
@@ -69,7 +69,7 @@ record Mapping(String device, @Nullable FileSystem fileSystem, String imageId) {
       return List.of();
     }
     var directory = device.replace("/dev/rbd", "/sys/bus/rbd/devices/");
-    var ids = client.run(Command.of("cat", directory + "/cluster_fsid", directory + "/image_id"));
+    var ids = client.run(HostCommand.of("cat", directory + "/cluster_fsid", directory + "/image_id"));
     return ids.succeeded() ? ids.stdout().lines().toList() : List.of();
   }
 

@@ -1,7 +1,7 @@
 package io.lumeo.ceph;
 
-import io.lumeo.commands.Command;
-import io.lumeo.common.Progress;
+import io.lumeo.commands.HostCommand;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.RetryWindow;
 import io.lumeo.common.Sha256;
 import io.lumeo.storage.StorageFailure;
@@ -20,13 +20,13 @@ record ServedClones(CephClient client, CephReader reader, VolumeInspector host)
   /// Ceph forgets a client that was killed after 30 seconds.
   private static final Duration LETTING_GO = Duration.ofSeconds(45);
 
-  Inspection lookInto(String inspection, Item clone, InspectionRequest request, Progress progress)
+  Inspection lookInto(String inspection, Item clone, InspectionRequest request, ProgressMonitor progress)
       throws StorageFailure {
     var socket = directory(inspection) + "/nbd";
-    client.expectSuccess(Command.of("mkdir", "--mode=700", directory(inspection)));
+    client.expectSuccess(HostCommand.of("mkdir", "--mode=700", directory(inspection)));
     try {
       var serve =
-          Command.of(
+          HostCommand.of(
               "qemu-nbd",
               "--fork",
               "--persistent",
@@ -47,7 +47,7 @@ record ServedClones(CephClient client, CephReader reader, VolumeInspector host)
       try {
         stop(inspection);
         var waiting = new RetryWindow(LETTING_GO, Duration.ofMillis(200));
-        while (!reader.watchers(clone).isEmpty() && waiting.goesOn()) {
+        while (!reader.watchers(clone).isEmpty() && waiting.awaitNextAttempt()) {
           progress.report("wait until '%s' is closed".formatted(clone.name()), 0, 0);
         }
       } finally {
@@ -60,7 +60,7 @@ record ServedClones(CephClient client, CephReader reader, VolumeInspector host)
 
   @Override
   public Inspection inspect(
-      String inspection, String address, InspectionRequest request, Progress progress)
+      String inspection, String address, InspectionRequest request, ProgressMonitor progress)
       throws StorageFailure {
     return host.inspect(inspection, address, request, progress);
   }
@@ -75,9 +75,9 @@ record ServedClones(CephClient client, CephReader reader, VolumeInspector host)
     // It fails if that server has ended already.
     var _ =
         client.run(
-            Command.of(
+            HostCommand.of(
                 "pkill", "--full", "^[^ ]*qemu-nbd .* --socket=" + directory(inspection) + "/"));
-    client.expectSuccess(Command.of("rm", "--recursive", "--force", directory(inspection)));
+    client.expectSuccess(HostCommand.of("rm", "--recursive", "--force", directory(inspection)));
   }
 
   /// The name is unpredictable, and creating the directory fails if it exists.

@@ -1,6 +1,6 @@
 package io.lumeo.ceph;
 
-import io.lumeo.common.text.Words;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.Unsupported;
 import io.lumeo.storage.plan.Change;
@@ -90,12 +90,12 @@ record SizePlans(CephPlanBuilder draft, Witness witness) {
     shrink(volume, change.sizeBytes());
     draft.expect(
         "'%s' has %s instead of %s",
-        volume.name(), Words.bytes(change.sizeBytes()), Words.bytes(volume.sizeBytes()));
+        volume.name(), HumanFormat.bytes(change.sizeBytes()), HumanFormat.bytes(volume.sizeBytes()));
   }
 
   void shrink(Item image, long sizeBytes) throws StorageFailure {
     draft.step(
-        "shrink '%s' to %s".formatted(image.name(), Words.bytes(sizeBytes)),
+        "shrink '%s' to %s".formatted(image.name(), HumanFormat.bytes(sizeBytes)),
         Step.Action.SHRINK,
         image,
         sizeBytes,
@@ -118,14 +118,14 @@ record SizePlans(CephPlanBuilder draft, Witness witness) {
           "%s has no quota to raise; its capacity depends on its pool and the OSDs"
               .formatted(namespace.spec()));
     }
-    var to = Words.bytes(change.sizeBytes());
+    var to = HumanFormat.bytes(change.sizeBytes());
     if (change.sizeBytes() <= pool.quotaBytes()) {
-      draft.note("the quota of %s is already %s", pool.name(), Words.bytes(pool.quotaBytes()));
+      draft.note("the quota of %s is already %s", pool.name(), HumanFormat.bytes(pool.quotaBytes()));
       return;
     }
     draft.step(
         "raise the quota of %s from %s to %s"
-            .formatted(pool.name(), Words.bytes(pool.quotaBytes()), to),
+            .formatted(pool.name(), HumanFormat.bytes(pool.quotaBytes()), to),
         new Step(
             Step.Action.REPEATABLE,
             List.of(draft.target("")),

@@ -1,6 +1,6 @@
 package io.lumeo.ceph;
 
-import io.lumeo.common.text.Words;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.Busy;
 import java.util.Map;
@@ -37,7 +37,7 @@ record Witness(@Nullable CephReader reader, Map<String, Mapping> mappings) {
     if (user.isPresent()) {
       throw new Busy(
           "'%s' is in use by %s; stop or unmap it there first"
-              .formatted(item.name(), Words.printable(user.get())));
+              .formatted(item.name(), HumanFormat.sanitize(user.get())));
     }
   }
 

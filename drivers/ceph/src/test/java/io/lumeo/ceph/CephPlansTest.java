@@ -8,9 +8,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.lumeo.commands.Command;
-import io.lumeo.commands.LocalCommands;
-import io.lumeo.common.Progress;
+import io.lumeo.commands.HostCommand;
+import io.lumeo.commands.LocalCommandRunner;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.storage.FileSystem;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.AlreadyExists;
@@ -142,7 +142,7 @@ class CephPlansTest {
     var plan = ceph.system().plan(new Change.Delete(db));
     host.image("rbd/db").watched = true;
 
-    assertThatThrownBy(() -> ceph.system().apply(plan, Progress.none())).isInstanceOf(Busy.class);
+    assertThatThrownBy(() -> ceph.system().apply(plan, ProgressMonitor.none())).isInstanceOf(Busy.class);
     for (var change :
         List.of(
             new Change.Trash(db, DAY),
@@ -168,7 +168,7 @@ class CephPlansTest {
     var plan = ceph.system().plan(new Change.SetTags(monday, tags("a"), tags()));
     ceph.apply(new Change.SetTags(monday, tags(OwnTags.hold("audit")), tags()));
 
-    assertThatThrownBy(() -> ceph.system().apply(plan, Progress.none())).isInstanceOf(Moved.class);
+    assertThatThrownBy(() -> ceph.system().apply(plan, ProgressMonitor.none())).isInstanceOf(Moved.class);
   }
 
   @Test
@@ -308,8 +308,8 @@ class CephPlansTest {
     }
 
     var result =
-        LocalCommands.direct()
-            .run(Command.of(line).with("PATH", programs + ":/usr/bin:/bin").reading("a\nb\n"));
+        LocalCommandRunner.direct()
+            .run(HostCommand.of(line).with("PATH", programs + ":/usr/bin:/bin").withInput("a\nb\n"));
 
     assertThat(result.succeeded()).isFalse();
     assertThat(programs.resolve("fsfreeze.log")).hasContent("--freeze\n--unfreeze");
@@ -375,7 +375,7 @@ class CephPlansTest {
           }
         };
     try {
-      ceph.system().apply(plan, Progress.none());
+      ceph.system().apply(plan, ProgressMonitor.none());
       return false;
     } catch (Died _) {
       return true;
@@ -406,7 +406,7 @@ class CephPlansTest {
         assertThat(command).isPositive();
         return;
       }
-      var outcome = ceph.system().finish(ceph.system().unfinished().getFirst(), Progress.none());
+      var outcome = ceph.system().finish(ceph.system().unfinished().getFirst(), ProgressMonitor.none());
 
       assertThat(seen())
           .as("cut at %d", command)
@@ -420,13 +420,13 @@ class CephPlansTest {
     assertThat(isCut(new Change.RollBack(db, monday, true, null), 0)).isTrue();
     ceph.write("rbd/db", 0, 4096, 9);
     var cut = ceph.system().unfinished().getFirst();
-    assertThatThrownBy(() -> ceph.system().undo(cut, Progress.none())).isInstanceOf(Refused.class);
+    assertThatThrownBy(() -> ceph.system().undo(cut, ProgressMonitor.none())).isInstanceOf(Refused.class);
     host.image("rbd/db").watched = true;
-    assertThatThrownBy(() -> ceph.system().finish(cut, Progress.none()))
+    assertThatThrownBy(() -> ceph.system().finish(cut, ProgressMonitor.none()))
         .hasMessageContaining("is in use");
     host.image("rbd/db").watched = false;
 
-    ceph.system().finish(cut, Progress.none());
+    ceph.system().finish(cut, ProgressMonitor.none());
 
     assertThat(ceph.content("rbd/db").get(0)).isEqualTo((byte) 1);
     assertThat(ceph.content("rbd/" + ceph.paths("rbd").getLast()).get(0)).isEqualTo((byte) 9);
@@ -436,13 +436,13 @@ class CephPlansTest {
   void aShrinkThatWasBegunIsEnded() throws StorageFailure {
     assertThat(isCut(new Change.ShrinkVolume(db, MIB), 0)).isTrue();
     var cut = ceph.system().unfinished().getFirst();
-    assertThatThrownBy(() -> ceph.system().undo(cut, Progress.none())).isInstanceOf(Refused.class);
+    assertThatThrownBy(() -> ceph.system().undo(cut, ProgressMonitor.none())).isInstanceOf(Refused.class);
     host.image("rbd/db").watched = true;
-    assertThatThrownBy(() -> ceph.system().finish(cut, Progress.none()))
+    assertThatThrownBy(() -> ceph.system().finish(cut, ProgressMonitor.none()))
         .hasMessageContaining("is in use");
     host.image("rbd/db").watched = false;
 
-    ceph.system().finish(ceph.system().unfinished().getFirst(), Progress.none());
+    ceph.system().finish(ceph.system().unfinished().getFirst(), ProgressMonitor.none());
 
     assertThat(ceph.volume(db).sizeBytes()).isEqualTo(MIB);
   }
@@ -456,7 +456,7 @@ class CephPlansTest {
         .asString()
         .contains("cannot open rbd/half");
 
-    ceph.system().finish(ceph.system().unfinished().getFirst(), Progress.none());
+    ceph.system().finish(ceph.system().unfinished().getFirst(), ProgressMonitor.none());
 
     host.unreadable = "";
     assertThat(ceph.paths("rbd")).doesNotContain("half");
@@ -469,7 +469,7 @@ class CephPlansTest {
     ceph.rbd("snap", "create", "rbd/db@monday");
 
     assertThatThrownBy(
-            () -> ceph.system().finish(ceph.system().unfinished().getFirst(), Progress.none()))
+            () -> ceph.system().finish(ceph.system().unfinished().getFirst(), ProgressMonitor.none()))
         .hasMessageContaining("has changed since");
   }
 
@@ -490,7 +490,7 @@ class CephPlansTest {
     host.before =
         line -> assertThat(!line.contains("rm") || host.locks.containsKey("rbd")).isTrue();
 
-    ceph.system().undo(ceph.system().unfinished().getFirst(), Progress.none());
+    ceph.system().undo(ceph.system().unfinished().getFirst(), ProgressMonitor.none());
 
     assertThat(ceph.paths("rbd")).containsExactly("db", "db@monday", "db@" + made.name(), "log");
   }
@@ -500,7 +500,7 @@ class CephPlansTest {
     assertThat(isCut(new Change.SetTags(monday, tags("a", Item.PROTECTED), tags()), 1)).isTrue();
     ceph.apply(new Change.SetTags(monday, tags(OwnTags.hold("audit")), tags()));
 
-    ceph.system().undo(ceph.system().unfinished().getFirst(), Progress.none());
+    ceph.system().undo(ceph.system().unfinished().getFirst(), ProgressMonitor.none());
 
     assertThat(ceph.volume(monday).tags()).contains(OwnTags.hold("audit"));
   }
@@ -512,7 +512,7 @@ class CephPlansTest {
     assertThat(isCut(new Change.CompleteCopy(first), 5)).isTrue();
     var second = ceph.make(copyInto(pool, "second", first), first);
 
-    ceph.system().finish(ceph.system().unfinished().getFirst(), Progress.none());
+    ceph.system().finish(ceph.system().unfinished().getFirst(), ProgressMonitor.none());
 
     assertThat(ceph.volume(second).name()).isEqualTo("second");
     assertThat(ceph.volume(first).name()).isEqualTo("first");
@@ -624,7 +624,7 @@ class CephPlansTest {
               return new Inspection(List.of(), List.of());
             });
     var request = new InspectionRequest(monday, true, List.of(), Map.of(), List.of(), null);
-    system.inspect(request, Progress.none());
+    system.inspect(request, ProgressMonitor.none());
     assertThat(addresses).singleElement().asString().startsWith("nbd+unix:");
 
     host.before =
@@ -633,9 +633,9 @@ class CephPlansTest {
             throw new Died();
           }
         };
-    assertThatThrownBy(() -> system.inspect(request, Progress.none())).isInstanceOf(Died.class);
+    assertThatThrownBy(() -> system.inspect(request, ProgressMonitor.none())).isInstanceOf(Died.class);
     host.before = _ -> {};
-    system.finish(system.unfinished().getFirst(), Progress.none());
+    system.finish(system.unfinished().getFirst(), ProgressMonitor.none());
 
     assertThat(ceph.paths("rbd")).containsExactly("db", "db@monday");
     assertThat(host.ran)

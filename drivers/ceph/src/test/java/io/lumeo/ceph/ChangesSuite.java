@@ -7,7 +7,7 @@ import static io.lumeo.ceph.Client.tags;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.lumeo.common.Progress;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.copies.Copied;
 import io.lumeo.copies.CopyRequest;
 import io.lumeo.copies.SnapshotCopier;
@@ -189,13 +189,13 @@ abstract class ChangesSuite {
     assertThat(ceph.system().snapshotSpace(pool))
         .contains(
             new SnapshotSpace(first, 4 * MIB, 4 * MIB), new SnapshotSpace(second, 0, 4 * MIB));
-    assertThat(ceph.system().exclusiveBytes(Set.of(image, first), Progress.none()))
+    assertThat(ceph.system().exclusiveBytes(Set.of(image, first), ProgressMonitor.none()))
         .isEqualTo(Map.of(image, 4 * MIB, first, 4 * MIB));
   }
 
   // --- copies
 
-  private Copied copy(String snapshot, String to, String name, Progress progress)
+  private Copied copy(String snapshot, String to, String name, ProgressMonitor progress)
       throws StorageFailure {
     var copier =
         new SnapshotCopier(ceph.system(), ceph.system(), (_, change) -> ceph.apply(change));
@@ -203,7 +203,7 @@ abstract class ChangesSuite {
   }
 
   private Copied expectCopied(String snapshot, String to, String name) throws StorageFailure {
-    var copied = copy(snapshot, to, name, Progress.none());
+    var copied = copy(snapshot, to, name, ProgressMonitor.none());
     assertThat(ceph.contentOf(copied.volume()).mismatch(ceph.contentOf(snapshot)))
         .as("where %s differs", name)
         .isEqualTo(-1);
@@ -276,7 +276,7 @@ abstract class ChangesSuite {
     ceph.write("rbd/slow", 0, (int) (5 * MIB), 5);
     var snapshot = ceph.snapshot(image, "slow-1");
     var stopping =
-        new Progress() {
+        new ProgressMonitor() {
           private long done;
 
           @Override

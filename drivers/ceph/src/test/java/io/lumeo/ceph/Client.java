@@ -2,9 +2,9 @@ package io.lumeo.ceph;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.lumeo.commands.Command;
-import io.lumeo.commands.Commands;
-import io.lumeo.common.Progress;
+import io.lumeo.commands.HostCommand;
+import io.lumeo.commands.CommandRunner;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.problem.Problem;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageSystem;
@@ -33,7 +33,7 @@ record Client(StorageSystem system, CephClient other) {
   static final long SIZE = 12 * MIB;
 
   /// The driver and others on one host.
-  static Client of(Commands host, Map<String, String> options, Path state, InstantSource clock)
+  static Client of(CommandRunner host, Map<String, String> options, Path state, InstantSource clock)
       throws StorageFailure {
     return new Client(
         CephDriver.on(host, "ceph", options, state, clock, VolumeInspector.NONE),
@@ -49,7 +49,7 @@ record Client(StorageSystem system, CephClient other) {
   }
 
   Outcome apply(Change change) throws StorageFailure {
-    return system.apply(system.plan(change), Progress.none());
+    return system.apply(system.plan(change), ProgressMonitor.none());
   }
 
   /// Applies a change and returns the uuid of the volume created from `source`.
@@ -80,7 +80,7 @@ record Client(StorageSystem system, CephClient other) {
   }
 
   String rbd(String... arguments) throws StorageFailure {
-    return other.expectSuccess(Command.of(other.rbd(arguments)).writingBytes());
+    return other.expectSuccess(HostCommand.of(other.rbd(arguments)).withBinaryOutput());
   }
 
   /// The images and snapshots as `rbd` lists them.
@@ -108,7 +108,7 @@ record Client(StorageSystem system, CephClient other) {
         .put(data)
         .put((byte) 'e');
     other.expectSuccess(
-        Command.of(other.rbd("import-diff", "--no-progress", "-", spec)).reading(diff.flip()));
+        HostCommand.of(other.rbd("import-diff", "--no-progress", "-", spec)).withInput(diff.flip()));
   }
 
   /// Reads the full content with a different tool than the driver uses.

@@ -8,7 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
 
-import io.lumeo.common.Progress;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.copies.CopyRequest;
 import io.lumeo.copies.SnapshotCopier;
 import io.lumeo.storage.Pool;
@@ -134,7 +134,7 @@ class DataPoolsTest {
 
     ec.storedBytes = 0;
 
-    assertThat(ceph.volume(copier.copy(request, Progress.none()).volume()).dataPool())
+    assertThat(ceph.volume(copier.copy(request, ProgressMonitor.none()).volume()).dataPool())
         .isEqualTo(ceph.pool("ec"));
   }
 }

@@ -147,6 +147,6 @@ class ManyImagesTest {
     assertThat(host.ran)
         .filteredOn(it -> it.toString().matches(".* (--long|listomapvals|du) .*"))
         .hasSize(3)
-        .allMatch(it -> it.outputLimitBytes() >= 1 << 30 && it.deadline().toMinutes() >= 10);
+        .allMatch(it -> it.outputLimitBytes() >= 1 << 30 && it.timeout().toMinutes() >= 10);
   }
 }

@@ -1,9 +1,9 @@
 package io.lumeo.ceph;
 
-import io.lumeo.commands.Command;
-import io.lumeo.commands.CommandFailure;
+import io.lumeo.commands.HostCommand;
+import io.lumeo.commands.HostCommandException;
 import io.lumeo.commands.CommandResult;
-import io.lumeo.commands.Commands;
+import io.lumeo.commands.CommandRunner;
 import io.lumeo.testing.rig.CephRig;
 import io.lumeo.testing.rig.KernelRig;
 import java.io.IOException;
@@ -15,7 +15,7 @@ import java.util.Set;
 
 /// A client of a real Ceph with a kernel of its own, which maps images by its RBD client or by
 /// `rbd-nbd`. A guest is slow, so what only asks or tells the cluster runs on this host.
-record MappingHost(CephRig rig, KernelRig guest) implements Commands, AutoCloseable {
+record MappingHost(CephRig rig, KernelRig guest) implements CommandRunner, AutoCloseable {
   private static final Set<String> PROGRAMS = Set.of("rbd", "rados", "ceph");
 
   static MappingHost boot(CephRig rig) throws IOException {
@@ -52,7 +52,7 @@ record MappingHost(CephRig rig, KernelRig guest) implements Commands, AutoClosea
       options.addAll(List.of("--options", "noudev,ms_mode=crc"));
     }
     var client = new CephClient(this, CephSettings.of("ceph", rig.options()));
-    var device = client.expectSuccess(Command.of(client.rbd(options.toArray(String[]::new))));
+    var device = client.expectSuccess(HostCommand.of(client.rbd(options.toArray(String[]::new))));
     shell(
         "mkfs.%1$s -q %2$s %3$s; mkdir '%4$s'; mount %3$s '%4$s'"
             .formatted(
@@ -87,7 +87,7 @@ record MappingHost(CephRig rig, KernelRig guest) implements Commands, AutoClosea
   }
 
   @Override
-  public CommandResult run(Command command) throws CommandFailure, InterruptedException {
+  public CommandResult run(HostCommand command) throws HostCommandException, InterruptedException {
     boolean isOfTheCluster =
         PROGRAMS.contains(command.program()) && !command.arguments().contains("device");
     return (isOfTheCluster ? rig.commands() : rig.commands(guest.commands())).run(command);

@@ -2,9 +2,9 @@ package io.lumeo.ceph;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.lumeo.commands.Command;
+import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.CommandResult;
-import io.lumeo.commands.Commands;
+import io.lumeo.commands.CommandRunner;
 import io.lumeo.common.json.Json;
 import io.lumeo.storage.content.ChangedExtent;
 import io.lumeo.storage.content.RunDigest;
@@ -34,7 +34,7 @@ import java.util.stream.Stream;
 
 /// An in-memory Ceph cluster and its tools, initially with the single pool `rbd`. [ChangesSuite]
 /// verifies it against real Ceph.
-final class MemoryCeph implements Commands {
+final class MemoryCeph implements CommandRunner {
   static final int BLOCK = 4096;
   static final long OBJECT = 4 << 20;
   static final String LONG_AGO = "Thu Jan  1 10:00:00 2015";
@@ -98,7 +98,7 @@ final class MemoryCeph implements Commands {
   /// All that the programs have printed.
   final AtomicLong printedBytes = new AtomicLong();
 
-  final List<Command> ran = new CopyOnWriteArrayList<>();
+  final List<HostCommand> ran = new CopyOnWriteArrayList<>();
   final Set<String> flags = new TreeSet<>();
   final Map<String, Object> checks = new TreeMap<>();
   final Map<String, Object> versions =
@@ -160,14 +160,14 @@ final class MemoryCeph implements Commands {
   }
 
   @Override
-  public CommandResult run(Command command) {
+  public CommandResult run(HostCommand command) {
     ran.add(command);
     var result = result(command);
     printedBytes.addAndGet(result.stdout().length());
     return result;
   }
 
-  private CommandResult result(Command command) {
+  private CommandResult result(HostCommand command) {
     try {
       var input = command.input() == null ? ByteBuffer.allocate(0) : command.input().duplicate();
       var answer = answer(command.arguments(), input);
@@ -176,11 +176,11 @@ final class MemoryCeph implements Commands {
       }
       if (!unreadable.isEmpty()
           && command.arguments().contains("--long")
-          && Json.text(answer(List.of("rbd", "ls", "rbd"), input))
+          && Json.writeString(answer(List.of("rbd", "ls", "rbd"), input))
               .contains('"' + unreadable + '"')) {
         return new CommandResult(
             0,
-            Json.text(answer),
+            Json.writeString(answer),
             "rbd: error opening %s: (2) No such file or directory".formatted(unreadable),
             Duration.ZERO,
             false);
@@ -195,7 +195,7 @@ final class MemoryCeph implements Commands {
           switch (answer) {
             case byte[] bytes -> new String(bytes, StandardCharsets.ISO_8859_1);
             case String text -> text;
-            default -> Json.text(answer);
+            default -> Json.writeString(answer);
           });
     } catch (Errno e) {
       return ScriptedCommands.failure(

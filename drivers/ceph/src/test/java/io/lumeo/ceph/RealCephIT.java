@@ -8,10 +8,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.lumeo.commands.CommandFailure;
-import io.lumeo.commands.Commands;
-import io.lumeo.common.Progress;
-import io.lumeo.common.json.Records;
+import io.lumeo.commands.HostCommandException;
+import io.lumeo.commands.CommandRunner;
+import io.lumeo.common.ProgressMonitor;
+import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.copies.CopyRequest;
 import io.lumeo.copies.SnapshotCopier;
 import io.lumeo.storage.StorageFailure;
@@ -59,7 +59,7 @@ class RealCephIT extends ChangesSuite {
     return client(rig.commands(), CephRig.POOL);
   }
 
-  private Client client(Commands host, String pool) throws StorageFailure {
+  private Client client(CommandRunner host, String pool) throws StorageFailure {
     var options = new HashMap<>(rig.options());
     options.put("pools", pool);
     return Client.of(host, options, directory.resolve("state"), InstantSource.system());
@@ -76,12 +76,12 @@ class RealCephIT extends ChangesSuite {
   }
 
   /// A host on which the programs of Ceph are changed before they run.
-  private Commands changing(UnaryOperator<List<String>> change) {
+  private CommandRunner changing(UnaryOperator<List<String>> change) {
     var real = rig.commands();
     return ScriptedCommands.answering(it -> {
       try {
-        return real.run(Records.with(it, "arguments", change.apply(it.arguments())));
-      } catch (CommandFailure | InterruptedException e) {
+        return real.run(JsonRecordMapper.with(it, "arguments", change.apply(it.arguments())));
+      } catch (HostCommandException | InterruptedException e) {
         throw new AssertionError(e);
       }
     });
@@ -204,7 +204,7 @@ class RealCephIT extends ChangesSuite {
         new SnapshotCopier(ceph.system(), ceph.system(), (_, change) -> ceph.apply(change))
             .copy(
                 new CopyRequest(snapshot, ceph.pool("headers/copies"), "copy", tags(), "copy"),
-                Progress.none())
+                ProgressMonitor.none())
             .volume();
 
     var seen = ceph.system().outline();

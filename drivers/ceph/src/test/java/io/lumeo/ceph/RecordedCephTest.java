@@ -4,7 +4,7 @@ import static io.lumeo.ceph.Client.MIB;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
-import io.lumeo.commands.Commands;
+import io.lumeo.commands.CommandRunner;
 import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.storage.Pool;
@@ -42,7 +42,7 @@ class RecordedCephTest {
   }
 
   /// Of the pool that [RealCephIT] makes.
-  static void expectTheExample(Commands host, Path state) throws StorageFailure {
+  static void expectTheExample(CommandRunner host, Path state) throws StorageFailure {
     var ceph = Client.of(host, Map.of("pools", POOL), state, InstantSource.fixed(Instant.EPOCH));
     var diagnosis =
         ceph.system()

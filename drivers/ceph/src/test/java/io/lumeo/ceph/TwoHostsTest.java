@@ -4,7 +4,7 @@ import static io.lumeo.ceph.Client.tags;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.lumeo.common.Progress;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.Moved;
 import io.lumeo.storage.content.VolumeInspector;
@@ -61,7 +61,7 @@ class TwoHostsTest {
           }
         };
 
-    here.system().apply(plan, Progress.none());
+    here.system().apply(plan, ProgressMonitor.none());
 
     assertThat(underLock).containsExactly(true, true, true);
     assertThat(host.locks).isEmpty();
@@ -78,7 +78,7 @@ class TwoHostsTest {
           }
         };
 
-    assertThatThrownBy(() -> here.system().apply(plan, Progress.none())).isInstanceOf(Moved.class);
+    assertThatThrownBy(() -> here.system().apply(plan, ProgressMonitor.none())).isInstanceOf(Moved.class);
 
     here.apply(plan.change());
     assertThat(here.volume(monday).tags()).contains("a", HOLD);

@@ -1,8 +1,8 @@
 package io.lumeo.lvm;
 
-import io.lumeo.commands.Command;
+import io.lumeo.commands.HostCommand;
 import io.lumeo.common.DeferredInterrupt;
-import io.lumeo.common.Progress;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.lvm.inspection.ContentInspection;
 import io.lumeo.lvm.inspection.DiskContent;
 import io.lumeo.lvm.inspection.PrivateMount;
@@ -36,7 +36,7 @@ public record DeviceInspection(HostCommands host, Path directory) {
   /// @param writeable whether the device may be modified, as a temporary clone may
   /// @throws StorageFailure.Unsupported if the device is encrypted
   public Inspection inspect(
-      String device, boolean writeable, InspectionRequest request, Progress progress)
+      String device, boolean writeable, InspectionRequest request, ProgressMonitor progress)
       throws StorageFailure {
     return inspect(
         device,
@@ -59,7 +59,7 @@ public record DeviceInspection(HostCommands host, Path directory) {
       KeyFile keyFile,
       boolean writeable,
       InspectionRequest request,
-      Progress progress)
+      ProgressMonitor progress)
       throws StorageFailure {
     var probe = BlockProbe.one(host, device);
     if (!probe.type().equals(FileSystem.ENCRYPTED)) {
@@ -67,8 +67,8 @@ public record DeviceInspection(HostCommands host, Path directory) {
     }
     var option = writeable ? "" : "--readonly";
     host.expectSuccess(
-        Command.of(EncryptionPlans.opening(device, keyFile.path(), unlockedName(), option))
-            .within(Step.SHORT));
+        HostCommand.of(EncryptionPlans.opening(device, keyFile.path(), unlockedName(), option))
+            .withTimeout(Step.SHORT));
     try {
       var inside = CryptMapping.path(unlockedName());
       var contents = DiskContent.of(host, inside, BlockProbe.one(host, inside), writeable);
@@ -79,7 +79,7 @@ public record DeviceInspection(HostCommands host, Path directory) {
   }
 
   private Inspection inspect(
-      List<DiskContent> contents, InspectionRequest request, Progress progress)
+      List<DiskContent> contents, InspectionRequest request, ProgressMonitor progress)
       throws StorageFailure {
     try (var place = PrivateMount.open(host, directory)) {
       return new ContentInspection(host, contents, place, progress).inspect(request);
@@ -92,7 +92,7 @@ public record DeviceInspection(HostCommands host, Path directory) {
 
   private void lock() throws StorageFailure {
     try (var _ = DeferredInterrupt.begin()) {
-      host.expectSuccess(Command.of(EncryptionPlans.closing(unlockedName())).within(Step.SHORT));
+      host.expectSuccess(HostCommand.of(EncryptionPlans.closing(unlockedName())).withTimeout(Step.SHORT));
     }
   }
 
@@ -101,7 +101,7 @@ public record DeviceInspection(HostCommands host, Path directory) {
   /// @throws StorageFailure if a command cannot run or the dm-crypt mapping cannot be closed
   public void removeLeftover() throws StorageFailure {
     new PrivateMount(host, directory).close();
-    if (host.run(Command.of("test", "-b", CryptMapping.path(unlockedName()))).succeeded()) {
+    if (host.run(HostCommand.of("test", "-b", CryptMapping.path(unlockedName()))).succeeded()) {
       lock();
     }
   }

@@ -1,6 +1,6 @@
 package io.lumeo.lvm;
 
-import io.lumeo.commands.helper.Allowlist;
+import io.lumeo.commands.helper.CommandAllowlist;
 import java.nio.file.Path;
 
 /// Per-host settings of the LVM driver.
@@ -40,7 +40,7 @@ public record DriverRules(
   /// The defaults for a host that uses the helper: root writes only where no other user can plant a
   /// symlink.
   public static DriverRules throughHelper() {
-    return new DriverRules(5, Path.of(Allowlist.BACKUPS), 50, 30, Path.of(Allowlist.INSPECTIONS));
+    return new DriverRules(5, Path.of(CommandAllowlist.BACKUP_DIRECTORY), 50, 30, Path.of(CommandAllowlist.INSPECTION_DIRECTORY));
   }
 
   /// The defaults, with backups stored in the given state directory.

@@ -1,15 +1,15 @@
 package io.lumeo.lvm;
 
-import io.lumeo.commands.Command;
-import io.lumeo.commands.CommandFailure;
+import io.lumeo.commands.HostCommand;
+import io.lumeo.commands.HostCommandException;
 import io.lumeo.commands.CommandResult;
-import io.lumeo.commands.Commands;
+import io.lumeo.commands.CommandRunner;
 import io.lumeo.storage.StorageFailure;
 import java.util.List;
 import java.util.regex.Pattern;
 
 /// Runs a host's commands, mapping their errors to [StorageFailure].
-public record HostCommands(Commands commands) {
+public record HostCommands(CommandRunner commands) {
   private static final Pattern SUDO_REFUSES =
       Pattern.compile("sudo: .*password|not in the sudoers file|is not allowed to ");
 
@@ -17,34 +17,34 @@ public record HostCommands(Commands commands) {
   ///
   /// @throws StorageFailure if the command cannot start, times out or is interrupted, or the host
   ///     is unreachable
-  public CommandResult run(Command command) throws StorageFailure {
+  public CommandResult run(HostCommand command) throws StorageFailure {
     return call(command.toString(), () -> commands.run(command));
   }
 
-  /// Returns a runner with these commands prefetched; see [Commands#ahead].
+  /// Returns a runner with these commands prefetched; see [CommandRunner#prefetch].
   ///
   /// @throws StorageFailure if the batch cannot be run
-  public HostCommands ahead(List<Command> batch) throws StorageFailure {
-    return call("inventory scan", () -> new HostCommands(commands.ahead(batch)));
+  public HostCommands ahead(List<HostCommand> batch) throws StorageFailure {
+    return call("inventory scan", () -> new HostCommands(commands.prefetch(batch)));
   }
 
   private interface Call<T> {
-    T make() throws CommandFailure, InterruptedException;
+    T make() throws HostCommandException, InterruptedException;
   }
 
   private <T> T call(String what, Call<T> call) throws StorageFailure {
     try {
       return call.make();
-    } catch (CommandFailure e) {
+    } catch (HostCommandException e) {
       throw switch (e) {
-        case CommandFailure.NotStarted _ when SUDO_REFUSES.matcher(message(e)).find() ->
+        case HostCommandException.NotStarted _ when SUDO_REFUSES.matcher(message(e)).find() ->
             new StorageFailure.Denied(
                 message(e) + "; allow sudo to run env on that host without a password, or run as root");
-        case CommandFailure.NotStarted notStarted ->
+        case HostCommandException.NotStarted notStarted ->
             new StorageFailure.CommandFailed(message(e), notStarted);
-        case CommandFailure.TimedOut _, CommandFailure.Stuck _ ->
+        case HostCommandException.TimedOut _, HostCommandException.Stuck _ ->
             new StorageFailure.TimedOut(message(e));
-        case CommandFailure.Unreachable unreachable ->
+        case HostCommandException.Unreachable unreachable ->
             new StorageFailure.Unreachable(message(e), unreachable);
       };
     } catch (InterruptedException e) {
@@ -58,7 +58,7 @@ public record HostCommands(Commands commands) {
   ///
   /// @throws StorageFailure if the command cannot run, exits with a non-zero status or exceeds its
   ///     output limit
-  public String expectSuccess(Command command) throws StorageFailure {
+  public String expectSuccess(HostCommand command) throws StorageFailure {
     var result = run(command);
     if (!result.succeeded()) {
       throw failed(command, result);
@@ -72,13 +72,13 @@ public record HostCommands(Commands commands) {
   }
 
   /// The failure for a command that exited with an error status.
-  public StorageFailure failed(Command command, CommandResult result) {
+  public StorageFailure failed(HostCommand command, CommandResult result) {
     return new StorageFailure.CommandFailed(
         "%s on %s exited with status %d: %s"
-            .formatted(command.inShort(), commands.host(), result.exit(), result.complaint()));
+            .formatted(command.toShortString(), commands.host(), result.exitCode(), result.errorLine()));
   }
 
-  private static String message(CommandFailure failure) {
+  private static String message(HostCommandException failure) {
     return String.valueOf(failure.getMessage());
   }
 

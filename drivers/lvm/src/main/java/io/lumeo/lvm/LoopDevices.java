@@ -1,6 +1,6 @@
 package io.lumeo.lvm;
 
-import io.lumeo.commands.Command;
+import io.lumeo.commands.HostCommand;
 import io.lumeo.common.DeferredInterrupt;
 import io.lumeo.storage.StorageFailure;
 import org.jspecify.annotations.Nullable;
@@ -12,10 +12,10 @@ public final class LoopDevices {
   /// The command that attaches a file or device and prints the path of the loop device.
   ///
   /// @param sectorBytes its logical sector size; null for 512
-  public static Command attach(String backing, @Nullable Integer sectorBytes) {
+  public static HostCommand attach(String backing, @Nullable Integer sectorBytes) {
     return sectorBytes == null
-        ? Command.of("losetup", "--find", "--show", backing)
-        : Command.of(
+        ? HostCommand.of("losetup", "--find", "--show", backing)
+        : HostCommand.of(
             "losetup", "--find", "--show", "--sector-size", sectorBytes.toString(), backing);
   }
 
@@ -24,9 +24,9 @@ public final class LoopDevices {
     try (var _ = DeferredInterrupt.begin()) {
       var loops =
           host.expectSuccess(
-              Command.of("losetup", "--noheadings", "--output", "NAME", "--associated", backing));
+              HostCommand.of("losetup", "--noheadings", "--output", "NAME", "--associated", backing));
       for (var loop : loops.lines().toList()) {
-        host.expectSuccess(Command.of("losetup", "--detach", loop.strip()));
+        host.expectSuccess(HostCommand.of("losetup", "--detach", loop.strip()));
       }
     }
   }

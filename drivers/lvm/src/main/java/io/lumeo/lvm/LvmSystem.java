@@ -1,11 +1,11 @@
 package io.lumeo.lvm;
 
-import io.lumeo.commands.Command;
-import io.lumeo.commands.Commands;
+import io.lumeo.commands.HostCommand;
+import io.lumeo.commands.CommandRunner;
 import io.lumeo.common.DeferredInterrupt;
-import io.lumeo.common.Progress;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.RetryWindow;
-import io.lumeo.common.text.Units;
+import io.lumeo.common.text.UnitFormat;
 import io.lumeo.lvm.execution.BackupPruner;
 import io.lumeo.lvm.execution.HangDetector;
 import io.lumeo.lvm.execution.LvmBackups;
@@ -116,7 +116,7 @@ public final class LvmSystem implements StorageSystem {
   /// @throws IllegalArgumentException if the name is invalid
   public LvmSystem(
       String name,
-      Commands commands,
+      CommandRunner commands,
       Path stateDirectory,
       DriverRules rules,
       InstantSource clock,
@@ -207,7 +207,7 @@ public final class LvmSystem implements StorageSystem {
   /// [VolumeDevices#read], with the uuids that the last inventory gave to rolled-back volumes.
   ///
   /// @throws StorageFailure if the device mapper cannot be queried
-  public Map<String, String> volumeDevices(Commands through) throws StorageFailure {
+  public Map<String, String> volumeDevices(CommandRunner through) throws StorageFailure {
     var state = known;
     var reassigned = state == null ? Map.<String, String>of() : state.report().reassignedUuids();
     var devices = new HashMap<>(VolumeDevices.read(through));
@@ -221,7 +221,7 @@ public final class LvmSystem implements StorageSystem {
   }
 
   @Override
-  public Map<String, Long> exclusiveBytes(Set<String> volumes, Progress progress)
+  public Map<String, Long> exclusiveBytes(Set<String> volumes, ProgressMonitor progress)
       throws StorageFailure {
     return new SnapshotSpaceReader(host, metadataSnapshots)
         .exclusiveBytes(reader.readOutline(), volumes, progress);
@@ -279,10 +279,10 @@ public final class LvmSystem implements StorageSystem {
     var group =
         Planner.group(state == null ? reader.readOutline() : state, pool)
             .orElseThrow(() -> PlanContext.noVolume(pool));
-    int largest = Units.SECTOR_BYTES;
+    int largest = UnitFormat.SECTOR_BYTES;
     for (var device : group.devices()) {
       if (!device.missing()) {
-        var bytes = host.expectSuccess(Command.of("blockdev", "--getss", device.path()));
+        var bytes = host.expectSuccess(HostCommand.of("blockdev", "--getss", device.path()));
         largest = Math.max(largest, Integer.parseInt(bytes.strip()));
       }
     }
@@ -318,7 +318,7 @@ public final class LvmSystem implements StorageSystem {
   /// Activates or deactivates a volume. A volume that is in use stays active.
   private void activate(OpenParts.Inactive volume, boolean active) throws StorageFailure {
     try (var _ = locks.take(volume.group(), "volume group " + volume.group())) {
-      execute(new Change.Activate(volume.uuid(), active), Progress.none());
+      execute(new Change.Activate(volume.uuid(), active), ProgressMonitor.none());
     } catch (StorageFailure.Busy | NotFound inUseOrGone) {
       if (active) {
         throw inUseOrGone;
@@ -428,7 +428,7 @@ public final class LvmSystem implements StorageSystem {
     }
     if (keyFile != null) {
       Names.checkKeyFile(keyFile);
-      if (!host.run(Command.of("test", "-s", keyFile)).succeeded()) {
+      if (!host.run(HostCommand.of("test", "-s", keyFile)).succeeded()) {
         throw new NotFound(
             ("key file %s on %s is missing or empty; create one that only root can read:"
                 + " (umask 077; head -c 64 /dev/urandom >%s)")
@@ -453,7 +453,7 @@ public final class LvmSystem implements StorageSystem {
 
   private Map<String, String> backup(String backup) throws StorageFailure {
     Names.checkFile(backup);
-    var result = host.run(Command.of("cat", rules.backupDirectory().resolve(backup).toString()));
+    var result = host.run(HostCommand.of("cat", rules.backupDirectory().resolve(backup).toString()));
     return result.succeeded() ? Map.of(backup, result.stdout()) : Map.of();
   }
 
@@ -480,7 +480,7 @@ public final class LvmSystem implements StorageSystem {
   }
 
   @Override
-  public Outcome apply(Plan plan, Progress progress) throws StorageFailure {
+  public Outcome apply(Plan plan, ProgressMonitor progress) throws StorageFailure {
     plan.checkMadeBy(name);
     if (plan.isEmpty()) {
       return new Outcome(plan.id(), Outcome.Result.UNCHANGED, List.of(), List.of(), List.of());
@@ -511,7 +511,7 @@ public final class LvmSystem implements StorageSystem {
   }
 
   private Outcome runJournaled(
-      PlanEntry<Step> entry, HostState state, Progress progress, Action action)
+      PlanEntry<Step> entry, HostState state, ProgressMonitor progress, Action action)
       throws StorageFailure {
     var steps = new LvmStepRunner(commands, reader, entry.draft(), state);
     var begun = stateCache.begin();
@@ -627,7 +627,7 @@ public final class LvmSystem implements StorageSystem {
   }
 
   @Override
-  public Outcome finish(UnfinishedPlan unfinished, Progress progress) throws StorageFailure {
+  public Outcome finish(UnfinishedPlan unfinished, ProgressMonitor progress) throws StorageFailure {
     var plan = unfinished.plan();
     plan.checkMadeBy(name);
     commands.checkNotStuck();
@@ -644,7 +644,7 @@ public final class LvmSystem implements StorageSystem {
   }
 
   @Override
-  public Outcome undo(UnfinishedPlan unfinished, Progress progress) throws StorageFailure {
+  public Outcome undo(UnfinishedPlan unfinished, ProgressMonitor progress) throws StorageFailure {
     var plan = unfinished.plan();
     plan.checkMadeBy(name);
     commands.checkNotStuck();
@@ -658,7 +658,7 @@ public final class LvmSystem implements StorageSystem {
     }
   }
 
-  private Outcome removeLeftClone(String clone, Progress progress) throws StorageFailure {
+  private Outcome removeLeftClone(String clone, ProgressMonitor progress) throws StorageFailure {
     var state = reader.readOutline();
     for (var draft : leftClones(state)) {
       if (draft.plan().change().equals(new Change.Purge(clone))) {
@@ -674,12 +674,12 @@ public final class LvmSystem implements StorageSystem {
     throw PlanContext.noVolume(clone);
   }
 
-  private Outcome execute(Change change, Progress progress) throws StorageFailure {
+  private Outcome execute(Change change, ProgressMonitor progress) throws StorageFailure {
     var state = reader.readOutline();
     return run(draft(change, newId(), state), state, progress);
   }
 
-  private Outcome run(Draft<Step> draft, HostState state, Progress progress) throws StorageFailure {
+  private Outcome run(Draft<Step> draft, HostState state, ProgressMonitor progress) throws StorageFailure {
     return runJournaled(
         PlanEntry.begin(draft, clock.instant()), state, progress, PlanExecution::run);
   }
@@ -687,7 +687,7 @@ public final class LvmSystem implements StorageSystem {
   // --- inspections
 
   @Override
-  public Inspection inspect(InspectionRequest request, Progress progress) throws StorageFailure {
+  public Inspection inspect(InspectionRequest request, ProgressMonitor progress) throws StorageFailure {
     commands.checkNotStuck();
     var id = newId();
     // The lock tells others that the clone is not a leftover.
@@ -700,7 +700,7 @@ public final class LvmSystem implements StorageSystem {
     }
   }
 
-  private Inspection inspect(PlanId id, InspectionRequest request, Progress progress)
+  private Inspection inspect(PlanId id, InspectionRequest request, ProgressMonitor progress)
       throws StorageFailure {
     reader.forgetSettings();
     var context = context(request.snapshot(), id);
@@ -728,7 +728,7 @@ public final class LvmSystem implements StorageSystem {
     return planner.context(reader.readOutline(), PlanInputs.NONE, volume, id);
   }
 
-  private String makeClone(PlanContext seen, VolumeRow snapshot, Progress progress)
+  private String makeClone(PlanContext seen, VolumeRow snapshot, ProgressMonitor progress)
       throws StorageFailure {
     try (var _ = locks.take(seen.groupUuid(), seen.groupName())) {
       var context = context(snapshot.uuid(), seen.id());
@@ -743,10 +743,10 @@ public final class LvmSystem implements StorageSystem {
         var _ = locks.take(seen.groupUuid(), seen.groupName())) {
       while (true) {
         try {
-          execute(new Change.Purge(clone), Progress.none());
+          execute(new Change.Purge(clone), ProgressMonitor.none());
           return;
         } catch (StorageFailure.Busy looked) {
-          if (!waiting.goesOn()) {
+          if (!waiting.awaitNextAttempt()) {
             throw looked;
           }
         }
@@ -756,7 +756,7 @@ public final class LvmSystem implements StorageSystem {
 
   /// Inspects the writable clone of a thin snapshot, or a classic snapshot itself, read-only.
   private Inspection inspectDevice(
-      PlanContext context, VolumeRow snapshot, InspectionRequest request, Progress progress)
+      PlanContext context, VolumeRow snapshot, InspectionRequest request, ProgressMonitor progress)
       throws StorageFailure {
     boolean isClone = snapshot.isThin();
     var device =

@@ -1,7 +1,7 @@
 package io.lumeo.lvm;
 
-import io.lumeo.commands.Command;
-import io.lumeo.commands.Commands;
+import io.lumeo.commands.HostCommand;
+import io.lumeo.commands.CommandRunner;
 import io.lumeo.lvm.report.DeviceMapperUuid;
 import io.lumeo.storage.StorageFailure;
 import java.util.HashMap;
@@ -12,7 +12,7 @@ import java.util.Map;
 public final class VolumeDevices {
 
   /// The query command.
-  public static final Command COMMAND = DeviceMapperUuid.listing("major,minor");
+  public static final HostCommand COMMAND = DeviceMapperUuid.listing("major,minor");
 
   private VolumeDevices() {}
 
@@ -20,7 +20,7 @@ public final class VolumeDevices {
   ///
   /// @return uuids by device number, such as `253:7`
   /// @throws StorageFailure if the host or its device mapper does not respond
-  public static Map<String, String> read(Commands commands) throws StorageFailure {
+  public static Map<String, String> read(CommandRunner commands) throws StorageFailure {
     var devices = new HashMap<String, String>();
     DeviceMapperUuid.list(new HostCommands(commands), COMMAND)
         .forEach((number, uuid) -> {

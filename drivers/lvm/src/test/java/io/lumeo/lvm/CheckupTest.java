@@ -2,9 +2,9 @@ package io.lumeo.lvm;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.commands.Command;
+import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.CommandResult;
-import io.lumeo.commands.Commands;
+import io.lumeo.commands.CommandRunner;
 import io.lumeo.lvm.health.CheckedHost;
 import io.lumeo.lvm.health.Checkup;
 import io.lumeo.lvm.health.DeviceStack;
@@ -127,7 +127,7 @@ class CheckupTest {
         .contains(inventory.volume("main/grown").orElseThrow().uuid());
   }
 
-  private static CommandResult backups(Command command) {
+  private static CommandResult backups(HostCommand command) {
     return switch (command.program()) {
       case "lvm" ->
           ScriptedCommands.success(
@@ -139,7 +139,7 @@ class CheckupTest {
     };
   }
 
-  private static Checkup checkup(Commands commands) throws StorageFailure {
+  private static Checkup checkup(CommandRunner commands) throws StorageFailure {
     var nowhere = Path.of("/nowhere");
     return new LvmSystem(
             "host",

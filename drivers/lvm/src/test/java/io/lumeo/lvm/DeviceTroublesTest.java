@@ -3,9 +3,9 @@ package io.lumeo.lvm;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.lumeo.commands.Command;
+import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.CommandResult;
-import io.lumeo.commands.helper.Allowlist;
+import io.lumeo.commands.helper.CommandAllowlist;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.Volume;
@@ -39,8 +39,8 @@ class DeviceTroublesTest {
           InstantSource.fixed(Instant.EPOCH),
           new Random(1));
 
-  private CommandResult answer(Command command) {
-    assertThat(Allowlist.allows(command)).as("the helper runs %s", command).isTrue();
+  private CommandResult answer(HostCommand command) {
+    assertThat(CommandAllowlist.allows(command)).as("the helper runs %s", command).isTrue();
     var answer =
         recorded
             .answer(command)
@@ -151,7 +151,7 @@ class DeviceTroublesTest {
       return "";
     }
     var words = plan.steps().getLast().arguments();
-    assertThat(Allowlist.allows(Command.of(words))).as("the helper runs %s", words).isTrue();
+    assertThat(CommandAllowlist.allows(HostCommand.of(words))).as("the helper runs %s", words).isTrue();
     return words.get(1) + " " + String.join(" ", words.subList(4, words.size()));
   }
 }

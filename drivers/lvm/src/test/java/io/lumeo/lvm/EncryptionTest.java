@@ -3,7 +3,7 @@ package io.lumeo.lvm;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.lumeo.common.Progress;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.lvm.SimulatedHost.Lv;
 import io.lumeo.lvm.inventory.CryptMapping;
 import io.lumeo.storage.Capability;
@@ -48,7 +48,7 @@ class EncryptionTest {
   }
 
   private Result apply(Change change) throws StorageFailure {
-    return system.apply(system.plan(change), Progress.none()).result();
+    return system.apply(system.plan(change), ProgressMonitor.none()).result();
   }
 
   /// Returns the non-LVM commands that ran on the host.
@@ -172,7 +172,7 @@ class EncryptionTest {
   void aSnapshotIsLookedIntoWithItsKeyAndNothingStaysUnlocked() throws StorageFailure {
     var snapshot = snapshot();
     host.named("home").tagged(OwnTags.keyFile(KEY));
-    assertThat(system.inspect(request(snapshot), Progress.none()).passed()).isTrue();
+    assertThat(system.inspect(request(snapshot), ProgressMonitor.none()).passed()).isTrue();
     assertThat(ran())
         .hasSize(2)
         .anyMatch(line -> line.matches("cryptsetup open .* lumeo-verify-[0-9A-Z]{26}"))
@@ -183,7 +183,7 @@ class EncryptionTest {
   @Test
   void ofASnapshotWhoseKeyNobodyKnowsNothingIsSaid() {
     var snapshot = snapshot();
-    assertThatThrownBy(() -> system.inspect(request(snapshot), Progress.none()))
+    assertThatThrownBy(() -> system.inspect(request(snapshot), ProgressMonitor.none()))
         .isInstanceOf(StorageFailure.Unsupported.class)
         .hasMessageContaining("cannot inspect vg/night: it is encrypted")
         .hasMessageContaining("unlock-volume vg/home FILE");
@@ -196,7 +196,7 @@ class EncryptionTest {
     var night = snapshot().tagged(OwnTags.copy("n"), OwnTags.origin("far"));
     host.thin("before", "pool", 50)
         .tagged(OwnTags.copy("b"), OwnTags.origin("far"), OwnTags.keyFile(KEY));
-    assertThat(system.inspect(request(night), Progress.none()).passed()).isTrue();
+    assertThat(system.inspect(request(night), ProgressMonitor.none()).passed()).isTrue();
     assertThat(ran()).anyMatch(line -> line.contains("--key-file " + KEY));
   }
 

@@ -4,7 +4,7 @@ import static io.lumeo.lvm.SimulatedHost.EXTENT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.lumeo.common.Progress;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.storage.Capability;
 import io.lumeo.storage.Layout;
 import io.lumeo.storage.Pool;
@@ -80,7 +80,7 @@ class HostsInTheFieldTest {
     apply(new Change.CreateClone(home.uuid, "clone", true, NONE));
     apply(new Change.BeginCopy(pool.uuid, "copy", EXTENT, null, "s", "o", Instant.EPOCH, NONE));
     system.apply(
-        system.plan(new Change.RollBack(home.uuid, old.uuid, true, null)), Progress.none());
+        system.plan(new Change.RollBack(home.uuid, old.uuid, true, null)), ProgressMonitor.none());
 
     assertThat(List.of("snap", "clone", "copy", "kept"))
         .allMatch(name -> host.named(name).skip && host.named(name).active);
@@ -213,7 +213,7 @@ class HostsInTheFieldTest {
   }
 
   private void apply(Change change) throws StorageFailure {
-    assertThat(system.apply(system.plan(change), Progress.none()).result())
+    assertThat(system.apply(system.plan(change), ProgressMonitor.none()).result())
         .isEqualTo(Outcome.Result.DONE);
   }
 

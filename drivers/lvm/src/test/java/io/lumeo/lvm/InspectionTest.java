@@ -7,12 +7,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
 
-import io.lumeo.commands.Command;
-import io.lumeo.commands.CommandFailure;
+import io.lumeo.commands.HostCommand;
+import io.lumeo.commands.HostCommandException;
 import io.lumeo.commands.CommandResult;
-import io.lumeo.commands.Commands;
+import io.lumeo.commands.CommandRunner;
 import io.lumeo.commands.MountSandbox;
-import io.lumeo.common.Progress;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.content.Inspection;
 import io.lumeo.storage.content.Inspection.Finding;
@@ -68,7 +68,7 @@ class InspectionTest {
   void aThinSnapshotIsLookedIntoThroughACloneThatIsGoneAfterwards() throws StorageFailure {
     var snapshot = thinSnapshot("ext4");
     inside.exists("/restore/exists");
-    var found = system().inspect(request(snapshot.uuid, Path.of("/restore")), Progress.none());
+    var found = system().inspect(request(snapshot.uuid, Path.of("/restore")), ProgressMonitor.none());
     assertThat(found.findings())
         .extracting(Finding::check, Finding::passed)
         .containsExactly(
@@ -98,7 +98,7 @@ class InspectionTest {
     var request =
         new InspectionRequest(
             thinSnapshot("ext4").uuid, false, List.of(), sums, List.of("leads/device"), directory);
-    assertThat(system().inspect(request, Progress.none()).findings())
+    assertThat(system().inspect(request, ProgressMonitor.none()).findings())
         .extracting(Finding::detail)
         .containsExactly(
             "ab12",
@@ -129,7 +129,7 @@ class InspectionTest {
     var request =
         new InspectionRequest(
             thinSnapshot("ext4").uuid, false, List.of(), Map.of(), List.of(path), null, target);
-    var found = system().inspect(request, Progress.none());
+    var found = system().inspect(request, ProgressMonitor.none());
     assertThat(found.findings()).extracting(Finding::detail).containsExactly(problem);
     assertThat(found.copied()).isEmpty();
     nothingIsLeft();
@@ -173,7 +173,7 @@ class InspectionTest {
         .inspect(
             new InspectionRequest(
                 snapshot.uuid, true, List.of("/missing"), Map.of(), files, directory),
-            Progress.none());
+            ProgressMonitor.none());
   }
 
   @ParameterizedTest
@@ -191,7 +191,7 @@ class InspectionTest {
     var request =
         new InspectionRequest(thinSnapshot(type).uuid, true, List.of(), Map.of(), List.of(), null);
     inside.answer(command, new CommandResult(exit, output, output, Duration.ZERO, false));
-    assertThat(system().inspect(request, Progress.none()).verdict()).isEqualTo(verdict);
+    assertThat(system().inspect(request, ProgressMonitor.none()).verdict()).isEqualTo(verdict);
   }
 
   @ParameterizedTest
@@ -209,7 +209,7 @@ class InspectionTest {
         "mount -t ext4",
         new CommandResult(32, "", "mount: wrong fs type, bad option", Duration.ZERO, false));
     inside.answer("e2fsck", new CommandResult(exit, output, "", Duration.ZERO, false));
-    assertThat(system().inspect(request, Progress.none()).verdict()).isEqualTo(verdict);
+    assertThat(system().inspect(request, ProgressMonitor.none()).verdict()).isEqualTo(verdict);
   }
 
   private SimulatedHost.Lv thinSnapshot(String type) {
@@ -239,7 +239,7 @@ class InspectionTest {
                     Map.of(),
                     List.of(),
                     null),
-                Progress.none());
+                ProgressMonitor.none());
     assertThat(found.passed()).isTrue();
     assertThat(inside.lines("sh xfs")).isNotEmpty().allMatch(line -> line.contains("nouuid"));
     assertThat(inside.lines("xfs_repair -n /dev/vg/lumeo-verify-")).hasSize(1);
@@ -259,7 +259,7 @@ class InspectionTest {
             .inspect(
                 new InspectionRequest(
                     snapshot.uuid, true, List.of("etc/there"), Map.of(), List.of(), null),
-                Progress.none());
+                ProgressMonitor.none());
     assertThat(found.passed()).isTrue();
     assertThat(found.findings().getFirst().detail()).contains("the log was not replayed");
     assertThat(inside.lines("sh xfs"))
@@ -272,7 +272,7 @@ class InspectionTest {
   void damageIsFound() throws StorageFailure {
     var snapshot = thinSnapshot("ext4");
     inside.answer("e2fsck", new CommandResult(4, "", "bad block", Duration.ZERO, false));
-    var found = system().inspect(request(snapshot.uuid, null), Progress.none());
+    var found = system().inspect(request(snapshot.uuid, null), ProgressMonitor.none());
     assertThat(found.findings().getFirst())
         .isEqualTo(
             new Finding("check the file system", false, "e2fsck exited with status 4: bad block"));
@@ -283,10 +283,10 @@ class InspectionTest {
     var snapshot = thinSnapshot("ext4");
     inside.answer(
         "mount -t ext4", new CommandResult(32, "", "bad superblock", Duration.ZERO, false));
-    assertThat(system().inspect(request(snapshot.uuid, null), Progress.none()).findings())
+    assertThat(system().inspect(request(snapshot.uuid, null), ProgressMonitor.none()).findings())
         .allMatch(finding -> !finding.passed());
     snapshot.content = "btrfs";
-    var unknown = system().inspect(request(snapshot.uuid, null), Progress.none());
+    var unknown = system().inspect(request(snapshot.uuid, null), ProgressMonitor.none());
     assertThat(unknown.passed()).isFalse();
     assertThat(unknown.with(FAILED)).extracting(Finding::check).containsExactly("find a/../b");
     nothingIsLeft();
@@ -297,7 +297,7 @@ class InspectionTest {
     var snapshot = thinSnapshot("ext4");
     inside.dieAt("e2fsck");
     var first = system();
-    assertThatThrownBy(() -> first.inspect(request(snapshot.uuid, null), Progress.none()))
+    assertThatThrownBy(() -> first.inspect(request(snapshot.uuid, null), ProgressMonitor.none()))
         .isInstanceOf(SimulatedHost.Killed.class);
     // Recreate the clone, as if the process had been killed before cleanup.
     var clone =
@@ -313,7 +313,7 @@ class InspectionTest {
     var left = second.unfinished();
     assertThat(left).hasSize(1);
     assertThat(second.unfinished(second.inventory())).hasSize(1);
-    assertThat(second.finish(left.getFirst(), Progress.none()).volumes()).hasSize(1);
+    assertThat(second.finish(left.getFirst(), ProgressMonitor.none()).volumes()).hasSize(1);
     assertThat(host.find("lumeo-verify-left")).isEmpty();
     nothingIsLeft();
   }
@@ -330,7 +330,7 @@ class InspectionTest {
         });
     var request =
         new InspectionRequest(snapshot.uuid, true, List.of("etc/there"), Map.of(), List.of(), null);
-    assertThat(system().inspect(request, Progress.none()).passed()).isTrue();
+    assertThat(system().inspect(request, ProgressMonitor.none()).passed()).isTrue();
     nothingIsLeft();
   }
 
@@ -346,7 +346,7 @@ class InspectionTest {
     var snapshot = thinSnapshot("ext4");
     var left = new ArrayList<UnfinishedPlan>();
     inside.whenItRuns("e2fsck", () -> left.addAll(system().unfinished()));
-    system().inspect(request(snapshot.uuid, null), Progress.none());
+    system().inspect(request(snapshot.uuid, null), ProgressMonitor.none());
     assertThat(inside.lines("e2fsck")).isNotEmpty();
     assertThat(left).isEmpty();
     assertThat(directory.resolve("locks/host").toFile().list())
@@ -356,18 +356,18 @@ class InspectionTest {
   @Test
   void whatIsNoSnapshotIsNotLookedInto() {
     var data = host.thick("data", 10).with("ext4", "/data");
-    assertThatThrownBy(() -> system().inspect(request(data.uuid, null), Progress.none()))
+    assertThatThrownBy(() -> system().inspect(request(data.uuid, null), ProgressMonitor.none()))
         .isInstanceOf(StorageFailure.Unsupported.class);
-    assertThatThrownBy(() -> system().inspect(request("nothing", null), Progress.none()))
+    assertThatThrownBy(() -> system().inspect(request("nothing", null), ProgressMonitor.none()))
         .isInstanceOf(StorageFailure.NotFound.class);
     var overflowed = host.classic("snap", "data", 3);
     overflowed.invalid = true;
-    assertThatThrownBy(() -> system().inspect(request(overflowed.uuid, null), Progress.none()))
+    assertThatThrownBy(() -> system().inspect(request(overflowed.uuid, null), ProgressMonitor.none()))
         .isInstanceOf(StorageFailure.Refused.class);
   }
 
   /// A host with a few files in every file system.
-  private static final class FilesInside implements Commands {
+  private static final class FilesInside implements CommandRunner {
     /// The letter of each one's type, then the target of a link.
     private static final Map<String, String> FILES =
         Map.ofEntries(
@@ -383,7 +383,7 @@ class InspectionTest {
             Map.entry("./leads/device", "b"),
             Map.entry("./leads/rotten", "f"));
 
-    private final Commands commands;
+    private final CommandRunner commands;
     private final List<String> ran = new ArrayList<>();
     private final List<String> existing = new ArrayList<>();
     private final Map<String, CommandResult> answers = new TreeMap<>();
@@ -396,7 +396,7 @@ class InspectionTest {
       void happens() throws StorageFailure;
     }
 
-    FilesInside(Commands commands) {
+    FilesInside(CommandRunner commands) {
       this.commands = commands;
     }
 
@@ -426,7 +426,7 @@ class InspectionTest {
     }
 
     @Override
-    public CommandResult run(Command command) throws CommandFailure, InterruptedException {
+    public CommandResult run(HostCommand command) throws HostCommandException, InterruptedException {
       var a = command.arguments();
       ran.add(String.join(" ", a));
       int mount = a.indexOf(MountSandbox.MOUNT_SCRIPT);

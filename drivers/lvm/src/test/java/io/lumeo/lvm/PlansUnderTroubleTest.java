@@ -2,7 +2,7 @@ package io.lumeo.lvm;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.common.Progress;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.json.Json;
 import io.lumeo.lvm.SimulatedHost.Killed;
 import io.lumeo.lvm.SimulatedHost.Trouble;
@@ -234,7 +234,7 @@ class PlansUnderTroubleTest {
 
   private static boolean apply(LvmSystem system, Plan plan) {
     try {
-      return system.apply(plan, Progress.none()).result() != Result.UNDONE;
+      return system.apply(plan, ProgressMonitor.none()).result() != Result.UNDONE;
     } catch (StorageFailure | Killed e) {
       assertThat(e).isNotNull();
       return false;
@@ -256,13 +256,13 @@ class PlansUnderTroubleTest {
       throws StorageFailure {
     if (back) {
       try {
-        assertThat(system.undo(unfinished, Progress.none()).result()).isEqualTo(Result.UNDONE);
+        assertThat(system.undo(unfinished, ProgressMonitor.none()).result()).isEqualTo(Result.UNDONE);
         return;
       } catch (StorageFailure.Refused cannotBeTakenBack) {
         assertThat(cannotBeTakenBack).hasMessageContaining("finish the plan");
       }
     }
-    system.finish(unfinished, Progress.none());
+    system.finish(unfinished, ProgressMonitor.none());
   }
 
   private void noLockIsLeft() throws StorageFailure {

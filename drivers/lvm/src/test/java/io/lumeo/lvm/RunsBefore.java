@@ -1,12 +1,12 @@
 package io.lumeo.lvm;
 
-import io.lumeo.commands.Command;
-import io.lumeo.commands.CommandFailure;
+import io.lumeo.commands.HostCommand;
+import io.lumeo.commands.HostCommandException;
 import io.lumeo.commands.CommandResult;
-import io.lumeo.commands.Commands;
+import io.lumeo.commands.CommandRunner;
 
 /// Runs an action just before any command that contains a given argument.
-public record RunsBefore(Commands commands, String word, Runnable event) implements Commands {
+public record RunsBefore(CommandRunner commands, String word, Runnable event) implements CommandRunner {
 
   @Override
   public String host() {
@@ -14,7 +14,7 @@ public record RunsBefore(Commands commands, String word, Runnable event) impleme
   }
 
   @Override
-  public CommandResult run(Command command) throws CommandFailure, InterruptedException {
+  public CommandResult run(HostCommand command) throws HostCommandException, InterruptedException {
     if (command.arguments().contains(word)) {
       event.run();
     }

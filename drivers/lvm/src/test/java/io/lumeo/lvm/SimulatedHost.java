@@ -2,11 +2,11 @@ package io.lumeo.lvm;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.lumeo.commands.Command;
-import io.lumeo.commands.CommandFailure;
+import io.lumeo.commands.HostCommand;
+import io.lumeo.commands.HostCommandException;
 import io.lumeo.commands.CommandResult;
-import io.lumeo.commands.Commands;
-import io.lumeo.commands.helper.Allowlist;
+import io.lumeo.commands.CommandRunner;
+import io.lumeo.commands.helper.CommandAllowlist;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -28,7 +28,7 @@ import tools.jackson.databind.node.JsonNodeFactory;
 /// system tools, and knows nothing of plans.
 ///
 /// A [Trouble] makes the n-th command fail, hang, be killed or print garbage.
-public final class SimulatedHost implements Commands {
+public final class SimulatedHost implements CommandRunner {
   private static final JsonNodeFactory JSON = JsonNodeFactory.instance;
 
   public static final long EXTENT = 4L << 20;
@@ -340,8 +340,8 @@ public final class SimulatedHost implements Commands {
   }
 
   @Override
-  public synchronized CommandResult run(Command command)
-      throws CommandFailure, InterruptedException {
+  public synchronized CommandResult run(HostCommand command)
+      throws HostCommandException, InterruptedException {
     if (Thread.interrupted()) {
       throw new InterruptedException();
     }
@@ -360,18 +360,18 @@ public final class SimulatedHost implements Commands {
         execute(command);
         yield failed("  Something is wrong.");
       }
-      case HANGS -> throw new CommandFailure.TimedOut(command + " did not end in time");
+      case HANGS -> throw new HostCommandException.TimedOut(command + " did not end in time");
       case HANGS_HAVING_DONE_IT -> {
         execute(command);
-        throw new CommandFailure.TimedOut(command + " did not end in time");
+        throw new HostCommandException.TimedOut(command + " did not end in time");
       }
-      case HANGS_IN_THE_KERNEL -> throw new CommandFailure.Stuck(command + " hangs in the kernel");
-      case UNREACHABLE -> throw new CommandFailure.Unreachable("the host does not answer");
+      case HANGS_IN_THE_KERNEL -> throw new HostCommandException.Stuck(command + " hangs in the kernel");
+      case UNREACHABLE -> throw new HostCommandException.Unreachable("the host does not answer");
       case UNREACHABLE_HAVING_DONE_IT -> {
         execute(command);
-        throw new CommandFailure.Unreachable("the host does not answer");
+        throw new HostCommandException.Unreachable("the host does not answer");
       }
-      case NOT_STARTED -> throw new CommandFailure.NotStarted(command + " could not be started");
+      case NOT_STARTED -> throw new HostCommandException.NotStarted(command + " could not be started");
       case GARBAGE -> ok("\u0000\u001b[31m{\"report\": [garbage");
       case KILLS_US -> throw new Killed();
       case KILLS_US_HAVING_DONE_IT -> {
@@ -383,17 +383,17 @@ public final class SimulatedHost implements Commands {
 
   /// Checks that the helper's allowlist accepts a driver command, with the helper's directories in
   /// place of the test's. User programs and copies out of a snapshot are exempt.
-  private static void requireHelped(Command command) {
+  private static void requireHelped(HostCommand command) {
     var words =
         command.arguments().stream()
             .map(word ->
-                word.replaceFirst("^/(tmp|var|dev/shm)/.*/vgcfg(?=/|$)", Allowlist.BACKUPS)
-                    .replace("/run/lumeo/inspect", Allowlist.INSPECTIONS))
+                word.replaceFirst("^/(tmp|var|dev/shm)/.*/vgcfg(?=/|$)", CommandAllowlist.BACKUP_DIRECTORY)
+                    .replace("/run/lumeo/inspect", CommandAllowlist.INSPECTION_DIRECTORY))
             .toList();
     var helped =
-        new Command(
+        new HostCommand(
             words,
-            command.deadline(),
+            command.timeout(),
             command.outputLimitBytes(),
             command.input(),
             command.environment(),
@@ -401,7 +401,7 @@ public final class SimulatedHost implements Commands {
             command.streams());
     var program = words.getFirst();
     boolean isOwn = program.startsWith("/") || words.contains("cp") || words.contains("test");
-    if (!isOwn && !Allowlist.allows(helped)) {
+    if (!isOwn && !CommandAllowlist.allows(helped)) {
       throw new AssertionError("the helper does not run this, see Allowlist: " + helped);
     }
   }
@@ -418,10 +418,10 @@ public final class SimulatedHost implements Commands {
     return new CommandResult(exit, "", stderr, Duration.ofMillis(1), false);
   }
 
-  private CommandResult execute(Command command) throws CommandFailure {
+  private CommandResult execute(HostCommand command) throws HostCommandException {
     var a = command.arguments();
     if (missingTools.contains(a.getFirst())) {
-      throw new CommandFailure.NotStarted(a.getFirst() + " is not there");
+      throw new HostCommandException.NotStarted(a.getFirst() + " is not there");
     }
     if (a.getFirst().equals("lvm")) {
       return lvm(a.get(1), withoutConfig(a.subList(2, a.size())));
@@ -481,7 +481,7 @@ public final class SimulatedHost implements Commands {
         yield ok(a.getLast() + ": 12 MiB (12582912 bytes) trimmed\n");
       }
       case "mount", "umount", "xfs_repair" -> ok("");
-      default -> throw new CommandFailure.NotStarted(a.getFirst() + " is not there");
+      default -> throw new HostCommandException.NotStarted(a.getFirst() + " is not there");
     };
   }
 

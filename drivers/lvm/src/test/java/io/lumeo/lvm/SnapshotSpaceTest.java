@@ -3,11 +3,11 @@ package io.lumeo.lvm;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.lumeo.commands.Command;
-import io.lumeo.commands.CommandFailure;
+import io.lumeo.commands.HostCommand;
+import io.lumeo.commands.HostCommandException;
 import io.lumeo.commands.CommandResult;
-import io.lumeo.commands.Commands;
-import io.lumeo.common.Progress;
+import io.lumeo.commands.CommandRunner;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.storage.SnapshotSpace;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.plan.ChangeLocks;
@@ -61,14 +61,14 @@ class SnapshotSpaceTest {
   }
 
   /// The simulated host, and the programs that read the metadata of thin pools.
-  private final class Thin implements Commands {
+  private final class Thin implements CommandRunner {
     @Override
     public String host() {
       return host.host();
     }
 
     @Override
-    public CommandResult run(Command command) throws CommandFailure, InterruptedException {
+    public CommandResult run(HostCommand command) throws HostCommandException, InterruptedException {
       var line = String.join(" ", command.arguments());
       if (!line.startsWith("dmsetup message") && !line.startsWith("thin_")) {
         return host.run(command);
@@ -123,7 +123,7 @@ class SnapshotSpaceTest {
   void whatDeletingAnyVolumeWouldFreeIsCounted() throws StorageFailure {
     var thick = host.thick("thick", 10).uuid;
     var expected = Map.of(uuid("home"), 3276800L, uuid("home-snap"), 1310720L, thick, 40L << 20);
-    assertThat(lvm.exclusiveBytes(expected.keySet(), Progress.none())).isEqualTo(expected);
+    assertThat(lvm.exclusiveBytes(expected.keySet(), ProgressMonitor.none())).isEqualTo(expected);
     assertThat(held).isFalse();
   }
 

@@ -1,7 +1,7 @@
 package io.lumeo.pools;
 
 import io.lumeo.block.BlockDevice;
-import io.lumeo.common.Progress;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.content.Inspection;
 import io.lumeo.storage.content.InspectionRequest;
@@ -23,7 +23,7 @@ public interface FileSystemInspector {
   /// @throws StorageFailure if the inspection is unsupported or fails
   /// @throws IOException if the device cannot be accessed
   Inspection inspect(
-      String inspection, BlockDevice device, InspectionRequest request, Progress progress)
+      String inspection, BlockDevice device, InspectionRequest request, ProgressMonitor progress)
       throws StorageFailure, IOException;
 
   /// Removes what an interrupted inspection has left on the host.

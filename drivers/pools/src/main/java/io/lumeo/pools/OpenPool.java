@@ -3,7 +3,7 @@ package io.lumeo.pools;
 import static java.util.Objects.requireNonNull;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.common.text.Units;
+import io.lumeo.common.text.UnitFormat;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.naming.ExportNames;
 import io.lumeo.storage.naming.OwnTags;
@@ -153,7 +153,7 @@ public class OpenPool implements Closeable {
   ///
   /// @throws IOException if the commit fails
   public StatusView status() throws IOException {
-    long sectors = volumes.status().dataTotalBytes() / Units.SECTOR_BYTES;
+    long sectors = volumes.status().dataTotalBytes() / UnitFormat.SECTOR_BYTES;
     return new StatusView("0 %d thin-pool %s".formatted(sectors, volumes.statusLine()));
   }
 

@@ -1,6 +1,6 @@
 package io.lumeo.pools;
 
-import io.lumeo.common.text.Words;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.Refused;
@@ -24,7 +24,7 @@ record PoolCopies(PoolState state, PoolPlanBuilder draft) {
           .create(copy.storedName(), change.sizeBytes(), copy.tags(), null, null)
           .expect(
               "an empty volume '%s' of %s to receive the copy",
-              change.name(), Words.bytes(change.sizeBytes()));
+              change.name(), HumanFormat.bytes(change.sizeBytes()));
     }
     PoolGuards.clockGoesOn(state.pool(), 1);
     var base = state.get(change.base());

@@ -1,7 +1,7 @@
 package io.lumeo.pools;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.common.text.Words;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.problem.Remedy;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.Busy;
@@ -22,7 +22,7 @@ final class PoolGuards {
   static void isThisPool(PoolState state, String uuid) throws NotFound {
     if (!state.pool().uuid().equals(uuid)) {
       throw new NotFound(
-          "pool %s does not exist".formatted(Words.printable(uuid)));
+          "pool %s does not exist".formatted(HumanFormat.sanitize(uuid)));
     }
   }
 
@@ -32,7 +32,7 @@ final class PoolGuards {
         .orElseThrow(() ->
             new NotFound(
                 "volume %s does not exist in the pool"
-                    .formatted(Words.printable(uuid))));
+                    .formatted(HumanFormat.sanitize(uuid))));
   }
 
   static void canBeChanged(PoolSummary pool) throws Refused {
@@ -107,7 +107,7 @@ final class PoolGuards {
     if (wantedBytes < nowBytes) {
       throw new InvalidArgument(
           "cannot shrink %s from %s to %s: data beyond the new size would be lost"
-              .formatted(what, Words.bytes(nowBytes), Words.bytes(wantedBytes)));
+              .formatted(what, HumanFormat.bytes(nowBytes), HumanFormat.bytes(wantedBytes)));
     }
   }
 }

@@ -3,7 +3,7 @@ package io.lumeo.pools;
 import static java.util.Objects.requireNonNullElse;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.common.text.Words;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.storage.plan.Change.SetPoolOptions;
 import io.lumeo.thin.AutoExtension;
 import io.lumeo.thin.DiscardMode;
@@ -66,7 +66,7 @@ public final class PoolOptionChanges {
     }
     throw new StorageException.InvalidArgument(
         "invalid discard mode '%s': expected ignore, nopassdown or passdown"
-            .formatted(Words.printable(word)));
+            .formatted(HumanFormat.sanitize(word)));
   }
 
   /// Rounds up. Negative values are rejected first, since they could round to zero.
@@ -88,7 +88,7 @@ public final class PoolOptionChanges {
     if (change.lowWaterBytes() != null && change.lowWaterBytes() > dataBytes) {
       throw new StorageException.InvalidArgument(
           "a low-water mark of %s exceeds the pool size of %s"
-              .formatted(Words.bytes(change.lowWaterBytes()), Words.bytes(dataBytes)));
+              .formatted(HumanFormat.bytes(change.lowWaterBytes()), HumanFormat.bytes(dataBytes)));
     }
     if (change.autoExtendMaximumBytes() != null
         && change.autoExtendMaximumBytes() < dataBytes
@@ -96,7 +96,7 @@ public final class PoolOptionChanges {
       throw new StorageException.InvalidArgument(
           ("the data size of %s already exceeds the auto-extend maximum of %s; use a larger"
               + " maximum")
-              .formatted(Words.bytes(dataBytes), Words.bytes(change.autoExtendMaximumBytes())));
+              .formatted(HumanFormat.bytes(dataBytes), HumanFormat.bytes(change.autoExtendMaximumBytes())));
     }
   }
 

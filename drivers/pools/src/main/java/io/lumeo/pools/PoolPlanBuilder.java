@@ -1,6 +1,6 @@
 package io.lumeo.pools;
 
-import io.lumeo.common.text.Words;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.naming.OwnTags;
 import io.lumeo.storage.naming.VolumeRef;
@@ -69,7 +69,7 @@ final class PoolPlanBuilder extends PlanBuilder<PoolStep, PoolPlanBuilder> {
             new PoolAction.Delete(uuid, volume.name(), volume.isSnapshot(), volume.tags()))
         .expect(
             "'%s' is removed, freeing the unshared part of its %s",
-            name, Words.bytes(state.mappedBytes(volume)))
+            name, HumanFormat.bytes(state.mappedBytes(volume)))
         .note("this cannot be undone");
   }
 
@@ -96,7 +96,7 @@ final class PoolPlanBuilder extends PlanBuilder<PoolStep, PoolPlanBuilder> {
       @Nullable Long quotaBytes,
       @Nullable String externalOrigin) {
     return step(
-        "create volume '%s' of %s".formatted(name, Words.bytes(sizeBytes)),
+        "create volume '%s' of %s".formatted(name, HumanFormat.bytes(sizeBytes)),
         new PoolAction.CreateVolume(name, sizeBytes, tags, quotaBytes, externalOrigin, id().text()),
         new PoolAction.RemoveMade(name, false, id().text()));
   }

@@ -1,6 +1,6 @@
 package io.lumeo.pools;
 
-import io.lumeo.common.text.Words;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.InvalidArgument;
@@ -179,7 +179,7 @@ final class PoolPlanner {
     return draft
         .require("no volume is named '%s'", name)
         .create(name, size, tags, PoolGuards.quota(change.quotaBytes()), change.externalOrigin())
-        .expect("an empty volume '%s' of %s", name, Words.bytes(size))
+        .expect("an empty volume '%s' of %s", name, HumanFormat.bytes(size))
         .expect("no data space is used until it is written");
   }
 
@@ -275,12 +275,12 @@ final class PoolPlanner {
     var volume = writable(change.volume());
 
     long size = change.sizeBytes();
-    var from = Words.bytes(volume.sizeBytes());
+    var from = HumanFormat.bytes(volume.sizeBytes());
     PoolGuards.isValid(() -> Volumes.checkSize(size));
     if (size > volume.sizeBytes()) {
       throw new InvalidArgument(
           "cannot shrink '%s' from %s to the larger size %s; extend it instead"
-              .formatted(volume.name(), from, Words.bytes(size)));
+              .formatted(volume.name(), from, HumanFormat.bytes(size)));
     }
     draft.touching(volume);
     if (size == volume.sizeBytes()) {
@@ -290,16 +290,16 @@ final class PoolPlanner {
     return draft
         .require("'%s' has %d bytes", volume.name(), volume.sizeBytes())
         .step(
-            "shrink '%s' to %s".formatted(volume.name(), Words.bytes(size)),
+            "shrink '%s' to %s".formatted(volume.name(), HumanFormat.bytes(size)),
             new PoolAction.Resize(state.uuid(volume), volume.name(), volume.sizeBytes(), size))
-        .expect("'%s' has %s instead of %s", volume.name(), Words.bytes(size), from)
+        .expect("'%s' has %s instead of %s", volume.name(), HumanFormat.bytes(size), from)
         .note("data beyond the new size is lost; shrink the file system first");
   }
 
   private PoolPlanBuilder setQuota(Change.SetQuota change) throws StorageFailure {
     var volume = PoolGuards.volume(state, change.volume());
     var quota = PoolGuards.quota(change.quotaBytes());
-    var words = quota == null ? "no quota" : "a quota of " + Words.bytes(quota);
+    var words = quota == null ? "no quota" : "a quota of " + HumanFormat.bytes(quota);
     draft.touching(volume);
     if (Objects.equals(quota, volume.quotaBytes())) {
       return draft.note("'%s' already has %s", volume.name(), words);
@@ -322,11 +322,11 @@ final class PoolPlanner {
     long size = roundUp(change.sizeBytes(), pool.status().dataBlockBytes());
     return draft
         .step(
-            "extend the pool's data to %s".formatted(Words.bytes(size)),
+            "extend the pool's data to %s".formatted(HumanFormat.bytes(size)),
             new PoolAction.ExtendData(size))
         .expect(
             "the pool's data grows by %s to %s",
-            Words.bytes(size - pool.status().dataTotalBytes()), Words.bytes(size))
+            HumanFormat.bytes(size - pool.status().dataTotalBytes()), HumanFormat.bytes(size))
         .note("the pool cannot be shrunk afterwards");
   }
 
@@ -337,7 +337,7 @@ final class PoolPlanner {
     if (change.sizeBytes() > Volumes.maxMetadataBytes()) {
       throw new Refused(
           "cannot extend the pool's metadata to %s: the format limit is %s"
-              .formatted(Words.bytes(change.sizeBytes()), Words.bytes(Volumes.maxMetadataBytes())));
+              .formatted(HumanFormat.bytes(change.sizeBytes()), HumanFormat.bytes(Volumes.maxMetadataBytes())));
     }
     if (change.sizeBytes() == pool.status().metadataTotalBytes()) {
       return draft.note("the pool's metadata already has that size");
@@ -345,11 +345,11 @@ final class PoolPlanner {
     long size = roundUp(change.sizeBytes(), METADATA_BLOCK_BYTES);
     return draft
         .step(
-            "extend the pool's metadata to %s".formatted(Words.bytes(size)),
+            "extend the pool's metadata to %s".formatted(HumanFormat.bytes(size)),
             new PoolAction.ExtendMetadata(size))
         .expect(
             "the pool's metadata grows by %s to %s",
-            Words.bytes(size - pool.status().metadataTotalBytes()), Words.bytes(size))
+            HumanFormat.bytes(size - pool.status().metadataTotalBytes()), HumanFormat.bytes(size))
         .note("the pool cannot be shrunk afterwards");
   }
 
@@ -464,7 +464,7 @@ final class PoolPlanner {
         draft.touching(volume);
       }
     }
-    var text = Words.printable(change.message());
+    var text = HumanFormat.sanitize(change.message());
     return draft
         .step(
             "send the pool the message '%s'".formatted(text),
@@ -501,15 +501,15 @@ final class PoolPlanner {
       draft.note(
           "the pool auto-extends when less than %s is free, by %s at a time; both values"
               + " stay fixed as it grows",
-          Words.bytes(Objects.requireNonNull(wanted.options().lowWaterBytes())),
-          Words.bytes(Objects.requireNonNull(wanted.options().autoExtendStepBytes())));
+          HumanFormat.bytes(Objects.requireNonNull(wanted.options().lowWaterBytes())),
+          HumanFormat.bytes(Objects.requireNonNull(wanted.options().autoExtendStepBytes())));
     }
     return draft
         .step(
             rule == null
                 ? "disable auto-extend"
                 : "enable auto-extend up to %s"
-                    .formatted(Words.bytes(Objects.requireNonNull(rule.maximumBytes()))),
+                    .formatted(HumanFormat.bytes(Objects.requireNonNull(rule.maximumBytes()))),
             wanted,
             undo)
         .expect(rule == null ? "the pool keeps its current size" : "the pool grows when it fills");
@@ -525,7 +525,7 @@ final class PoolPlanner {
     if (maximum <= pool.status().dataTotalBytes()) {
       throw new Refused(
           "the pool size of %s already reaches the maximum of %s; use a larger maximum"
-              .formatted(Words.bytes(pool.status().dataTotalBytes()), Words.bytes(maximum)));
+              .formatted(HumanFormat.bytes(pool.status().dataTotalBytes()), HumanFormat.bytes(maximum)));
     }
     if (rule.thresholdPercent() < 1 || rule.thresholdPercent() > 99 || rule.stepPercent() < 1) {
       throw new Refused(

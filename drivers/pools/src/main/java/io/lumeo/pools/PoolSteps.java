@@ -1,7 +1,7 @@
 package io.lumeo.pools;
 
-import io.lumeo.common.Progress;
-import io.lumeo.common.text.Words;
+import io.lumeo.common.ProgressMonitor;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.storage.IoFailures;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.Cancelled;
@@ -46,7 +46,7 @@ final class PoolSteps implements StepRunner<PoolStep> {
 
   /// Runs a single-step plan. The step is one atomic commit, so no journal is needed and the
   /// engine's result is trusted.
-  Outcome runSingle(Draft<PoolStep> draft, Progress progress) throws StorageFailure {
+  Outcome runSingle(Draft<PoolStep> draft, ProgressMonitor progress) throws StorageFailure {
     var step = draft.steps().getFirst();
     progress.report(step.title(), 0, 1);
     if (progress.isCancelled()) {
@@ -120,7 +120,7 @@ final class PoolSteps implements StepRunner<PoolStep> {
   }
 
   @Override
-  public void run(PoolStep step, Progress progress) throws StepFailed, StorageFailure {
+  public void run(PoolStep step, ProgressMonitor progress) throws StepFailed, StorageFailure {
     perform(step, progress, "the plan is unfinished");
     look();
     if (!isRepeated(step) && !isDone(step)) {
@@ -133,19 +133,19 @@ final class PoolSteps implements StepRunner<PoolStep> {
   }
 
   /// @param advice appended to the error if the outcome is unknown
-  private void perform(PoolStep step, Progress progress, String advice)
+  private void perform(PoolStep step, ProgressMonitor progress, String advice)
       throws StepFailed, StorageFailure {
     try {
       long freed = pool.run(step.action(), now, watched(step, progress));
       if (step.action() instanceof PoolAction.Trim trim) {
-        said.add("%s reclaimed from '%s'".formatted(Words.bytes(freed), trim.name()));
+        said.add("%s reclaimed from '%s'".formatted(HumanFormat.bytes(freed), trim.name()));
       }
     } catch (IOException e) {
       afterComplaint(step, IoFailures.of(step.title(), e), advice);
     }
   }
 
-  private static io.lumeo.thin.Progress watched(PoolStep step, Progress progress) {
+  private static io.lumeo.thin.Progress watched(PoolStep step, ProgressMonitor progress) {
     return (done, total) -> {
       progress.report(step.title(), done, total);
       return !progress.isCancelled();
@@ -202,7 +202,7 @@ final class PoolSteps implements StepRunner<PoolStep> {
     if (freed != 0) {
       effects.add(
           "the pool has %s %s than before"
-              .formatted(Words.bytes(Math.abs(freed)), freed < 0 ? "less free space" : "more free space"));
+              .formatted(HumanFormat.bytes(Math.abs(freed)), freed < 0 ? "less free space" : "more free space"));
     }
     effects.addAll(said);
     return effects;

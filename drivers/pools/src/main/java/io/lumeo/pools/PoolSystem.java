@@ -3,9 +3,9 @@ package io.lumeo.pools;
 import io.lumeo.block.BlockDevice;
 import io.lumeo.block.ExtentState;
 import io.lumeo.block.StorageException;
-import io.lumeo.common.Progress;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.RetryWindow;
-import io.lumeo.common.json.Records;
+import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.IoFailures;
 import io.lumeo.storage.SnapshotSpace;
@@ -132,11 +132,11 @@ public final class PoolSystem implements StorageSystem {
   public Map<String, @Nullable Object> details(String uuid) throws StorageFailure {
     return with(pool -> {
       if (pool.summary().uuid().equals(uuid)) {
-        return Records.fields(pool.pool());
+        return JsonRecordMapper.fields(pool.pool());
       }
       var state = look(pool);
       var volume = PoolGuards.volume(state, uuid);
-      return Records.fields(new VolumeDetails(volume.id().value(), state.snapshotTime(volume)));
+      return JsonRecordMapper.fields(new VolumeDetails(volume.id().value(), state.snapshotTime(volume)));
     });
   }
 
@@ -154,14 +154,14 @@ public final class PoolSystem implements StorageSystem {
       var state = look(service);
       PoolGuards.isThisPool(state, pool);
       var snapshots = state.volumes().stream().filter(Volume::isSnapshot).toList();
-      return count(service, state, snapshots, Progress.none()).entrySet().stream()
+      return count(service, state, snapshots, ProgressMonitor.none()).entrySet().stream()
           .map(one -> new SnapshotSpace(one.getKey(), one.getValue(), one.getValue()))
           .toList();
     });
   }
 
   @Override
-  public Map<String, Long> exclusiveBytes(Set<String> volumes, Progress progress)
+  public Map<String, Long> exclusiveBytes(Set<String> volumes, ProgressMonitor progress)
       throws StorageFailure {
     return with(pool -> {
       var state = look(pool);
@@ -171,7 +171,7 @@ public final class PoolSystem implements StorageSystem {
   }
 
   private static Map<String, Long> count(
-      OpenPool pool, PoolState state, List<Volume> volumes, Progress progress)
+      OpenPool pool, PoolState state, List<Volume> volumes, ProgressMonitor progress)
       throws StorageFailure {
     var bytes = new LinkedHashMap<String, Long>();
     for (var volume : volumes) {
@@ -354,7 +354,7 @@ public final class PoolSystem implements StorageSystem {
       try {
         return draft(state, change, PlanId.at(clock.instant(), random)).plan();
       } catch (StorageFailure.Busy inUse) {
-        if (clientGrace.isZero() || !waiting.goesOn()) {
+        if (clientGrace.isZero() || !waiting.awaitNextAttempt()) {
           throw inUse;
         }
       }
@@ -370,7 +370,7 @@ public final class PoolSystem implements StorageSystem {
   }
 
   @Override
-  public Outcome apply(Plan plan, Progress progress) throws StorageFailure {
+  public Outcome apply(Plan plan, ProgressMonitor progress) throws StorageFailure {
     plan.checkMadeBy(name);
     if (plan.isEmpty()) {
       return new Outcome(plan.id(), Outcome.Result.UNCHANGED, List.of(), List.of(), List.of());
@@ -389,7 +389,7 @@ public final class PoolSystem implements StorageSystem {
     }
   }
 
-  private Outcome run(OpenPool pool, PoolState state, Draft<PoolStep> draft, Progress progress)
+  private Outcome run(OpenPool pool, PoolState state, Draft<PoolStep> draft, ProgressMonitor progress)
       throws StorageFailure {
     return draft.steps().size() == 1
         ? new PoolSteps(pool, clock, new PlanId(draft.plan().id()), state)
@@ -398,7 +398,7 @@ public final class PoolSystem implements StorageSystem {
   }
 
   private PlanExecution<PoolStep> execution(
-      OpenPool pool, Progress progress, PlanEntry<PoolStep> entry, PoolState state) {
+      OpenPool pool, ProgressMonitor progress, PlanEntry<PoolStep> entry, PoolState state) {
     var steps = new PoolSteps(pool, clock, new PlanId(entry.id()), state);
     return new PlanExecution<>(steps, journal, progress, entry);
   }
@@ -439,7 +439,7 @@ public final class PoolSystem implements StorageSystem {
   }
 
   @Override
-  public Outcome finish(UnfinishedPlan unfinished, Progress progress) throws StorageFailure {
+  public Outcome finish(UnfinishedPlan unfinished, ProgressMonitor progress) throws StorageFailure {
     var plan = unfinished.plan();
     plan.checkMadeBy(name);
     return CloneInspector.isLeftover(unfinished)
@@ -448,7 +448,7 @@ public final class PoolSystem implements StorageSystem {
   }
 
   @Override
-  public Outcome undo(UnfinishedPlan unfinished, Progress progress) throws StorageFailure {
+  public Outcome undo(UnfinishedPlan unfinished, ProgressMonitor progress) throws StorageFailure {
     return settle(unfinished, progress, PlanExecution::undo);
   }
 
@@ -457,7 +457,7 @@ public final class PoolSystem implements StorageSystem {
     Outcome of(PlanExecution<PoolStep> begun) throws StorageFailure;
   }
 
-  private Outcome settle(UnfinishedPlan unfinished, Progress progress, Ending ending)
+  private Outcome settle(UnfinishedPlan unfinished, ProgressMonitor progress, Ending ending)
       throws StorageFailure {
     var plan = unfinished.plan();
     plan.checkMadeBy(name);
@@ -477,7 +477,7 @@ public final class PoolSystem implements StorageSystem {
   // --- inspections
 
   @Override
-  public Inspection inspect(InspectionRequest request, Progress progress) throws StorageFailure {
+  public Inspection inspect(InspectionRequest request, ProgressMonitor progress) throws StorageFailure {
     return inspections().inspect(request, progress);
   }
 

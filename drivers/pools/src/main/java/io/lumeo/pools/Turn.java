@@ -31,7 +31,7 @@ public final class Turn {
       try {
         return opening.open();
       } catch (StorageException.Busy busy) {
-        if (!waiting.goesOn()) {
+        if (!waiting.awaitNextAttempt()) {
           throw busy;
         }
       }

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.BlockDevice;
-import io.lumeo.common.Progress;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.copies.Copied;
 import io.lumeo.copies.CopyRequest;
 import io.lumeo.copies.SnapshotCopier;
@@ -77,7 +77,7 @@ class CopiesBetweenPoolsTest {
     }
 
     Outcome apply(Change change) throws StorageFailure {
-      return system.apply(system.plan(change), Progress.none());
+      return system.apply(system.plan(change), ProgressMonitor.none());
     }
 
     String pool() throws StorageFailure {
@@ -129,11 +129,11 @@ class CopiesBetweenPoolsTest {
     here.apply(new Change.CreateVolume(here.pool(), "v", 12 * MIB, new TreeSet<>()));
   }
 
-  private Copied copy(Volume snapshot, Progress progress) throws StorageFailure {
+  private Copied copy(Volume snapshot, ProgressMonitor progress) throws StorageFailure {
     return new SnapshotCopier(
             here.system,
             there.system,
-            (on, change) -> on.apply(on.planFromLastLook(change), Progress.none()))
+            (on, change) -> on.apply(on.planFromLastLook(change), ProgressMonitor.none()))
         .copy(
             new CopyRequest(
                 snapshot.uuid(), there.pool(), snapshot.name(), new TreeSet<>(), "copies"),
@@ -146,7 +146,7 @@ class CopiesBetweenPoolsTest {
     var snapshot = here.snapshot("s");
     here.readOnly = true;
 
-    copy(snapshot, Progress.none());
+    copy(snapshot, ProgressMonitor.none());
 
     assertThat(there.content("s")).isEqualTo(here.content("s"));
   }
@@ -160,7 +160,7 @@ class CopiesBetweenPoolsTest {
       taken.add(snapshot);
       change(random, i); // writers do not wait for the copy
 
-      var copied = copy(snapshot, Progress.none());
+      var copied = copy(snapshot, ProgressMonitor.none());
 
       assertThat(copied.base()).isEqualTo(i == 0 ? Optional.empty() : Optional.of("s" + (i - 1)));
       for (var each : taken) {
@@ -173,7 +173,7 @@ class CopiesBetweenPoolsTest {
         assertThat(copy.origin()).isEqualTo(here.volume("v").uuid());
         assertThat(OwnTags.isArriving(copy.tags())).isFalse();
       }
-      assertThat(copy(snapshot, Progress.none()).unchanged()).isTrue();
+      assertThat(copy(snapshot, ProgressMonitor.none()).unchanged()).isTrue();
     }
   }
 
@@ -196,12 +196,12 @@ class CopiesBetweenPoolsTest {
   @Test
   void aCopyThatWasStoppedIsGoneOnWith() throws Exception {
     here.write(0, MIB, new Random(1));
-    copy(here.snapshot("first"), Progress.none());
+    copy(here.snapshot("first"), ProgressMonitor.none());
     here.write(0, 12 * MIB, new Random(2));
     var second = here.snapshot("second");
     var stopped = new AtomicBoolean();
     var stoppedOnTheWay =
-        new Progress() {
+        new ProgressMonitor() {
           @Override
           public void report(String what, long done, long total) {
             stopped.set(done > 0);
@@ -220,7 +220,7 @@ class CopiesBetweenPoolsTest {
     assertThat(OwnTags.arrivingOnIn(begun.tags())).contains(here.volume("first").uuid());
     assertThat(there.content("first")).isEqualTo(here.content("first"));
 
-    var copied = copy(second, Progress.none());
+    var copied = copy(second, ProgressMonitor.none());
 
     assertThat(copied.volume()).isEqualTo(begun.uuid());
     assertThat(there.content("second")).isEqualTo(here.content("second"));
@@ -230,7 +230,7 @@ class CopiesBetweenPoolsTest {
   @Test
   void aCopyIsASnapshotLikeAnyOther() throws Exception {
     here.write(0, MIB, new Random(1));
-    copy(here.snapshot("s"), Progress.none());
+    copy(here.snapshot("s"), ProgressMonitor.none());
     var uuid = there.volume("s").uuid();
     there.apply(new Change.CreateClone(uuid, "back", true, new TreeSet<>()));
     assertThat(there.content("back")).isEqualTo(here.content("s"));
@@ -248,7 +248,7 @@ class CopiesBetweenPoolsTest {
     }
     here.write(0, 1, new Random(1));
     var snapshot = here.snapshot("s");
-    assertThatThrownBy(() -> copy(snapshot, Progress.none()))
+    assertThatThrownBy(() -> copy(snapshot, ProgressMonitor.none()))
         .isInstanceOf(Refused.class)
         .hasMessageContaining("enable-zeroing");
   }

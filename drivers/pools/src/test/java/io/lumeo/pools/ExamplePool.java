@@ -1,7 +1,7 @@
 package io.lumeo.pools;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.common.Progress;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.plan.Change;
@@ -174,7 +174,7 @@ final class ExamplePool implements PoolAccess, AutoCloseable {
   }
 
   Outcome apply(Plan plan) throws StorageFailure {
-    return system.apply(plan, Progress.none());
+    return system.apply(plan, ProgressMonitor.none());
   }
 
   Volume volume(String name) throws StorageFailure {

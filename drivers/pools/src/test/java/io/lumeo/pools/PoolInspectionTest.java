@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.BlockDevice;
 import io.lumeo.block.StorageException;
-import io.lumeo.common.Progress;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.pools.ExamplePool.Killed;
 import io.lumeo.pools.ExamplePool.Trouble;
 import io.lumeo.storage.StorageFailure;
@@ -53,7 +53,7 @@ class PoolInspectionTest {
 
     @Override
     public Inspection inspect(
-        String inspection, BlockDevice device, InspectionRequest wanted, Progress progress)
+        String inspection, BlockDevice device, InspectionRequest wanted, ProgressMonitor progress)
         throws StorageFailure, IOException {
       assertThat(another().unfinished()).as("others see that somebody is at it").isEmpty();
       if (fails) {
@@ -100,7 +100,7 @@ class PoolInspectionTest {
 
   @Test
   void theHostSeesWhatTheSnapshotHolds() throws Exception {
-    assertThat(system.inspect(request, Progress.none())).isEqualTo(SOUND);
+    assertThat(system.inspect(request, ProgressMonitor.none())).isEqualTo(SOUND);
     assertThat(host.seen).containsExactly(5);
     assertThat(pool.read("s")).isEqualTo(5);
     assertThat(names()).containsExactlyInAnyOrder("v", "s");
@@ -110,7 +110,7 @@ class PoolInspectionTest {
   @Test
   void nothingStaysWhenTheHostCannotLook() throws Exception {
     host.fails = true;
-    assertThatThrownBy(() -> system.inspect(request, Progress.none()))
+    assertThatThrownBy(() -> system.inspect(request, ProgressMonitor.none()))
         .isInstanceOf(CommandFailed.class);
     assertThat(names()).containsExactlyInAnyOrder("v", "s");
   }
@@ -126,7 +126,7 @@ class PoolInspectionTest {
     var clone = new Change.CreateClone(request.snapshot(), "c", true, ExamplePool.tags());
     assertThatThrownBy(() -> system.plan(clone)).isInstanceOf(StorageFailure.OutOfSpace.class);
 
-    assertThat(system.inspect(request, Progress.none())).isEqualTo(SOUND);
+    assertThat(system.inspect(request, ProgressMonitor.none())).isEqualTo(SOUND);
     assertThat(host.seen).containsExactly(5);
     assertThat(names()).containsExactlyInAnyOrder("v", "s", "big");
   }
@@ -134,12 +134,12 @@ class PoolInspectionTest {
   @Test
   void aSnapshotThatIsGoneIsNotFound() {
     var gone = new InspectionRequest("gone", true, List.of(), Map.of(), List.of(), null);
-    assertThatThrownBy(() -> system.inspect(gone, Progress.none())).isInstanceOf(NotFound.class);
+    assertThatThrownBy(() -> system.inspect(gone, ProgressMonitor.none())).isInstanceOf(NotFound.class);
   }
 
   @Test
   void aHostThatLooksIntoNothingSaysWhatToDo() {
-    assertThatThrownBy(() -> pool.system.inspect(request, Progress.none()))
+    assertThatThrownBy(() -> pool.system.inspect(request, ProgressMonitor.none()))
         .isInstanceOf(Unsupported.class)
         .hasMessageContaining("mount-volume");
   }
@@ -147,7 +147,7 @@ class PoolInspectionTest {
   @Test
   void whatAKilledInspectionHasLeftIsFoundAndRemoved() throws Exception {
     pool.troubleAt(1, Trouble.DIES_BEFORE);
-    assertThatThrownBy(() -> system.inspect(request, Progress.none())).isInstanceOf(Killed.class);
+    assertThatThrownBy(() -> system.inspect(request, ProgressMonitor.none())).isInstanceOf(Killed.class);
     pool.noMoreTrouble();
     assertThat(names()).hasSize(3);
 
@@ -156,7 +156,7 @@ class PoolInspectionTest {
         .hasSize(1)
         .allMatch(left -> left.plan().change() instanceof Change.Purge);
     for (var left : restarted.unfinished()) {
-      restarted.finish(left, Progress.none());
+      restarted.finish(left, ProgressMonitor.none());
     }
     assertThat(host.taken).hasSize(1);
     assertThat(names()).containsExactlyInAnyOrder("v", "s");
@@ -167,10 +167,10 @@ class PoolInspectionTest {
   @Test
   void aCloneThatIsGoneNeedsNoRemoval() throws Exception {
     pool.troubleAt(1, Trouble.DIES_BEFORE);
-    assertThatThrownBy(() -> system.inspect(request, Progress.none())).isInstanceOf(Killed.class);
+    assertThatThrownBy(() -> system.inspect(request, ProgressMonitor.none())).isInstanceOf(Killed.class);
     pool.noMoreTrouble();
     var left = another().unfinished().getLast();
-    assertThat(another().finish(left, Progress.none()).result()).isEqualTo(Result.DONE);
-    assertThat(another().finish(left, Progress.none()).result()).isEqualTo(Result.UNCHANGED);
+    assertThat(another().finish(left, ProgressMonitor.none()).result()).isEqualTo(Result.DONE);
+    assertThat(another().finish(left, ProgressMonitor.none()).result()).isEqualTo(Result.UNCHANGED);
   }
 }

@@ -5,7 +5,7 @@ import static io.lumeo.pools.ExamplePool.tags;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.lumeo.common.Progress;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.pools.ExamplePool.Killed;
 import io.lumeo.pools.ExamplePool.Trouble;
 import io.lumeo.storage.Pool.SelfExtension;
@@ -216,11 +216,11 @@ class PoolPlansUnderTroubleTest {
                 }
                 assertThat(left).hasSize(1);
                 assertThat(left.getFirst().plan()).isEqualTo(plan);
-                var outcome = restarted.finish(left.getFirst(), Progress.none());
+                var outcome = restarted.finish(left.getFirst(), ProgressMonitor.none());
                 assertThat(outcome.plan()).isEqualTo(plan.id());
                 assertThat(look(pool, plan))
                     .isEqualTo(outcome.result() == Result.DONE ? after : before);
-                assertThat(restarted.finish(left.getFirst(), Progress.none()).result())
+                assertThat(restarted.finish(left.getFirst(), ProgressMonitor.none()).result())
                     .isEqualTo(Result.UNCHANGED);
               });
       assertThat(tried).isPositive();
@@ -241,7 +241,7 @@ class PoolPlansUnderTroubleTest {
           if (left.isEmpty()) {
             assertThat(look(pool, plan)).isEqualTo(before);
           } else {
-            pool.system.finish(left.getFirst(), Progress.none());
+            pool.system.finish(left.getFirst(), ProgressMonitor.none());
             assertThat(look(pool, plan)).isEqualTo(after);
           }
         });
@@ -276,10 +276,10 @@ class PoolPlansUnderTroubleTest {
           }
           var left = pool.system.unfinished();
           assertThat(left).hasSize(1);
-          assertThatThrownBy(() -> pool.system.finish(left.getFirst(), Progress.none()))
+          assertThatThrownBy(() -> pool.system.finish(left.getFirst(), ProgressMonitor.none()))
               .isInstanceOf(Unreachable.class);
           pool.noMoreTrouble();
-          var outcome = pool.system.finish(left.getFirst(), Progress.none());
+          var outcome = pool.system.finish(left.getFirst(), ProgressMonitor.none());
           assertThat(look(pool, plan)).isEqualTo(outcome.result() == Result.DONE ? after : before);
         });
   }
@@ -295,12 +295,12 @@ class PoolPlansUnderTroubleTest {
           var restarted = pool.another();
           var left = restarted.unfinished().getFirst();
           try {
-            var outcome = restarted.undo(left, Progress.none());
+            var outcome = restarted.undo(left, ProgressMonitor.none());
             assertThat(outcome.result()).isEqualTo(Result.UNDONE);
             assertThat(look(pool, plan)).isEqualTo(before);
           } catch (Refused nothingUndoesIt) {
             assertThat(nothingUndoesIt).hasMessageContaining("finish the plan");
-            restarted.finish(left, Progress.none());
+            restarted.finish(left, ProgressMonitor.none());
             assertThat(look(pool, plan)).isEqualTo(after);
           }
         });
@@ -315,7 +315,7 @@ class PoolPlansUnderTroubleTest {
       assertThatThrownBy(() -> pool.apply(plan)).isInstanceOf(Killed.class);
       pool.volumes.delete("s", io.lumeo.thin.Progress.NONE);
       var restarted = pool.another();
-      var outcome = restarted.finish(restarted.unfinished().getFirst(), Progress.none());
+      var outcome = restarted.finish(restarted.unfinished().getFirst(), ProgressMonitor.none());
       assertThat(outcome.result()).isEqualTo(Result.UNDONE);
       assertThat(pool.has("before")).isFalse();
       assertThat(pool.read("v")).isEqualTo(2);
@@ -331,7 +331,7 @@ class PoolPlansUnderTroubleTest {
       pool.volumes.rename("s", "wanted");
       pool.foreign("s");
       var restarted = pool.another();
-      assertThatThrownBy(() -> restarted.finish(restarted.unfinished().getFirst(), Progress.none()))
+      assertThatThrownBy(() -> restarted.finish(restarted.unfinished().getFirst(), ProgressMonitor.none()))
           .hasMessageContaining("'s' was renamed to 'wanted'");
       assertThat(pool.has("s")).isTrue();
     }
@@ -345,7 +345,7 @@ class PoolPlansUnderTroubleTest {
       assertThatThrownBy(() -> pool.apply(plan)).isInstanceOf(Killed.class);
       pool.write("v", 9); // by a client, before anybody looks for unfinished plans
       var restarted = pool.another();
-      var outcome = restarted.finish(restarted.unfinished().getFirst(), Progress.none());
+      var outcome = restarted.finish(restarted.unfinished().getFirst(), ProgressMonitor.none());
       assertThat(outcome.result()).isEqualTo(Result.DONE);
       assertThat(pool.read("v")).isEqualTo(9);
     }

@@ -7,7 +7,7 @@ import static io.lumeo.pools.ExamplePool.tags;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.lumeo.common.Progress;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.storage.Capability;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
@@ -227,7 +227,7 @@ class PoolSystemTest {
     pool.close();
     var system = system(() -> new OpenPool(open(directory), Serving.NOBODY));
     var volume = system.inventory().volume("pool/v").orElseThrow();
-    var outcome = system.apply(system.plan(snapshot(volume.uuid(), "s")), Progress.none());
+    var outcome = system.apply(system.plan(snapshot(volume.uuid(), "s")), ProgressMonitor.none());
     assertThat(outcome.result()).isEqualTo(Result.DONE);
     try (var reopened = open(directory)) {
       assertThat(reopened.get("s").origin()).isEqualTo("v");
@@ -780,10 +780,10 @@ class PoolSystemTest {
     var v = pool.foreign("v");
     pool.write("v", 1);
     var s = pool.snapshot("v", "s");
-    assertThat(pool.system.exclusiveBytes(Set.of(v, s, "gone"), Progress.none()))
+    assertThat(pool.system.exclusiveBytes(Set.of(v, s, "gone"), ProgressMonitor.none()))
         .isEqualTo(Map.of(v, 0L, s, 0L));
     pool.write("v", 2);
-    assertThat(pool.system.exclusiveBytes(Set.of(v), Progress.none())).isEqualTo(Map.of(v, BLOCK));
+    assertThat(pool.system.exclusiveBytes(Set.of(v), ProgressMonitor.none())).isEqualTo(Map.of(v, BLOCK));
   }
 
   @Test
@@ -1012,7 +1012,7 @@ class PoolSystemTest {
     var v = pool.foreign("v");
     var plan = pool.system.plan(snapshot(v, "s"));
     var stopping =
-        new Progress() {
+        new ProgressMonitor() {
           @Override
           public void report(String what, long done, long total) {
             assertThat(what).contains("take snapshot 's'");

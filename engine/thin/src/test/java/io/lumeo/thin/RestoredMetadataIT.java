@@ -73,14 +73,14 @@ class RestoredMetadataIT {
 
   private static void assertSound(Path metadata) throws IOException {
     ThinTools.expectClean(metadata);
-    try (var device = FileDevice.open(metadata, FileDevice.Access.READ_ONLY)) {
+    try (var device = FileDevice.open(metadata, FileDevice.AccessMode.READ_ONLY)) {
       PoolModelTest.assertSound(device);
     }
   }
 
   /// Writes to a shared block of a device, to a hole, makes a snapshot, deletes a device.
   private static void use(Path metadata, int changed, int deleted) throws IOException {
-    try (var device = FileDevice.open(metadata, FileDevice.Access.READ_WRITE);
+    try (var device = FileDevice.open(metadata, FileDevice.AccessMode.READ_WRITE);
         var data = new ForgetfulDevice(100_000 * BLOCK_BYTES);
         var pool = Pool.open(device, data, OPTIONS, new SimulatedPoolClock())) {
       try (var thin = pool.openDevice(new ThinId(changed), 1000 * BLOCK_BYTES, false, null)) {
@@ -200,7 +200,7 @@ class RestoredMetadataIT {
     image.save(metadata);
 
     assertSound(metadata);
-    try (var device = FileDevice.open(metadata, FileDevice.Access.READ_WRITE);
+    try (var device = FileDevice.open(metadata, FileDevice.AccessMode.READ_WRITE);
         var data = new ForgetfulDevice(100_000 * BLOCK_BYTES);
         var pool = Pool.open(device, data, OPTIONS, new SimulatedPoolClock())) {
       assertThat(pool.status().dataUsedBlocks()).isEqualTo(302);

@@ -60,7 +60,7 @@ public class SnapshotClockTest {
 
   /// Sets the snapshot clock of a closed pool.
   public static void setClock(PoolFiles files, int time) throws IOException {
-    try (var metadata = FileDevice.open(files.metadata(), FileDevice.Access.READ_WRITE)) {
+    try (var metadata = FileDevice.open(files.metadata(), FileDevice.AccessMode.READ_WRITE)) {
       setClock(metadata, time);
     }
   }

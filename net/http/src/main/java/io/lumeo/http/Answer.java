@@ -1,6 +1,6 @@
 package io.lumeo.http;
 
-import io.lumeo.common.json.InvalidJson;
+import io.lumeo.common.json.InvalidJsonException;
 import io.lumeo.common.json.Json;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -127,8 +127,8 @@ public record Answer(
 
   /// Returns the recordable body as a JSON tree, or null if it is not JSON.
   ///
-  /// @throws InvalidJson if it is malformed
-  public @Nullable Object keptTree() throws InvalidJson {
+  /// @throws InvalidJsonException if it is malformed
+  public @Nullable Object keptTree() throws InvalidJsonException {
     // A streamed response gets a buffered recordable body only from withRecordable(), as JSON.
     boolean isJson = mediaType.endsWith("json") || content instanceof Flowing;
     return kept instanceof Whole(var bytes) && bytes.length > 0 && isJson ? Json.read(bytes) : null;

@@ -2,7 +2,7 @@ package io.lumeo.http;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.common.json.Json;
-import io.lumeo.common.json.Records;
+import io.lumeo.common.json.JsonRecordMapper;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -109,7 +109,7 @@ public record Call(
   ///
   /// @throws IOException if the body is unreadable or does not match `type`
   public <T> T body(Class<T> type) throws IOException {
-    return Records.fromTree(Json.read(body.bytes()), type);
+    return JsonRecordMapper.fromTree(Json.read(body.bytes()), type);
   }
 
   /// Returns a boolean query parameter; false if absent.
@@ -179,7 +179,7 @@ public record Call(
   public <E extends Enum<E>> Optional<E> word(String name, Class<E> type, String refusal)
       throws StorageException {
     var constants = new LinkedHashMap<String, E>();
-    EnumSet.allOf(type).forEach(constant -> constants.put(Records.word(constant), constant));
+    EnumSet.allOf(type).forEach(constant -> constants.put(JsonRecordMapper.enumName(constant), constant));
     var word = query(name);
     if (word.isPresent() && !constants.containsKey(word.get())) {
       throw new StorageException.InvalidArgument(

@@ -2,7 +2,7 @@ package io.lumeo.http;
 
 import static java.util.Objects.requireNonNull;
 
-import io.lumeo.common.json.Records;
+import io.lumeo.common.json.JsonRecordMapper;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.RecordComponent;
 import java.lang.reflect.Type;
@@ -76,7 +76,7 @@ public final class OpenApi {
     if (role == null) {
       operation.put("security", List.of());
     } else {
-      operation.put("description", "Requires the role " + Records.word(role) + ".");
+      operation.put("description", "Requires the role " + JsonRecordMapper.enumName(role) + ".");
     }
     var parameters = parameters(route);
     if (!parameters.isEmpty()) {
@@ -166,27 +166,27 @@ public final class OpenApi {
   private Map<String, Object> oneOf(Class<?> sealed) {
     var subtypes = new ArrayList<Object>();
     var mapping = new LinkedHashMap<String, Object>();
-    for (var subtype : Records.subtypes(sealed)) {
+    for (var subtype : JsonRecordMapper.subtypes(sealed)) {
       var reference = schema(subtype);
       subtypes.add(reference);
-      mapping.put(Records.typeName(subtype).orElseThrow(), requireNonNull(reference.get("$ref")));
+      mapping.put(JsonRecordMapper.typeName(subtype).orElseThrow(), requireNonNull(reference.get("$ref")));
     }
-    var discriminator = Map.of("propertyName", Records.TYPE, "mapping", mapping);
+    var discriminator = Map.of("propertyName", JsonRecordMapper.TYPE, "mapping", mapping);
     return Map.of("oneOf", subtypes, "discriminator", discriminator);
   }
 
   private Map<String, Object> object(Class<?> record) {
     var properties = new LinkedHashMap<String, Object>();
     var required = new ArrayList<String>();
-    Records.typeName(record)
+    JsonRecordMapper.typeName(record)
         .ifPresent(name -> {
-          properties.put(Records.TYPE, Map.of("type", "string", "enum", List.of(name)));
-          required.add(Records.TYPE);
+          properties.put(JsonRecordMapper.TYPE, Map.of("type", "string", "enum", List.of(name)));
+          required.add(JsonRecordMapper.TYPE);
         });
     for (var component : record.getRecordComponents()) {
       var field = info.fieldName().apply(component.getName());
       properties.put(field, property(component));
-      if (!Records.mayBeLeftOut(component)) {
+      if (!JsonRecordMapper.isOptional(component)) {
         required.add(field);
       }
     }
@@ -195,7 +195,7 @@ public final class OpenApi {
 
   private Map<String, Object> property(RecordComponent component) {
     var value = value(component.getGenericType());
-    return Records.isNullable(component) ? orNull(value) : value;
+    return JsonRecordMapper.isNullable(component) ? orNull(value) : value;
   }
 
   private static Map<String, Object> orNull(Map<String, Object> value) {
@@ -233,7 +233,7 @@ public final class OpenApi {
 
   private static List<String> words(Class<?> enumeration) {
     return Arrays.stream(enumeration.getEnumConstants())
-        .map(constant -> Records.word((Enum<?>) constant))
+        .map(constant -> JsonRecordMapper.enumName((Enum<?>) constant))
         .toList();
   }
 

@@ -38,7 +38,7 @@ public final class ProgressLines implements ProgressListener {
     long now = System.nanoTime();
     if (!isBegun || now - lastNanos >= PAUSE_NANOS) {
       lastNanos = now;
-      line(Json.text(new Line(done, total)));
+      line(Json.writeString(new Line(done, total)));
     }
     return !gone;
   }

@@ -1,7 +1,7 @@
 package io.lumeo.http;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.common.json.Records;
+import io.lumeo.common.json.JsonRecordMapper;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.time.Duration;
@@ -279,7 +279,7 @@ public final class Route {
     if (role != null && !caller.role().includes(role)) {
       throw new StorageException.Denied(
           "%s has the role %s, but this request needs %s; ask an administrator"
-              .formatted(caller.name(), Records.word(caller.role()), Records.word(role)));
+              .formatted(caller.name(), JsonRecordMapper.enumName(caller.role()), JsonRecordMapper.enumName(role)));
     }
     if (!caller.reaches(resource(Router.decode(rawPath)))) {
       throw new StorageException.Denied(

@@ -330,7 +330,7 @@ public final class Agent implements AutoCloseable {
 
             @Override
             public void succeeded() {
-              state.problems().clear(name, ProblemCode.RECORD_BROKEN, record);
+              state.problems().clear(name, ProblemCode.AUDIT_LOG_BROKEN, record);
             }
           };
       loops.add(new WorkLoop(parts.time(), round, this::isStopping, listener, heartbeatTimeout));
@@ -462,7 +462,7 @@ public final class Agent implements AutoCloseable {
             .problems()
             .report(
                 name,
-                ProblemCode.RECORD_BROKEN,
+                ProblemCode.AUDIT_LOG_BROKEN,
                 record,
                 String.valueOf(problem.getMessage()),
                 parts.time().instant());

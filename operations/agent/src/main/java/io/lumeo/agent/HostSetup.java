@@ -1,6 +1,6 @@
 package io.lumeo.agent;
 
-import io.lumeo.commands.Commands;
+import io.lumeo.commands.CommandRunner;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.storage.Inventory;
@@ -19,12 +19,12 @@ import java.util.Optional;
 public record HostSetup(
     HostSettings settings,
     StorageSystem system,
-    Commands commands,
+    CommandRunner commands,
     boolean throughHelper,
     Optional<BlockDevices> blockDevices) {
 
   /// Storage that is reached without the helper and has no block devices.
-  public HostSetup(HostSettings settings, StorageSystem system, Commands commands) {
+  public HostSetup(HostSettings settings, StorageSystem system, CommandRunner commands) {
     this(settings, system, commands, false, Optional.empty());
   }
 

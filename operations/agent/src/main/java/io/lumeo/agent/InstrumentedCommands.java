@@ -3,10 +3,10 @@ package io.lumeo.agent;
 import io.lumeo.agent.process.Heartbeat;
 import io.lumeo.agent.process.TimeSource;
 import io.lumeo.audit.Executed;
-import io.lumeo.commands.Command;
-import io.lumeo.commands.CommandFailure;
+import io.lumeo.commands.HostCommand;
+import io.lumeo.commands.HostCommandException;
 import io.lumeo.commands.CommandResult;
-import io.lumeo.commands.Commands;
+import io.lumeo.commands.CommandRunner;
 import io.lumeo.storage.plan.Plan;
 import java.time.Duration;
 import java.util.List;
@@ -18,11 +18,11 @@ import org.jspecify.annotations.Nullable;
 /// [Heartbeat], captured for the audit log, and batched with a poll's [Prefetch].
 ///
 /// Safe for use by several threads: each captures and prefetches only its own commands.
-public final class InstrumentedCommands implements Commands {
+public final class InstrumentedCommands implements CommandRunner {
   private static final ScopedValue<Transcript> TRANSCRIPT = ScopedValue.newInstance();
   private static final ScopedValue<Prefetch> PREFETCH = ScopedValue.newInstance();
 
-  private final Commands commands;
+  private final CommandRunner commands;
   private final Duration deadline;
   private final TimeSource time;
 
@@ -52,13 +52,13 @@ public final class InstrumentedCommands implements Commands {
   /// Commands sent together with a poll because their results are needed right after it. On a
   /// remote host each would otherwise cost a session and a round trip. For one thread.
   public static final class Prefetch {
-    private final List<Command> wanted;
+    private final List<HostCommand> wanted;
 
     /// Has the results; null until the poll has run.
-    private @Nullable Commands results;
+    private @Nullable CommandRunner results;
 
     /// @param wanted must be independent of each other
-    public Prefetch(List<Command> wanted) {
+    public Prefetch(List<HostCommand> wanted) {
       this.wanted = List.copyOf(wanted);
     }
 
@@ -74,12 +74,12 @@ public final class InstrumentedCommands implements Commands {
   }
 
   /// Wraps the commands of a host that has no timeout of its own.
-  public InstrumentedCommands(Commands commands, TimeSource time) {
-    this(commands, Command.DEFAULT_DEADLINE, time);
+  public InstrumentedCommands(CommandRunner commands, TimeSource time) {
+    this(commands, HostCommand.DEFAULT_TIMEOUT, time);
   }
 
   /// @param deadline for commands that ask for no other
-  public InstrumentedCommands(Commands commands, Duration deadline, TimeSource time) {
+  public InstrumentedCommands(CommandRunner commands, Duration deadline, TimeSource time) {
     this.commands = commands;
     this.deadline = deadline;
     this.time = time;
@@ -91,13 +91,13 @@ public final class InstrumentedCommands implements Commands {
   }
 
   @Override
-  public Commands ahead(List<Command> questions) throws CommandFailure, InterruptedException {
+  public CommandRunner prefetch(List<HostCommand> questions) throws HostCommandException, InterruptedException {
     var prefetch = PREFETCH.orElse(new Prefetch(List.of()));
     var all = Stream.concat(questions.stream(), prefetch.wanted.stream()).map(this::timed).toList();
     Heartbeat.beginCommand(
-        all.stream().map(Command::deadline).reduce(Duration.ZERO, Duration::plus));
+        all.stream().map(HostCommand::timeout).reduce(Duration.ZERO, Duration::plus));
     try {
-      var results = commands.ahead(all);
+      var results = commands.prefetch(all);
       prefetch.results = results;
       return new InstrumentedCommands(results, deadline, time);
     } finally {
@@ -106,16 +106,16 @@ public final class InstrumentedCommands implements Commands {
   }
 
   @Override
-  public CommandResult run(Command command) throws CommandFailure, InterruptedException {
+  public CommandResult run(HostCommand command) throws HostCommandException, InterruptedException {
     var isPrefetched = PREFETCH.isBound() && PREFETCH.get().wanted.contains(command);
     var results = isPrefetched ? PREFETCH.get().results : null;
     var timed = timed(command);
     var began = time.nanos();
     var exit = -1;
-    Heartbeat.beginCommand(timed.deadline());
+    Heartbeat.beginCommand(timed.timeout());
     try {
       var result = (results == null ? commands : results).run(timed);
-      exit = result.exit();
+      exit = result.exitCode();
       return result;
     } finally {
       Heartbeat.progress();
@@ -126,7 +126,7 @@ public final class InstrumentedCommands implements Commands {
     }
   }
 
-  private Command timed(Command command) {
-    return command.deadline().equals(Command.DEFAULT_DEADLINE) ? command.within(deadline) : command;
+  private HostCommand timed(HostCommand command) {
+    return command.timeout().equals(HostCommand.DEFAULT_TIMEOUT) ? command.withTimeout(deadline) : command;
   }
 }

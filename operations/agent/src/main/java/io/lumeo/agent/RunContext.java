@@ -3,7 +3,7 @@ package io.lumeo.agent;
 import io.lumeo.agent.change.ActionResult;
 import io.lumeo.agent.change.Intent;
 import io.lumeo.audit.AuditResult;
-import io.lumeo.common.Progress;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.policies.RunPlanner;
 import io.lumeo.policies.Timetable;
@@ -80,7 +80,7 @@ public record RunContext(
   ///
   /// @throws IOException if the audit log cannot be written
   public ActionResult attempt(Intent intent, Change change, String reason) throws IOException {
-    return state.changes().attempt(system(), intent, change, reason, Progress.none());
+    return state.changes().attempt(system(), intent, change, reason, ProgressMonitor.none());
   }
 
   /// Records that a rule rejected an action.

@@ -1,7 +1,7 @@
 package io.lumeo.agent;
 
 import io.lumeo.common.json.Json;
-import io.lumeo.common.json.Records;
+import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.SnapshotSpace;
 import io.lumeo.storage.Volume;
@@ -51,7 +51,7 @@ public record SpaceCounts(Map<String, Count> byUuid, Map<String, Long> endingByt
     var file = file(state, pool);
     try {
       if (Files.isRegularFile(file, LinkOption.NOFOLLOW_LINKS) && Files.size(file) <= MOST_BYTES) {
-        return Records.fromStoredTree(Json.read(Files.readAllBytes(file)), SpaceCounts.class);
+        return JsonRecordMapper.fromStoredTree(Json.read(Files.readAllBytes(file)), SpaceCounts.class);
       }
     } catch (IOException _) {
       // It is a cache: what cannot be read is shown as not counted, and the next count replaces it.

@@ -13,7 +13,7 @@ import io.lumeo.audit.AuditIndex;
 import io.lumeo.audit.AuditQuery;
 import io.lumeo.audit.AuditRecord;
 import io.lumeo.audit.AuditResult;
-import io.lumeo.common.Progress;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.configuration.Secrets;
 import io.lumeo.policies.GrowthTarget;
 import io.lumeo.problem.Problem;
@@ -413,7 +413,7 @@ class AgentTest {
     var plan =
         system("one").plan(new Change.ExtendVolume(raw, 2 * GIB, Change.WithFileSystem.GROW));
     system("one").unreliable(new Random(1), 1, EnumSet.of(Mishap.HALF));
-    assertThatThrownBy(() -> system("one").apply(plan, Progress.none()))
+    assertThatThrownBy(() -> system("one").apply(plan, ProgressMonitor.none()))
         .isInstanceOf(StorageFailure.Partial.class);
     system("one").reliable();
     start();
@@ -430,7 +430,7 @@ class AgentTest {
     await()
         .until(() ->
             agent.state().problems().all().stream()
-                .anyMatch(problem -> problem.code() == ProblemCode.RECORD_BROKEN));
+                .anyMatch(problem -> problem.code() == ProblemCode.AUDIT_LOG_BROKEN));
     watching.failing = false;
     var before = watching.performed.size();
     await()
@@ -560,7 +560,7 @@ class AgentTest {
 
   private boolean cannotRecord() {
     return agent.state().problems().of("one").stream()
-        .anyMatch(problem -> problem.code() == ProblemCode.RECORD_BROKEN);
+        .anyMatch(problem -> problem.code() == ProblemCode.AUDIT_LOG_BROKEN);
   }
 
   @Test

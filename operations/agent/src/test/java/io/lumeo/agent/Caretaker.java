@@ -1,7 +1,7 @@
 package io.lumeo.agent;
 
 import io.lumeo.agent.process.ClockWatch;
-import io.lumeo.commands.Commands;
+import io.lumeo.commands.CommandRunner;
 import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.policies.GrowthTarget;
 import io.lumeo.storage.StorageFailure;
@@ -22,14 +22,14 @@ final class Caretaker {
 
   /// @param commands of the host that is looked after
   /// @param directory where its journals and locks are
-  Caretaker(Workplace place, Commands commands, Path directory, Random random) {
+  Caretaker(Workplace place, CommandRunner commands, Path directory, Random random) {
     this(place, commands, directory, random, new Installation("0123456789abcdef"));
   }
 
   /// One of several installations that look after the host.
   Caretaker(
       Workplace place,
-      Commands commands,
+      CommandRunner commands,
       Path directory,
       Random random,
       Installation installation) {

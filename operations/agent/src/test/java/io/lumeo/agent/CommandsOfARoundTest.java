@@ -2,10 +2,10 @@ package io.lumeo.agent;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.commands.Command;
-import io.lumeo.commands.CommandFailure;
+import io.lumeo.commands.HostCommand;
+import io.lumeo.commands.HostCommandException;
 import io.lumeo.commands.CommandResult;
-import io.lumeo.commands.Commands;
+import io.lumeo.commands.CommandRunner;
 import io.lumeo.lvm.SimulatedHost;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -27,14 +27,14 @@ class CommandsOfARoundTest {
   private final SimulatedHost host = new SimulatedHost();
   private final List<String> ran = new ArrayList<>();
 
-  private final class Counted implements Commands {
+  private final class Counted implements CommandRunner {
     @Override
     public String host() {
       return host.host();
     }
 
     @Override
-    public CommandResult run(Command command) throws CommandFailure, InterruptedException {
+    public CommandResult run(HostCommand command) throws HostCommandException, InterruptedException {
       boolean hasMany = List.of("lvm", "dmsetup").contains(command.program());
       ran.add(String.join(" ", command.arguments().subList(0, hasMany ? 2 : 1)));
       return host.run(command);

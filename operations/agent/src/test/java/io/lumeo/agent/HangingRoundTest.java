@@ -5,10 +5,10 @@ import static org.awaitility.Awaitility.await;
 
 import io.lumeo.audit.AuditIndex;
 import io.lumeo.audit.AuditQuery;
-import io.lumeo.commands.Command;
-import io.lumeo.commands.CommandFailure;
+import io.lumeo.commands.HostCommand;
+import io.lumeo.commands.HostCommandException;
 import io.lumeo.commands.CommandResult;
-import io.lumeo.commands.Commands;
+import io.lumeo.commands.CommandRunner;
 import io.lumeo.configuration.Secrets;
 import io.lumeo.lvm.SimulatedHost;
 import io.lumeo.storage.StorageFailure;
@@ -33,14 +33,14 @@ class HangingRoundTest {
   private final CountDownLatch hangs = new CountDownLatch(1);
 
   /// The first snapshot never comes about.
-  private final class Hanging implements Commands {
+  private final class Hanging implements CommandRunner {
     @Override
     public String host() {
       return host.host();
     }
 
     @Override
-    public CommandResult run(Command command) throws CommandFailure, InterruptedException {
+    public CommandResult run(HostCommand command) throws HostCommandException, InterruptedException {
       if (command.arguments().contains("lvcreate") && hangs.getCount() > 0) {
         hangs.countDown();
         new CountDownLatch(1).await();

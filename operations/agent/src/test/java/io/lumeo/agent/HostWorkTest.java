@@ -2,10 +2,10 @@ package io.lumeo.agent;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.commands.Command;
-import io.lumeo.commands.CommandFailure;
+import io.lumeo.commands.HostCommand;
+import io.lumeo.commands.HostCommandException;
 import io.lumeo.commands.CommandResult;
-import io.lumeo.commands.Commands;
+import io.lumeo.commands.CommandRunner;
 import io.lumeo.lvm.SimulatedHost;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -16,14 +16,14 @@ import org.junit.jupiter.api.io.TempDir;
 
 class HostWorkTest {
   /// Records the arguments of all commands.
-  private record Recording(Commands real, List<String> words) implements Commands {
+  private record Recording(CommandRunner real, List<String> words) implements CommandRunner {
     @Override
     public String host() {
       return real.host();
     }
 
     @Override
-    public CommandResult run(Command command) throws CommandFailure, InterruptedException {
+    public CommandResult run(HostCommand command) throws HostCommandException, InterruptedException {
       words.addAll(command.arguments());
       return real.run(command);
     }

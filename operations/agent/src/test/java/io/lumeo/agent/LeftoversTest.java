@@ -2,10 +2,10 @@ package io.lumeo.agent;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.commands.Command;
-import io.lumeo.commands.CommandFailure;
+import io.lumeo.commands.HostCommand;
+import io.lumeo.commands.HostCommandException;
 import io.lumeo.commands.CommandResult;
-import io.lumeo.commands.Commands;
+import io.lumeo.commands.CommandRunner;
 import io.lumeo.lvm.SimulatedHost;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -47,17 +47,17 @@ class LeftoversTest {
   }
 
   /// The connection is lost when the clone of an inspection is to be removed.
-  private final class Remote implements Commands {
+  private final class Remote implements CommandRunner {
     @Override
     public String host() {
       return host.host();
     }
 
     @Override
-    public CommandResult run(Command command) throws CommandFailure, InterruptedException {
+    public CommandResult run(HostCommand command) throws HostCommandException, InterruptedException {
       isLost = isLost || (isWeak && command.arguments().contains("lvremove"));
       if (isLost) {
-        throw new CommandFailure.Unreachable("the connection is lost");
+        throw new HostCommandException.Unreachable("the connection is lost");
       }
       return host.run(command);
     }

@@ -3,10 +3,10 @@ package io.lumeo.agent;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.audit.AuditResult;
-import io.lumeo.commands.Command;
-import io.lumeo.commands.CommandFailure;
+import io.lumeo.commands.HostCommand;
+import io.lumeo.commands.HostCommandException;
 import io.lumeo.commands.CommandResult;
-import io.lumeo.commands.Commands;
+import io.lumeo.commands.CommandRunner;
 import io.lumeo.lvm.SimulatedHost;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -54,17 +54,17 @@ class LongCommandsTest {
   private Happening meanwhile = _ -> {};
 
   private interface Happening {
-    void during(Command command) throws CommandFailure, InterruptedException;
+    void during(HostCommand command) throws HostCommandException, InterruptedException;
   }
 
-  private final class Slow implements Commands {
+  private final class Slow implements CommandRunner {
     @Override
     public String host() {
       return host.host();
     }
 
     @Override
-    public CommandResult run(Command command) throws CommandFailure, InterruptedException {
+    public CommandResult run(HostCommand command) throws HostCommandException, InterruptedException {
       if (command.program().equals(program)) {
         meanwhile.during(command);
       }
@@ -114,8 +114,8 @@ class LongCommandsTest {
     var began = place.time.instant();
     meanwhile =
         command -> {
-          place.time.pass(command.deadline());
-          throw new CommandFailure.TimedOut(command + " did not end in time");
+          place.time.pass(command.timeout());
+          throw new HostCommandException.TimedOut(command + " did not end in time");
         };
     agent.work.maintain();
     program = "";

@@ -1,7 +1,7 @@
 package io.lumeo.agent;
 
 import io.lumeo.agent.process.TimeSource;
-import io.lumeo.commands.Commands;
+import io.lumeo.commands.CommandRunner;
 import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.lvm.DriverRules;
 import io.lumeo.lvm.LvmSystem;
@@ -20,7 +20,7 @@ public final class LvmHosts {
 
   static HostSetup setup(
       HostSettings settings,
-      Commands commands,
+      CommandRunner commands,
       Duration deadline,
       Path state,
       TimeSource time,

@@ -3,31 +3,31 @@ package io.lumeo.agent;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.agent.process.TimeSource;
-import io.lumeo.commands.Command;
-import io.lumeo.commands.CommandFailure;
+import io.lumeo.commands.HostCommand;
+import io.lumeo.commands.HostCommandException;
 import io.lumeo.commands.CommandResult;
-import io.lumeo.commands.Commands;
+import io.lumeo.commands.CommandRunner;
 import io.lumeo.testing.ScriptedCommands;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class PrefetchTest {
-  private static final Command REPORT = Command.of("lvm", "fullreport");
-  private static final Command STATUS = Command.of("dmsetup", "status");
-  private static final Command COUNTERS = Command.of("cat", "/proc/diskstats");
+  private static final HostCommand REPORT = HostCommand.of("lvm", "fullreport");
+  private static final HostCommand STATUS = HostCommand.of("dmsetup", "status");
+  private static final HostCommand COUNTERS = HostCommand.of("cat", "/proc/diskstats");
 
   /// What was asked at each way to the host.
-  private final List<List<Command>> ways = new ArrayList<>();
+  private final List<List<HostCommand>> ways = new ArrayList<>();
 
-  private final Commands host =
+  private final CommandRunner host =
       new InstrumentedCommands(new Far(new ArrayList<>()), TimeSource.system());
 
   /// Another host, with what it was asked ahead.
-  private final class Far implements Commands {
-    private final List<Command> answered;
+  private final class Far implements CommandRunner {
+    private final List<HostCommand> answered;
 
-    Far(List<Command> answered) {
+    Far(List<HostCommand> answered) {
       this.answered = answered;
     }
 
@@ -37,13 +37,13 @@ class PrefetchTest {
     }
 
     @Override
-    public Commands ahead(List<Command> questions) {
+    public CommandRunner prefetch(List<HostCommand> questions) {
       ways.add(questions);
       return new Far(new ArrayList<>(questions));
     }
 
     @Override
-    public CommandResult run(Command command) {
+    public CommandResult run(HostCommand command) {
       if (!answered.remove(command)) {
         ways.add(List.of(command));
       }
@@ -51,10 +51,10 @@ class PrefetchTest {
     }
   }
 
-  private void ask(Commands commands, Command command) {
+  private void ask(CommandRunner commands, HostCommand command) {
     try {
       assertThat(commands.run(command).stdout()).isEqualTo(command.program());
-    } catch (CommandFailure | InterruptedException e) {
+    } catch (HostCommandException | InterruptedException e) {
       throw new AssertionError(e);
     }
   }
@@ -62,7 +62,7 @@ class PrefetchTest {
   @Test
   void whatIsAskedWithALookTakesNoWayOfItsOwn() throws Exception {
     var prefetch = new InstrumentedCommands.Prefetch(List.of(COUNTERS));
-    var looking = prefetch.during(() -> host.ahead(List.of(REPORT, STATUS)));
+    var looking = prefetch.during(() -> host.prefetch(List.of(REPORT, STATUS)));
     ask(looking, REPORT);
     ask(looking, STATUS);
     prefetch.then(() -> ask(host, COUNTERS));
@@ -76,7 +76,7 @@ class PrefetchTest {
   @Test
   void othersWhoGoThereTakeNothingAlong() throws Exception {
     var prefetch = new InstrumentedCommands.Prefetch(List.of(COUNTERS));
-    ask(host.ahead(List.of(REPORT, STATUS)), REPORT);
+    ask(host.prefetch(List.of(REPORT, STATUS)), REPORT);
     prefetch.then(() -> ask(host, COUNTERS));
     assertThat(ways).containsExactly(List.of(REPORT, STATUS), List.of(COUNTERS));
   }

@@ -9,9 +9,9 @@ import io.lumeo.agent.process.ClockWatch;
 import io.lumeo.agent.process.PendingReload;
 import io.lumeo.agent.process.Signals;
 import io.lumeo.agent.process.TimeSource;
-import io.lumeo.commands.Command;
+import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.CommandResult;
-import io.lumeo.commands.Commands;
+import io.lumeo.commands.CommandRunner;
 import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.state.Database;
 import io.lumeo.storage.plan.Outcome;
@@ -226,23 +226,23 @@ class SmallPartsTest {
             directory,
             TimeSource.system(),
             new Random(1));
-    setup.commands().run(Command.of("true"));
-    setup.commands().run(Command.of("true").within(Duration.ofSeconds(3)));
+    setup.commands().run(HostCommand.of("true"));
+    setup.commands().run(HostCommand.of("true").withTimeout(Duration.ofSeconds(3)));
     assertThat(asked).containsExactly(deadline, Duration.ofSeconds(3));
     assertThat(List.of(setup.name(), setup.system().name(), setup.commands().host()))
         .containsOnly("here");
   }
 
-  private static Commands notingDeadlines(List<Duration> deadlines) {
-    return new Commands() {
+  private static CommandRunner notingDeadlines(List<Duration> deadlines) {
+    return new CommandRunner() {
       @Override
       public String host() {
         return "here";
       }
 
       @Override
-      public CommandResult run(Command command) {
-        deadlines.add(command.deadline());
+      public CommandResult run(HostCommand command) {
+        deadlines.add(command.timeout());
         return new CommandResult(0, "", "", Duration.ZERO, false);
       }
     };

@@ -9,7 +9,7 @@ import io.lumeo.audit.AuditRecord;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.audit.Redaction;
 import io.lumeo.audit.Verification;
-import io.lumeo.commands.Commands;
+import io.lumeo.commands.CommandRunner;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.ConfigurationReader;
 import io.lumeo.configuration.ReadResult;
@@ -154,7 +154,7 @@ public final class Workplace implements AutoCloseable {
     return host(system, ScriptedCommands.answering(_ -> ScriptedCommands.success("")));
   }
 
-  public static HostSetup host(StorageSystem system, Commands commands) {
+  public static HostSetup host(StorageSystem system, CommandRunner commands) {
     return new HostSetup(
         new HostSettings(system.name(), new HostSettings.LocalLvm(Duration.ofMinutes(2))),
         system,

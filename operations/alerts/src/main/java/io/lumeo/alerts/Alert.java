@@ -2,7 +2,7 @@ package io.lumeo.alerts;
 
 import io.lumeo.alerts.metrics.Observation;
 import io.lumeo.common.Sha256;
-import io.lumeo.common.json.Records;
+import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.Remedy;
@@ -153,15 +153,15 @@ public record Alert(
   }
 
   Alert advised(String newTerm, List<Remedy> remedies) {
-    return Records.with(this, Map.of("term", newTerm, "problem", problem.withRemedies(remedies)));
+    return JsonRecordMapper.with(this, Map.of("term", newTerm, "problem", problem.withRemedies(remedies)));
   }
 
   Alert withObject(String name) {
-    return Records.with(this, "problem", problem.withSubject(name, subject()));
+    return JsonRecordMapper.with(this, "problem", problem.withSubject(name, subject()));
   }
 
   Alert withSeverity(Severity severity) {
-    return Records.with(this, "problem", problem.withSeverity(severity));
+    return JsonRecordMapper.with(this, "problem", problem.withSeverity(severity));
   }
 
   Alert told(@Nullable Announcement what) {

@@ -1,7 +1,7 @@
 package io.lumeo.alerts;
 
 import io.lumeo.alerts.channel.AlertJson;
-import io.lumeo.common.json.InvalidJson;
+import io.lumeo.common.json.InvalidJsonException;
 import io.lumeo.common.json.Json;
 import io.lumeo.state.Database;
 import io.lumeo.state.StateException;
@@ -121,7 +121,7 @@ public final class AlertStore {
         handle.select("SELECT body FROM alert ORDER BY fingerprint").mapTo(String.class).list()) {
       try {
         alerts.add(AlertJson.stored(body, Alert.class));
-      } catch (InvalidJson e) {
+      } catch (InvalidJsonException e) {
         // Another version wrote it. If the problem lasts, the next evaluation raises it again.
         LOG.log(Level.WARNING, "dropping an unreadable stored alert: " + e.getMessage());
       }
@@ -147,7 +147,7 @@ public final class AlertStore {
             alert.fingerprint(),
             alert.rule(),
             alert.phase().name(),
-            Json.text(alert));
+            Json.writeString(alert));
       }
       var messagedAt = state.messagedAt();
       if (messagedAt != null) {
@@ -230,7 +230,7 @@ public final class AlertStore {
   }
 
   private static String matchers(Silence silence) {
-    return Json.text(silence.matchers().stream().map(LabelMatcher::toString).toList());
+    return Json.writeString(silence.matchers().stream().map(LabelMatcher::toString).toList());
   }
 
   /// Whether there was one with this id.
@@ -266,7 +266,7 @@ public final class AlertStore {
       return Objects.requireNonNull(texts).stream()
           .map(text -> LabelMatcher.parse((String) text))
           .toList();
-    } catch (InvalidJson e) {
+    } catch (InvalidJsonException e) {
       throw new IllegalStateException("the state file contains an unreadable silence", e);
     }
   }

@@ -1,6 +1,6 @@
 package io.lumeo.alerts;
 
-import static io.lumeo.common.text.Words.quoted;
+import static io.lumeo.common.text.HumanFormat.shellQuote;
 import static java.time.temporal.ChronoUnit.MINUTES;
 
 import io.lumeo.problem.MessageCatalog;
@@ -58,7 +58,7 @@ public record AlertText(String title, String meaning, List<String> next) {
                 step.mapArguments(template ->
                     step.action().isBuiltIn()
                         ? fill(template, alert, UnaryOperator.identity())
-                        : shell.line(fill(template, alert, label -> quoted(label)))));
+                        : shell.line(fill(template, alert, label -> shellQuote(label)))));
     return alert
         .problem()
         .withArguments(arguments)

@@ -13,7 +13,7 @@ import io.lumeo.alerts.channel.SecretSource;
 import io.lumeo.alerts.channel.WebhookSender;
 import io.lumeo.alerts.metrics.Metric;
 import io.lumeo.alerts.metrics.Observation;
-import io.lumeo.common.json.InvalidJson;
+import io.lumeo.common.json.InvalidJsonException;
 import io.lumeo.common.json.Json;
 import io.lumeo.state.Database;
 import io.lumeo.state.StateException;
@@ -149,7 +149,7 @@ public final class Alerting {
               .toList();
       if (wanted.test(channel) && !notices.isEmpty()) {
         var part = new Message(message.id(), message.at(), notices);
-        posts.add(new Post(channel.name(), part.id(), Json.text(part)));
+        posts.add(new Post(channel.name(), part.id(), Json.writeString(part)));
       }
     }
     return posts;
@@ -239,7 +239,7 @@ public final class Alerting {
             .orElseThrow(() -> DeliveryFailure.lasting("the channel no longer exists"))
             .deliver(AlertJson.stored(entry.body(), Message.class), context);
       }
-    } catch (InvalidJson e) {
+    } catch (InvalidJsonException e) {
       throw DeliveryFailure.lasting("the queued message cannot be read: " + e.getMessage());
     } catch (RuntimeException e) {
       // An unreadable or unsendable entry must not block the others.

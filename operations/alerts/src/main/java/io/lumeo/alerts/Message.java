@@ -17,7 +17,7 @@ public record Message(String id, Instant at, List<Notice> notices) {
   /// A one-line summary.
   public String subject() {
     var first = notices.getFirst();
-    var mark = first.isResolved() ? "resolved" : first.severity().word();
+    var mark = first.isResolved() ? "resolved" : first.severity().label();
     var more = notices.size() > 1 ? " (and %d more)".formatted(notices.size() - 1) : "";
     return "[%s] %s%s".formatted(mark, first.text().title(), more);
   }
@@ -42,7 +42,7 @@ public record Message(String id, Instant at, List<Notice> notices) {
   }
 
   public static String heading(Notice notice) {
-    var word = notice.severity().word().toUpperCase(Locale.ROOT);
+    var word = notice.severity().label().toUpperCase(Locale.ROOT);
     return switch (notice.kind()) {
       case FIRING -> word + ": ";
       case WORSE -> word + " (escalated): ";

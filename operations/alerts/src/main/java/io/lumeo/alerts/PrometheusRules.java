@@ -45,7 +45,7 @@ public final class PrometheusRules {
     alert.put(
         "labels",
         new TreeMap<>(
-            Map.of("severity", step.severity().word(), "threshold", number(step.threshold()))));
+            Map.of("severity", step.severity().label(), "threshold", number(step.threshold()))));
     alert.put("annotations", annotations);
     return alert;
   }

@@ -1,6 +1,6 @@
 package io.lumeo.alerts;
 
-import static io.lumeo.common.text.Words.roughBytes;
+import static io.lumeo.common.text.HumanFormat.approximateBytes;
 
 import java.util.Locale;
 
@@ -20,7 +20,7 @@ public enum Quantity {
       case FLAG -> value == 0 ? "no" : "yes";
       case COUNT -> number(value);
       case RATIO -> number(Math.round(value * 1000) / 10.0) + " %";
-      case BYTES -> roughBytes(value);
+      case BYTES -> approximateBytes(value);
       case SECONDS -> duration(value);
     };
   }

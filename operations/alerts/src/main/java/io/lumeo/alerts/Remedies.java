@@ -86,7 +86,7 @@ final class Remedies {
       case POOL_NEEDS_CHECK -> both(advisor.check(pool), advisor.log(pool));
       case POOL_FAILED -> both(advisor.repair(pool), advisor.log(pool));
       case GROUP_CANNOT_EXTEND -> advisor.addDevice(pool);
-      case POOL_NOT_WATCHED ->
+      case POOL_NOT_MONITORED ->
           advisor.propose(new Change.Maintain(pool.uuid(), Change.Maintenance.MONITOR));
       default -> List.of();
     };

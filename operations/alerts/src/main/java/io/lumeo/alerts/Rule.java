@@ -1,7 +1,7 @@
 package io.lumeo.alerts;
 
 import io.lumeo.alerts.metrics.Metric;
-import io.lumeo.common.json.Records;
+import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.problem.MessageCatalog;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.Remedy;
@@ -137,22 +137,22 @@ public record Rule(
 
   /// Returns a copy with the given thresholds.
   public Rule withSteps(List<Step> others) {
-    return Records.with(this, "steps", others);
+    return JsonRecordMapper.with(this, "steps", others);
   }
 
   /// Returns a copy with the given hold time.
   public Rule withHold(Duration other) {
-    return Records.with(this, "hold", other);
+    return JsonRecordMapper.with(this, "hold", other);
   }
 
   /// Returns a copy with per-object thresholds.
   public Rule withExceptions(Map<SortedMap<String, String>, List<Step>> others) {
-    return Records.with(this, "overrides", others);
+    return JsonRecordMapper.with(this, "overrides", others);
   }
 
   /// Returns a copy whose built-in next steps use the given command options.
   public Rule withCommandOptions(List<String> options) {
-    return Records.with(
+    return JsonRecordMapper.with(
         this, "next", next.stream().map(step -> step.withOptions(options)).toList());
   }
 

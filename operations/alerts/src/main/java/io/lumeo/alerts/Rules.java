@@ -5,7 +5,7 @@ import static io.lumeo.alerts.Quantity.FLAG;
 import static io.lumeo.alerts.Quantity.SECONDS;
 import static io.lumeo.alerts.Rule.Direction.ABOVE;
 import static io.lumeo.alerts.Rule.Direction.BELOW;
-import static io.lumeo.problem.Remedy.look;
+import static io.lumeo.problem.Remedy.inspect;
 import static io.lumeo.problem.Remedy.manual;
 import static io.lumeo.problem.Severity.CRITICAL;
 import static io.lumeo.problem.Severity.WARNING;
@@ -87,7 +87,7 @@ public final class Rules {
           new Row(new Gauge(Metric.VG_MISSING_PVS), COUNT)
               .above(critical(1))
               .remedies(
-                  look("pvs -o+pv_missing,pv_uuid"),
+                  inspect("pvs -o+pv_missing,pv_uuid"),
                   manual(
                       "Bring the device back (cable, multipath, power). If a label was overwritten, see \"A group's metadata is lost\" in the handbook."),
                   DOCTOR,
@@ -96,7 +96,7 @@ public final class Rules {
       case SNAPSHOT_INVALID ->
           flag(Metric.SNAPSHOT_INVALID, CRITICAL)
               .remedies(
-                  look("lvs -o+lv_snapshot_invalid,origin {vg}/{lv}"),
+                  inspect("lvs -o+lv_snapshot_invalid,origin {vg}/{lv}"),
                   manual("Take a new snapshot with a larger store."));
       case POOL_METADATA_FULL ->
           share(
@@ -122,18 +122,18 @@ public final class Rules {
       case FILE_SYSTEM_FULL ->
           share(new Ratio(Metric.FILESYSTEM_AVAIL_BYTES, Metric.FILESYSTEM_SIZE_BYTES))
               .below(warning(0.10), critical(0.05))
-              .remedies(look("df -h {mountpoint}"), DOCTOR);
-      case POOL_NOT_WATCHED ->
+              .remedies(inspect("df -h {mountpoint}"), DOCTOR);
+      case POOL_NOT_MONITORED ->
           flag(Metric.THIN_POOL_AUTOEXTEND_MISCONFIGURED, WARNING)
               .remedies(
-                  look("lvs -o+lv_profile,seg_monitor {vg}/{pool}"),
-                  look("systemctl status lvm2-monitor"),
+                  inspect("lvs -o+lv_profile,seg_monitor {vg}/{pool}"),
+                  inspect("systemctl status lvm2-monitor"),
                   DOCTOR);
       case GROUP_CANNOT_EXTEND ->
           share(new Ratio(Metric.VG_FREE_BYTES, Metric.VG_EXTENSION_STEP_BYTES))
               .below(warning(1))
               .hysteresis(0.1)
-              .remedies(look("vgs {vg}"), DOCTOR);
+              .remedies(inspect("vgs {vg}"), DOCTOR);
       // This needs no filling, so it fires at the first poll of a host.
       case POOL_METADATA_FILLS_FIRST ->
           share(
@@ -163,7 +163,7 @@ public final class Rules {
                   DOCTOR,
                   manual(
                       "Add space or extend manually; the agent retries after the cooldown."));
-      case SELF_EXTENSION_BEYOND_LIMIT ->
+      case AUTO_EXTEND_BEYOND_LIMIT ->
           flag(Metric.THIN_POOL_EXTENSION_OVER_LIMIT, WARNING)
               .remedies(
                   RemedyAction.EXPLAIN_GROWTH.of("{host}").readOnly(),
@@ -178,16 +178,16 @@ public final class Rules {
       case POOL_FILLING_FAST ->
           fillingFast(Metric.THIN_POOL_BURN_TIME_TO_FULL_SECONDS)
               .remedies(
-                  look("iostat -x 5 3"), manual("Find and stop the writer, or extend immediately."));
+                  inspect("iostat -x 5 3"), manual("Find and stop the writer, or extend immediately."));
       case FILE_SYSTEM_FULL_SOON ->
           fullSoon(Metric.FILESYSTEM_TIME_TO_FULL_SECONDS, 7 * DAY)
               .remedies(
-                  look("df -h {mountpoint}"),
+                  inspect("df -h {mountpoint}"),
                   manual("Plan an extension, or delete unneeded data."));
       case FILE_SYSTEM_FILLING_FAST ->
           fillingFast(Metric.FILESYSTEM_BURN_TIME_TO_FULL_SECONDS)
               .remedies(
-                  look("lsof -w +D {mountpoint}"),
+                  inspect("lsof -w +D {mountpoint}"),
                   manual("Find and stop the writer, or extend immediately."));
       case POLICY_MATCHES_NOTHING ->
           new Row(new Gauge(Metric.POLICY_VOLUMES), COUNT)
@@ -272,25 +272,25 @@ public final class Rules {
               .remedies(
                   RemedyAction.SHOW_HOST.of("{host}").readOnly(),
                   manual("A hung command on the host is often waiting for a failed device."),
-                  look("ps -eo state,pid,args | grep ^D"));
+                  inspect("ps -eo state,pid,args | grep ^D"));
       case METRIC_ABSENT ->
           new Row(new Absent(Metric.HOST_UP), FLAG)
               .above(critical(1))
               .minutes(5, 0)
               .remedies(
-                  look("systemctl status lumeo-agent"), look("journalctl -u lumeo-agent -n 50"));
+                  inspect("systemctl status lumeo-agent"), inspect("journalctl -u lumeo-agent -n 50"));
       case IOPS_DROPPED ->
           share(new Gauge(Metric.VOLUME_IOPS_DROP_RATIO))
               .above(warning(0.5))
               .hysteresis(0.1)
               .minutes(5, 5)
-              .remedies(look("iostat -x 5 3"), DOCTOR);
+              .remedies(inspect("iostat -x 5 3"), DOCTOR);
       case LATENCY_HIGH ->
           new Row(new Gauge(Metric.VOLUME_LATENCY_SECONDS), SECONDS)
               .above(warning(0.100))
               .hysteresis(0.020)
               .minutes(5, 5)
-              .remedies(look("iostat -x 5 3"), DOCTOR);
+              .remedies(inspect("iostat -x 5 3"), DOCTOR);
       case PLAN_UNFINISHED ->
           new Row(new Gauge(Metric.UNFINISHED_PLANS), COUNT)
               .above(warning(1))
@@ -300,7 +300,7 @@ public final class Rules {
                   manual(
                       "The agent resumes or rolls back the plan once the host is reachable"
                           + " and not busy."));
-      case RECORD_BROKEN ->
+      case AUDIT_LOG_BROKEN ->
           flag(Metric.RECORD_BROKEN, CRITICAL)
               .remedies(
                   RemedyAction.VERIFY_AUDIT_LOG.of().readOnly(),
@@ -313,7 +313,7 @@ public final class Rules {
                   RemedyAction.LIST_AUDIT_LOG.of("", "message.deliver").readOnly(),
                   manual("The audit log lists the undelivered messages and their errors."),
                   manual("Test the channel after fixing it."));
-      case POOL_OVER_PROVISIONED, SNAPSHOT_OLD, GROUP_FULL, TOOL_WARNING, CLUSTER_ATTENTION ->
+      case POOL_OVER_PROVISIONED, SNAPSHOT_OLD, GROUP_FULL, TOOL_WARNING, CLUSTER_PROBLEM ->
           checked(code, new Step(Severity.INFO, 1), warning(2));
       default -> checked(code, new Step(code.severity(), 1));
     };

@@ -40,7 +40,7 @@ public record Silence(
   private static Map<String, String> labels(Alert alert, Severity severity) {
     var labels = new TreeMap<>(alert.labels());
     labels.put("alertname", alert.rule());
-    labels.put("severity", severity.word());
+    labels.put("severity", severity.label());
     labels.put("object", alert.object());
     return labels;
   }

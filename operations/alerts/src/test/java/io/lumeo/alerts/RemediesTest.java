@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.tuple;
 
 import io.lumeo.alerts.metrics.Observation;
 import io.lumeo.alerts.metrics.Observations;
-import io.lumeo.common.json.Records;
+import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.Remedy;
 import io.lumeo.storage.Usage;
@@ -183,7 +183,7 @@ class RemediesTest {
   void anAlertNamesASnapshotByItsVolumeInsteadOfItsAlias() {
     var host = Inventories.db1();
     var snapshot =
-        Records.with(
+        JsonRecordMapper.with(
                 host.volume("vg0/root-snap").orElseThrow(),
                 Map.of(
                     "name",
@@ -194,7 +194,7 @@ class RemediesTest {
                     new Health(Health.State.INVALID, "full")))
             .resolveAlias();
     var inventory =
-        Records.with(host, "volumes", List.of(host.volume("vg0/root").orElseThrow(), snapshot));
+        JsonRecordMapper.with(host, "volumes", List.of(host.volume("vg0/root").orElseThrow(), snapshot));
     var advisor =
         new Advisor(
             inventory,
@@ -225,7 +225,7 @@ class RemediesTest {
     problems.ruleOut(ProblemCode.POOL_DATA_FULL, pool.uuid());
     problems.add(ProblemCode.POOL_NEEDS_CHECK, pool, "it is marked", List.of());
     problems.add(ProblemCode.TOOL_WARNING, "db1", true, "odd", List.of());
-    problems.add(ProblemCode.TOOL_WARNING, "db1", "worse", List.of(Remedy.look("dmesg")));
+    problems.add(ProblemCode.TOOL_WARNING, "db1", "worse", List.of(Remedy.inspect("dmesg")));
     var seen = new ArrayList<>(Observations.of(inventory, List.of(), NOW));
     seen.addAll(Observations.ofChecks(problems.result()));
     var found = Evaluator.once(seen, advisor("db1").orElseThrow(), Rules.defaults(), NOW);
@@ -238,7 +238,7 @@ class RemediesTest {
         .map(KnownAlert::alert)
         .filteredOn(alert -> alert.rule().equals("ToolWarning"))
         .extracting(alert -> alert.problem().detail(), Alert::remedies)
-        .containsExactly(tuple("odd; worse", List.of(Remedy.look("dmesg"))));
+        .containsExactly(tuple("odd; worse", List.of(Remedy.inspect("dmesg"))));
   }
 
   private static Evaluation look(AlertState before, List<UsageSample> fresher) {

@@ -280,7 +280,7 @@ class RulesTest {
               : "";
       var steps =
           rule.steps().stream()
-              .map(step -> step.severity().word() + threshold(rule, step))
+              .map(step -> step.severity().label() + threshold(rule, step))
               .collect(Collectors.joining(", "));
       var hold =
           rule.hold().isZero()

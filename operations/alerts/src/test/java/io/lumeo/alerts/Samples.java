@@ -8,7 +8,7 @@ import io.lumeo.alerts.channel.ProgramRunner;
 import io.lumeo.alerts.channel.Secret;
 import io.lumeo.alerts.channel.SecretSource;
 import io.lumeo.alerts.metrics.Observation;
-import io.lumeo.common.json.InvalidJson;
+import io.lumeo.common.json.InvalidJsonException;
 import io.lumeo.common.json.Json;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.RemedyAction;
@@ -133,8 +133,8 @@ public final class Samples {
   /// The value after it was stored and read back.
   public static <T> T stored(T value, Class<T> type) {
     try {
-      return AlertJson.stored(Json.text(value), type);
-    } catch (InvalidJson e) {
+      return AlertJson.stored(Json.writeString(value), type);
+    } catch (InvalidJsonException e) {
       throw new UncheckedIOException(e);
     }
   }

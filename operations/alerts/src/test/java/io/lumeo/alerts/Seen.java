@@ -30,7 +30,7 @@ public final class Seen {
                     told.add(
                         "%s %s %s"
                             .formatted(
-                                notice.kind(), notice.severity().word(), notice.alert().rule()))));
+                                notice.kind(), notice.severity().label(), notice.alert().rule()))));
     return this;
   }
 

@@ -1,6 +1,6 @@
 package io.lumeo.audit;
 
-import io.lumeo.common.json.Records;
+import io.lumeo.common.json.JsonRecordMapper;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -61,7 +61,7 @@ public record AuditEntry(
 
   /// Returns a copy with this storage system name.
   public AuditEntry onSystem(String name) {
-    return Records.with(this, "system", name);
+    return JsonRecordMapper.with(this, "system", name);
   }
 
   /// The system and the reason, for display: `db1: hourly run`.
@@ -71,18 +71,18 @@ public record AuditEntry(
 
   /// Returns a copy with these targets and decision hash.
   public AuditEntry about(List<String> uuids, String decisionHash) {
-    return Records.with(this, Map.of("targets", List.copyOf(uuids), "decision", decisionHash));
+    return JsonRecordMapper.with(this, Map.of("targets", List.copyOf(uuids), "decision", decisionHash));
   }
 
   /// Returns a copy with the executed commands.
   public AuditEntry ran(List<Executed> commands, Duration took, Optional<String> backupFile) {
-    return Records.with(
+    return JsonRecordMapper.with(
         this, Map.of("executed", List.copyOf(commands), "duration", took, "backup", backupFile));
   }
 
   /// Returns a copy with the values before and after the change.
   public AuditEntry changed(SortedMap<String, String> from, SortedMap<String, String> to) {
-    return Records.with(this, Map.of("before", from, "after", to));
+    return JsonRecordMapper.with(this, Map.of("before", from, "after", to));
   }
 
   /// Returns whether this entry records the start of a change.

@@ -111,7 +111,7 @@ final class AuditFile implements AutoCloseable {
             EnumSet.of(
                 StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE),
             PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-r-----")));
-    DurableFiles.forceName(file);
+    DurableFiles.syncParentDirectory(file);
     return channel;
   }
 

@@ -4,9 +4,9 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.lumeo.common.Sha256;
-import io.lumeo.common.json.InvalidJson;
+import io.lumeo.common.json.InvalidJsonException;
 import io.lumeo.common.json.Json;
-import io.lumeo.common.json.Records;
+import io.lumeo.common.json.JsonRecordMapper;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
@@ -80,7 +80,7 @@ final class AuditLine {
         entry.executed().stream()
             .map(one -> new Command(one.argv(), one.exit(), one.duration().toMillis()));
     var fields =
-        Records.fields(
+        JsonRecordMapper.fields(
             new Fields(
                 sequence,
                 id,
@@ -177,8 +177,8 @@ final class AuditLine {
         tree.putAll(written);
       }
       var hash = String.valueOf(tree.remove("hash"));
-      return record(Records.fromStoredTree(tree, Fields.class), hash);
-    } catch (InvalidJson e) {
+      return record(JsonRecordMapper.fromStoredTree(tree, Fields.class), hash);
+    } catch (InvalidJsonException e) {
       throw new IllegalArgumentException("not a record: " + e.getMessage(), e);
     }
   }

@@ -85,7 +85,7 @@ final class AuditLock implements AutoCloseable {
   private static void await(FileChannel channel, Path file) throws IOException {
     var waiting = new RetryWindow(PATIENCE, BETWEEN_TRIES);
     while (channel.tryLock() == null) {
-      if (!waiting.goesOn()) {
+      if (!waiting.awaitNextAttempt()) {
         if (Thread.currentThread().isInterrupted()) {
           throw new InterruptedIOException("interrupted while waiting for the audit log lock");
         }

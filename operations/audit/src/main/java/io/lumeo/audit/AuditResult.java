@@ -1,6 +1,6 @@
 package io.lumeo.audit;
 
-import io.lumeo.common.json.Records;
+import io.lumeo.common.json.JsonRecordMapper;
 
 /// The result of an audited action.
 public enum AuditResult {
@@ -17,6 +17,6 @@ public enum AuditResult {
 
   /// As written in the log: `dry-run`.
   public String word() {
-    return Records.word(this);
+    return JsonRecordMapper.enumName(this);
   }
 }

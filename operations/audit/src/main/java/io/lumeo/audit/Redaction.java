@@ -1,6 +1,6 @@
 package io.lumeo.audit;
 
-import io.lumeo.common.text.UrlCredentials;
+import io.lumeo.common.text.UrlCredentialMasker;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.function.Supplier;
@@ -29,7 +29,7 @@ public interface Redaction {
               .toList()) {
         redacted = redacted.replace(secret, "***");
       }
-      return UrlCredentials.masked(redacted);
+      return UrlCredentialMasker.mask(redacted);
     };
   }
 }

@@ -2,7 +2,7 @@ package io.lumeo.audit;
 
 import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 
-import io.lumeo.common.text.Words;
+import io.lumeo.common.text.HumanFormat;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -63,8 +63,8 @@ public final class Reserve {
                 + " need %s)")
                 .formatted(
                     directory,
-                    Words.bytes(availableBytes(directory)),
-                    Words.bytes(LOW_WATER_BYTES)));
+                    HumanFormat.bytes(availableBytes(directory)),
+                    HumanFormat.bytes(LOW_WATER_BYTES)));
   }
 
   /// Refills the reserve while the disk stays well above its low-water mark. Failures are only

@@ -16,9 +16,9 @@ final class Ulids {
   }
 
   String next(Instant time) {
-    var fresh = Ulid.at(time, random);
+    var fresh = Ulid.generate(time, random);
     var before = last;
-    var next = before == null || fresh.moment().isAfter(before.moment()) ? fresh : before.next();
+    var next = before == null || fresh.timestamp().isAfter(before.timestamp()) ? fresh : before.next();
     last = next;
     return next.text();
   }

@@ -2,7 +2,7 @@ package io.lumeo.configuration;
 
 import io.lumeo.alerts.AlertSettings;
 import io.lumeo.alerts.channel.Channel;
-import io.lumeo.common.json.Records;
+import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.configuration.settings.AlertKeys;
 import io.lumeo.configuration.settings.AuditSettings;
 import io.lumeo.configuration.settings.ChannelKeys;
@@ -121,7 +121,7 @@ public record Configuration(
 
   /// Returns a copy that records its main file.
   public Configuration readFrom(Path main) {
-    return Records.with(this, "file", Optional.of(main.toAbsolutePath().normalize()));
+    return JsonRecordMapper.with(this, "file", Optional.of(main.toAbsolutePath().normalize()));
   }
 
   /// Returns the options that make a command use this configuration. Without them, a system's name
@@ -137,8 +137,8 @@ public record Configuration(
   /// @param state the directory of the state file and of the audit record
   public static Configuration standard(Path state) {
     var defaults = SECTION.defaults();
-    var audit = Records.with(defaults.audit, "file", state.resolve("audit.jsonl"));
-    return Records.with(
+    var audit = JsonRecordMapper.with(defaults.audit, "file", state.resolve("audit.jsonl"));
+    return JsonRecordMapper.with(
         defaults, Map.of("state", state, "audit", audit, "metrics", new MetricsSettings(0)));
   }
 
@@ -205,7 +205,7 @@ public record Configuration(
   private static List<PolicySettings> policiesOf(Values values) {
     var limits = values.get("overProvisioning", OverProvisioningSettings.class);
     return values.list("policies", PolicySettings.class).stream()
-        .map(policy -> Records.with(policy, "overProvisioning", limits))
+        .map(policy -> JsonRecordMapper.with(policy, "overProvisioning", limits))
         .toList();
   }
 }

@@ -11,7 +11,7 @@ public final class ConfigurationSchema {
 
   /// The schema, as it is published.
   public static String text() {
-    return Json.pretty(tree()) + "\n";
+    return Json.writePretty(tree()) + "\n";
   }
 
   private static Map<String, Object> tree() {

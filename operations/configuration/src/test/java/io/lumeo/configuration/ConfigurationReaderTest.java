@@ -8,7 +8,7 @@ import io.lumeo.alerts.Rules;
 import io.lumeo.alerts.channel.Channel;
 import io.lumeo.alerts.channel.SecretSource;
 import io.lumeo.alerts.channel.SmtpChannel;
-import io.lumeo.common.text.Units;
+import io.lumeo.common.text.UnitFormat;
 import io.lumeo.configuration.settings.Glob;
 import io.lumeo.configuration.settings.GrowthSettings;
 import io.lumeo.configuration.settings.Hook;
@@ -632,7 +632,7 @@ class ConfigurationReaderTest {
     assertThat(Scalars.duration("2w")).isEqualTo(Duration.ofDays(14));
     assertThat(Scalars.duration("250ms")).isEqualTo(Duration.ofMillis(250));
     for (var duration : List.of("0s", "90s", "2m", "3h", "4d", "1500ms")) {
-      assertThat(Units.text(Scalars.duration(duration))).isEqualTo(duration);
+      assertThat(UnitFormat.format(Scalars.duration(duration))).isEqualTo(duration);
     }
     for (var wrong : List.of("9E", "1.0000001B", "5X", "5XiB", "x", "9999999999EiB", "5")) {
       assertThat(Sample.mistakes("audit: {rotateAt: '%s'}".formatted(wrong)))

@@ -1,6 +1,6 @@
 package io.lumeo.forecasts;
 
-import io.lumeo.common.text.Units;
+import io.lumeo.common.text.UnitFormat;
 import java.time.Duration;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -52,8 +52,8 @@ public record DiskRates(
         new DiskRates(
             reads / seconds,
             writes / seconds,
-            readSectors * Units.SECTOR_BYTES / seconds,
-            writtenSectors * Units.SECTOR_BYTES / seconds,
+            readSectors * UnitFormat.SECTOR_BYTES / seconds,
+            writtenSectors * UnitFormat.SECTOR_BYTES / seconds,
             latency(readMillis, reads),
             latency(writeMillis, writes),
             queueMillis / 1000.0 / seconds,

@@ -1,6 +1,6 @@
 package io.lumeo.forecasts;
 
-import io.lumeo.common.text.Words;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.Volume;
@@ -78,7 +78,7 @@ public record OverProvisioning(
               "the pool's volumes could grow to %.2f times its maximum size of %s, above"
                   + " the limit of %.2f; extend the pool, or remove volumes",
               after,
-              Words.bytes(reachableBytes),
+              HumanFormat.bytes(reachableBytes),
               limit));
     }
     var leastFree = Math.max(leastFreeShare * sizeBytes, dayGrowthBytes);
@@ -89,8 +89,8 @@ public record OverProvisioning(
               Locale.ROOT,
               "the pool has only %s free but needs %s (%.0f %% of its size, or one day's"
                   + " growth); extend it, or free space",
-              Words.bytes(freeBytes),
-              Words.bytes((long) leastFree),
+              HumanFormat.bytes(freeBytes),
+              HumanFormat.bytes((long) leastFree),
               leastFreeShare * 100));
     }
     return Admission.YES;

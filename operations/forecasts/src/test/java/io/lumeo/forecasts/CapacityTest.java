@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.within;
 
-import io.lumeo.common.json.Records;
+import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.forecasts.trend.FastBurn;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Layout;
@@ -235,9 +235,9 @@ class CapacityTest {
   @Test
   void aPoolThatCountsEveryReplicaIsPromisedEachOfThem() {
     var replicas = new VolumeOption(VolumeOption.REPLICAS, "", List.of("1", "2", "3"), "3");
-    var traits = Records.with(POOL.traits(), "volumeOptions", List.of(replicas));
-    var cluster = Records.with(POOL, "traits", traits);
-    var twice = Records.with(volume("a", Volume.Kind.THIN, 1500, true), "layout", new Layout(1, 2));
+    var traits = JsonRecordMapper.with(POOL.traits(), "volumeOptions", List.of(replicas));
+    var cluster = JsonRecordMapper.with(POOL, "traits", traits);
+    var twice = JsonRecordMapper.with(volume("a", Volume.Kind.THIN, 1500, true), "layout", new Layout(1, 2));
     var inventory =
         new Inventory("host", NOW, List.of(cluster), List.of(twice), List.of(), List.of());
 

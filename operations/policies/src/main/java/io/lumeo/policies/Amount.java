@@ -1,6 +1,6 @@
 package io.lumeo.policies;
 
-import io.lumeo.common.text.Words;
+import io.lumeo.common.text.HumanFormat;
 
 /// A size, in bytes or as a percentage.
 
@@ -39,7 +39,7 @@ public sealed interface Amount {
   /// Formats the value for display: `20 %`, `10 GiB`.
   default String words() {
     return switch (this) {
-      case Bytes(var bytes) -> Words.roughBytes(bytes);
+      case Bytes(var bytes) -> HumanFormat.approximateBytes(bytes);
       case Percent(var percent) -> percent + " %";
     };
   }

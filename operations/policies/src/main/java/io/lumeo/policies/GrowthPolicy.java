@@ -1,6 +1,6 @@
 package io.lumeo.policies;
 
-import io.lumeo.common.text.Words;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.policies.GrowthDecision.AddDevices;
 import io.lumeo.policies.GrowthDecision.Blocked;
 import io.lumeo.policies.GrowthDecision.Delegated;
@@ -122,17 +122,17 @@ public final class GrowthPolicy {
       beyond.add(
           ("the next auto-extend step grows it to %s, above its maximum of %s, which the"
               + " storage system does not enforce")
-              .formatted(Words.roughBytes(next), Words.roughBytes(maximum)));
+              .formatted(HumanFormat.approximateBytes(next), HumanFormat.approximateBytes(maximum)));
     }
     var cost = cost(next);
     if (cost > room.freeBytes()) {
       beyond.add(
           "the next auto-extend step needs %s, but the volume group has %s free; add a device"
-              .formatted(Words.roughBytes(cost), Words.roughBytes(room.freeBytes())));
+              .formatted(HumanFormat.approximateBytes(cost), HumanFormat.approximateBytes(room.freeBytes())));
     } else if (cost > available(0)) {
       beyond.add(
           "the next auto-extend step needs %s and would use the reserve of %s"
-              .formatted(Words.roughBytes(cost), rule.reserve().words()));
+              .formatted(HumanFormat.approximateBytes(cost), rule.reserve().words()));
     }
     return beyond;
   }
@@ -151,7 +151,7 @@ public final class GrowthPolicy {
       return new Nothing(
           "%s, but it was extended %s ago; the cool-down ends in %s"
               .formatted(
-                  trigger, Words.duration(rule.coolDown().minus(wait)), Words.duration(wait)));
+                  trigger, HumanFormat.duration(rule.coolDown().minus(wait)), HumanFormat.duration(wait)));
     }
     return grow(trigger);
   }
@@ -193,7 +193,7 @@ public final class GrowthPolicy {
     if (size > 0 && isFullWithin(rule.leadTime())) {
       return "%s is %s full and may be full in %s, within %s"
           .formatted(
-              facts.name(), fill(), Words.duration(timeToFull()), Words.duration(rule.leadTime()));
+              facts.name(), fill(), HumanFormat.duration(timeToFull()), HumanFormat.duration(rule.leadTime()));
     }
     return null;
   }
@@ -207,7 +207,7 @@ public final class GrowthPolicy {
             rule.thresholdPercent(),
             end.equals(NEVER)
                 ? ""
-                : ", and full in %s at the earliest".formatted(Words.duration(end)));
+                : ", and full in %s at the earliest".formatted(HumanFormat.duration(end)));
   }
 
   /// The remaining cool-down. A growth in the future came from a wrong clock and is ignored.
@@ -267,13 +267,13 @@ public final class GrowthPolicy {
                   fast,
                   rule.step().words(),
                   steps,
-                  Words.roughBytes(
+                  HumanFormat.approximateBytes(
                       facts.fillBytesPerHour() == null ? 0 : facts.fillBytesPerHour())));
     } else if (steps > 1) {
       why.append("; %d steps of %s bring it below the threshold".formatted(steps, rule.step().words()));
     }
     if (wanted > most) {
-      why.append("; capped at its maximum of ").append(Words.roughBytes(most));
+      why.append("; capped at its maximum of ").append(HumanFormat.approximateBytes(most));
     }
     return why.toString();
   }
@@ -298,7 +298,7 @@ public final class GrowthPolicy {
         });
     return new Blocked(
         0,
-        "%s, and is at its maximum of %s".formatted(trigger, Words.roughBytes(most)),
+        "%s, and is at its maximum of %s".formatted(trigger, HumanFormat.approximateBytes(most)),
         List.copyOf(help));
   }
 
@@ -313,7 +313,7 @@ public final class GrowthPolicy {
     }
     var shortage =
         "the volume group has %s free beyond its reserve of %s, but needs %s"
-            .formatted(Words.roughBytes(available), rule.reserve().words(), Words.roughBytes(cost));
+            .formatted(HumanFormat.approximateBytes(available), rule.reserve().words(), HumanFormat.approximateBytes(cost));
     var devices = devicesFor(cost);
     if (!devices.isEmpty()) {
       return new AddDevices(devices, "%s; %s".formatted(reason, shortage));
@@ -324,13 +324,13 @@ public final class GrowthPolicy {
           size,
           less,
           cost(less),
-          "%s; cannot reach %s because %s".formatted(reason, Words.roughBytes(to), shortage));
+          "%s; cannot reach %s because %s".formatted(reason, HumanFormat.approximateBytes(to), shortage));
     }
     return new Blocked(
         cost - available,
         "%s; %s".formatted(reason, shortage),
         List.of(
-            "add a device of at least %s to the volume group".formatted(Words.roughBytes(cost - available)),
+            "add a device of at least %s to the volume group".formatted(HumanFormat.approximateBytes(cost - available)),
             "list spare devices in the growth rule",
             "delete unneeded volumes in the volume group"));
   }
@@ -385,7 +385,7 @@ public final class GrowthPolicy {
   }
 
   private String fill() {
-    return Words.percent(facts.usage().ratio());
+    return HumanFormat.percent(facts.usage().ratio());
   }
 
   private boolean isFullWithin(Duration span) {

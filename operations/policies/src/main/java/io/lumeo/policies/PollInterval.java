@@ -1,6 +1,6 @@
 package io.lumeo.policies;
 
-import io.lumeo.common.text.Words;
+import io.lumeo.common.text.HumanFormat;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
@@ -53,7 +53,7 @@ public record PollInterval(Duration interval, String reason) {
     return isUrgent(base, timeToFull)
         ? new PollInterval(
             timeToFull.dividedBy(POLLS_BEFORE_FULL),
-            "space may run out in " + Words.duration(timeToFull))
+            "space may run out in " + HumanFormat.duration(timeToFull))
         : new PollInterval(base, "as configured");
   }
 

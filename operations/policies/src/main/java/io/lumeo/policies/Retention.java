@@ -1,6 +1,6 @@
 package io.lumeo.policies;
 
-import io.lumeo.common.text.Words;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.policies.RetentionPlan.Verdict;
 import java.time.Duration;
 import java.time.Instant;
@@ -152,7 +152,7 @@ public final class Retention {
       } else if (created == null) {
         keep(snapshot, "its creation time is unknown");
       } else if (created.isAfter(now)) {
-        var ahead = Words.duration(Duration.between(now, created));
+        var ahead = HumanFormat.duration(Duration.between(now, created));
         keep(snapshot, "it is dated %s in the future".formatted(ahead));
         warnings.add(
             "snapshot %s is dated %s in the future and is kept; check the clock"
@@ -210,7 +210,7 @@ public final class Retention {
       if (within == null) {
         return;
       }
-      var words = Words.duration(within);
+      var words = HumanFormat.duration(within);
       for (var candidate : candidates) {
         var age = Duration.between(candidate.time().toInstant(), now);
         if (age.compareTo(within) <= 0) {
@@ -280,7 +280,7 @@ public final class Retention {
       }
       var moved =
           "the clock moved by %s, more than %s"
-              .formatted(Words.duration(clockMoved), Words.duration(policy.clockLimit()));
+              .formatted(HumanFormat.duration(clockMoved), HumanFormat.duration(policy.clockLimit()));
       var spared = 0;
       for (var snapshot : snapshots) {
         if (!isKept(snapshot)) {

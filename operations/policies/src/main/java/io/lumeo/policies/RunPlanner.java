@@ -1,6 +1,6 @@
 package io.lumeo.policies;
 
-import io.lumeo.common.text.Words;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.policies.RunPlan.Skip;
 import java.time.Duration;
 import java.time.Instant;
@@ -100,7 +100,7 @@ public final class RunPlanner {
     }
     var reason =
         "the run of %s is %s late, beyond the catch-up window of %s"
-            .formatted(timetable.show(scheduled), Words.duration(late), Words.duration(catchUp));
+            .formatted(timetable.show(scheduled), HumanFormat.duration(late), HumanFormat.duration(catchUp));
     return Optional.of(new Skip(scheduled, scheduled, 1, false, reason));
   }
 }

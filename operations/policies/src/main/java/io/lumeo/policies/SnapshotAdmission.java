@@ -1,6 +1,6 @@
 package io.lumeo.policies;
 
-import io.lumeo.common.text.Words;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.policies.Admission.Admitted;
 import io.lumeo.policies.Admission.DeleteFirst;
 import io.lumeo.policies.Admission.Refused;
@@ -54,9 +54,9 @@ public final class SnapshotAdmission {
           "pool %s has %s of metadata free, but %s requires %s to create a snapshot"
               .formatted(
                   pool.name(),
-                  Words.roughBytes(metadata.freeBytes()),
+                  HumanFormat.approximateBytes(metadata.freeBytes()),
                   limits.enforcer(),
-                  Words.roughBytes(needed)),
+                  HumanFormat.approximateBytes(needed)),
           List.of("extend the pool's metadata", "delete snapshots"));
     }
     return new Admitted();
@@ -89,7 +89,7 @@ public final class SnapshotAdmission {
         ("pool %s's %s is %s full, above the %d %% auto-extend threshold of %s, so %s"
             + " rejects new snapshots")
             .formatted(
-                pool.name(), what, Words.percent(usage.ratio()), threshold, enforcer, enforcer),
+                pool.name(), what, HumanFormat.percent(usage.ratio()), threshold, enforcer, enforcer),
         List.of("extend the pool's " + what, "delete snapshots", "raise the threshold"));
   }
 
@@ -112,7 +112,7 @@ public final class SnapshotAdmission {
     }
     var reason =
         "%s is free, but the policy requires %s"
-            .formatted(Words.roughBytes(usage.freeBytes()), rule.free().words());
+            .formatted(HumanFormat.approximateBytes(usage.freeBytes()), rule.free().words());
     if (rule.action() == MinimumFree.Action.REFUSE) {
       return new Refused(reason, List.of("extend the pool", "delete snapshots"));
     }
@@ -184,10 +184,10 @@ public final class SnapshotAdmission {
       return new Refused(
           "a store of %s would leave %s free in the volume group, less than the reserve of %s"
               .formatted(
-                  Words.roughBytes(storeBytes),
-                  Words.roughBytes(Math.max(0, left)),
+                  HumanFormat.approximateBytes(storeBytes),
+                  HumanFormat.approximateBytes(Math.max(0, left)),
                   reserve.words()),
-          List.of("add a device of %s or more".formatted(Words.roughBytes(kept - left))));
+          List.of("add a device of %s or more".formatted(HumanFormat.approximateBytes(kept - left))));
     }
     return new Admitted();
   }

@@ -1,6 +1,6 @@
 package io.lumeo.policies;
 
-import io.lumeo.common.text.Words;
+import io.lumeo.common.text.HumanFormat;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
@@ -41,8 +41,8 @@ public record StoreSizing(long bytes, String reason) {
         unitBytes,
         "%s changed per hour for %s, with a safety factor of %s"
             .formatted(
-                Words.roughBytes(changedBytesPerHour),
-                Words.duration(lifetime),
+                HumanFormat.approximateBytes(changedBytesPerHour),
+                HumanFormat.duration(lifetime),
                 safetyPercent / 100.0));
   }
 

@@ -109,7 +109,7 @@ public final class HtmlReport extends ReportPage {
                 element("h4", title),
                 element("p", problem.meaning()),
                 element("p", since).with("class", "soft"))
-            .with("class", String.join(" ", "concern", problem.severity().word()));
+            .with("class", String.join(" ", "concern", problem.severity().label()));
     var steps =
         problem.next().stream()
             .map(step ->

@@ -5,7 +5,7 @@ import static io.lumeo.reports.ReportPage.Text.plain;
 
 import io.lumeo.alerts.Status;
 import io.lumeo.alerts.Thresholds;
-import io.lumeo.common.text.Words;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.problem.Severity;
 import io.lumeo.reports.ReportPage.Chart;
 import io.lumeo.reports.ReportPage.Figure;
@@ -87,7 +87,7 @@ final class ReportLayout {
         .filter(pool -> pool.growth() == null || pool.growth().full() == null)
         .max(Comparator.comparingDouble(PoolReport::fullness))
         .map(pool ->
-            new Figure(Words.percent(pool.fullness()), pool.name() + " is past its threshold"));
+            new Figure(HumanFormat.percent(pool.fullness()), pool.name() + " is past its threshold"));
   }
 
   private String count(Severity severity) {
@@ -103,7 +103,7 @@ final class ReportLayout {
     for (var problem : data.concernsWorstFirst()) {
       page.problem(
           problem,
-          problem.severity().word().toUpperCase(Locale.ROOT) + ": " + problem.title(),
+          problem.severity().label().toUpperCase(Locale.ROOT) + ": " + problem.title(),
           "Since " + time(problem.since()) + ".");
     }
   }
@@ -166,10 +166,10 @@ final class ReportLayout {
     row.add(plan.host().isEmpty() ? plain("all") : name(plan.host()));
     row.add(plan.group().isEmpty() ? plain("all") : name(plan.group()));
     var unknown = " (%d of its parts too new to forecast)".formatted(plan.unknown());
-    row.add(plain(Words.roughBytes(plan.haveBytes()) + (plan.unknown() == 0 ? "" : unknown)));
+    row.add(plain(HumanFormat.approximateBytes(plan.haveBytes()) + (plan.unknown() == 0 ? "" : unknown)));
     for (var need : plan.needs()) {
-      var missing = ": buy " + Words.roughBytes(need.missingBytes());
-      row.add(plain(Words.roughBytes(need.bytes()) + (need.missingBytes() == 0 ? "" : missing)));
+      var missing = ": buy " + HumanFormat.approximateBytes(need.missingBytes());
+      row.add(plain(HumanFormat.approximateBytes(need.bytes()) + (need.missingBytes() == 0 ? "" : missing)));
     }
     return row;
   }
@@ -264,7 +264,7 @@ final class ReportLayout {
     return List.of(
         name(volume.name()),
         plain(volume.kind().name().toLowerCase(Locale.ROOT).replace('_', ' ')),
-        plain(Words.roughBytes(volume.sizeBytes())),
+        plain(HumanFormat.approximateBytes(volume.sizeBytes())),
         volume.kind() == Volume.Kind.CLASSIC_SNAPSHOT
             ? bar("", volume.data(), volume.thresholds())
             : plain(use(volume.data())),
@@ -356,7 +356,7 @@ final class ReportLayout {
       return plain(NONE);
     }
     var bytes = growth.bytesPerDay();
-    return plain((bytes < 0 ? "−" : "+") + Words.roughBytes(Math.abs(bytes)) + " a day");
+    return plain((bytes < 0 ? "−" : "+") + HumanFormat.approximateBytes(Math.abs(bytes)) + " a day");
   }
 
   private static Text bar(String label, @Nullable Usage usage, Thresholds thresholds) {
@@ -370,9 +370,9 @@ final class ReportLayout {
         ? NONE
         : "%s of %s (%s)"
             .formatted(
-                Words.roughBytes(usage.usedBytes()),
-                Words.roughBytes(usage.sizeBytes()),
-                Words.percent(usage.ratio()));
+                HumanFormat.approximateBytes(usage.usedBytes()),
+                HumanFormat.approximateBytes(usage.sizeBytes()),
+                HumanFormat.percent(usage.ratio()));
   }
 
   /// The reason if the health is bad, else the status by the alerts.

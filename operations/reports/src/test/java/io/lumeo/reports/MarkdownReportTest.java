@@ -8,7 +8,7 @@ import io.lumeo.alerts.Evaluator;
 import io.lumeo.alerts.Status;
 import io.lumeo.alerts.Thresholds;
 import io.lumeo.alerts.metrics.Observation;
-import io.lumeo.common.json.Records;
+import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.problem.Severity;
 import io.lumeo.storage.Usage;
 import io.lumeo.storage.health.Health;
@@ -111,7 +111,7 @@ class MarkdownReportTest {
 
   @Test
   void aDegradedPoolNeedsAPersonBeforeItsAlertIsRaised() {
-    var degraded = Records.with(pool("new", 10, 0, growth(List.of())), "status", Status.WARNING);
+    var degraded = JsonRecordMapper.with(pool("new", 10, 0, growth(List.of())), "status", Status.WARNING);
     assertThat(reportOf(degraded))
         .contains("is not healthy")
         .doesNotContain("No action required");
@@ -164,7 +164,7 @@ class MarkdownReportTest {
             List.of(),
             List.of(),
             List.of());
-    return MarkdownReport.of(Records.with(SampleReport.empty(), "hosts", List.of(host)));
+    return MarkdownReport.of(JsonRecordMapper.with(SampleReport.empty(), "hosts", List.of(host)));
   }
 
   @Test

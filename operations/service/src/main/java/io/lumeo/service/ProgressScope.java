@@ -1,9 +1,9 @@
 package io.lumeo.service;
 
-import io.lumeo.common.Progress;
+import io.lumeo.common.ProgressMonitor;
 
 /// A progress listener that is closed when its work ends.
-public interface ProgressScope extends Progress, AutoCloseable {
+public interface ProgressScope extends ProgressMonitor, AutoCloseable {
   /// Ignores progress and never cancels.
   ProgressScope NONE =
       new ProgressScope() {

@@ -1,7 +1,7 @@
 package io.lumeo.service;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.common.text.Words;
+import io.lumeo.common.text.HumanFormat;
 
 /// An absolute or relative size: `20G`, `+5G`, `-1G`.
 ///
@@ -26,6 +26,6 @@ public record SizeChange(int sign, long bytes) {
     throw new StorageException.InvalidArgument(
         "invalid size change %s%s: applied to %s, the result is out of range"
             .formatted(
-                sign < 0 ? "-" : "+", Words.flooredBytes(bytes), Words.flooredBytes(nowBytes)));
+                sign < 0 ? "-" : "+", HumanFormat.flooredBytes(bytes), HumanFormat.flooredBytes(nowBytes)));
   }
 }

@@ -1,6 +1,6 @@
 package io.lumeo.tuning;
 
-import static io.lumeo.common.text.Words.roughBytes;
+import static io.lumeo.common.text.HumanFormat.approximateBytes;
 
 import io.lumeo.forecasts.TuningResult;
 import java.util.Comparator;
@@ -110,11 +110,11 @@ final class ChunkSizeAdvice {
         String.format(
             Locale.ROOT,
             "each TiB needs %s of metadata, which limits a pool to %s",
-            roughBytes((double) (1L << 40) / choice.bytes * METADATA_BYTES_PER_CHUNK),
-            roughBytes(LARGEST_METADATA_BYTES / METADATA_BYTES_PER_CHUNK * choice.bytes)));
+            approximateBytes((double) (1L << 40) / choice.bytes * METADATA_BYTES_PER_CHUNK),
+            approximateBytes(LARGEST_METADATA_BYTES / METADATA_BYTES_PER_CHUNK * choice.bytes)));
   }
 
   private static String figure(Use use, double score) {
-    return use.figure.endsWith("iops") ? Words.number(score) + "/s" : roughBytes(score) + "/s";
+    return use.figure.endsWith("iops") ? Words.number(score) + "/s" : approximateBytes(score) + "/s";
   }
 }

@@ -1,6 +1,6 @@
 package io.lumeo.tuning;
 
-import io.lumeo.commands.Command;
+import io.lumeo.commands.HostCommand;
 import io.lumeo.lvm.HostCommands;
 import io.lumeo.storage.StorageFailure;
 import java.time.Duration;
@@ -18,7 +18,7 @@ record Fio(HostCommands host) {
   /// Checks that fio is installed.
   void check() throws StorageFailure {
     try {
-      host.expectSuccess(Command.of("fio", "--version"));
+      host.expectSuccess(HostCommand.of("fio", "--version"));
     } catch (StorageFailure.CommandFailed missing) {
       throw new StorageFailure.Unsupported(
           "fio is not available on %s; install fio first (%s)"
@@ -32,8 +32,8 @@ record Fio(HostCommands host) {
   Figures run(Workload workload, String device, long totalBytes, Effort effort)
       throws StorageFailure {
     var command =
-        Command.of(arguments(workload, device, totalBytes, effort))
-            .within(effort.longest().plus(SLACK));
+        HostCommand.of(arguments(workload, device, totalBytes, effort))
+            .withTimeout(effort.longest().plus(SLACK));
     var result = host.run(command);
     if (!result.succeeded()) {
       throw host.failed(command, result);
@@ -42,7 +42,7 @@ record Fio(HostCommands host) {
         .orElseThrow(() ->
             new StorageFailure.CommandFailed(
                 "fio on %s reported no result for %s on %s: %s"
-                    .formatted(host.host(), workload.label(), device, result.complaint())));
+                    .formatted(host.host(), workload.label(), device, result.errorLine())));
   }
 
   private static List<String> arguments(

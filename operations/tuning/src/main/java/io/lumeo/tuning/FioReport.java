@@ -1,6 +1,6 @@
 package io.lumeo.tuning;
 
-import io.lumeo.common.json.InvalidJson;
+import io.lumeo.common.json.InvalidJsonException;
 import io.lumeo.common.json.Json;
 import java.util.List;
 import java.util.Optional;
@@ -29,7 +29,7 @@ final class FioReport {
         return Optional.empty();
       }
       return figures(Json.at(jobs.getFirst(), workload.writes() ? "write" : "read"));
-    } catch (InvalidJson noJson) {
+    } catch (InvalidJsonException noJson) {
       return Optional.empty();
     }
   }

@@ -1,6 +1,6 @@
 package io.lumeo.tuning;
 
-import io.lumeo.commands.Command;
+import io.lumeo.commands.HostCommand;
 import io.lumeo.lvm.HostCommands;
 import io.lumeo.lvm.LvmCommand;
 import io.lumeo.storage.StorageFailure;
@@ -116,7 +116,7 @@ record Leftover(Kind kind, String uuid, String name, List<String> devices) {
   /// Runs an LVM command, and returns the lines of its output that are not blank.
   static List<String> run(HostCommands host, String command, String... arguments)
       throws StorageFailure {
-    var output = host.expectSuccess(Command.of(LvmCommand.of(command, arguments)));
+    var output = host.expectSuccess(HostCommand.of(LvmCommand.of(command, arguments)));
     return output.lines().map(String::strip).filter(line -> !line.isEmpty()).toList();
   }
 }

@@ -1,6 +1,6 @@
 package io.lumeo.tuning;
 
-import io.lumeo.commands.Command;
+import io.lumeo.commands.HostCommand;
 import io.lumeo.lvm.HostCommands;
 import io.lumeo.storage.StorageFailure;
 import java.util.regex.Pattern;
@@ -12,7 +12,7 @@ record PoolUse(long dataBytes, long metadataBytes) {
       Pattern.compile("thin-pool \\d+ (\\d{1,15})/\\d+ (\\d{1,15})/\\d+ ");
 
   static PoolUse read(HostCommands host, Scratch pool, long chunkBytes) throws StorageFailure {
-    var command = Command.of("dmsetup", "status", pool.poolDevice());
+    var command = HostCommand.of("dmsetup", "status", pool.poolDevice());
     var found = STATUS.matcher(host.expectSuccess(command));
     if (!found.find()) {
       throw new StorageFailure.CommandFailed(

@@ -1,8 +1,8 @@
 package io.lumeo.tuning;
 
-import static io.lumeo.common.text.Words.roughBytes;
+import static io.lumeo.common.text.HumanFormat.approximateBytes;
 
-import io.lumeo.commands.Command;
+import io.lumeo.commands.HostCommand;
 import io.lumeo.common.DeferredInterrupt;
 import io.lumeo.lvm.HostCommands;
 import io.lumeo.lvm.LvmCommand;
@@ -89,7 +89,7 @@ final class ScratchGroup implements AutoCloseable {
         consent,
         ("create scratch volumes of up to %s in volume group %s on %s and write to them at"
             + " full speed")
-            .formatted(roughBytes(neededBytes), name, host.host()));
+            .formatted(approximateBytes(neededBytes), name, host.host()));
     return new ScratchGroup(host, name, Devices.of(host, name), Optional.empty());
   }
 
@@ -99,7 +99,7 @@ final class ScratchGroup implements AutoCloseable {
       throw new OutOfSpace(
           ("the benchmark needs %s, but volume group %s has %s free and %d %% of its size"
               + " must stay free; reduce the benchmark size, or specify devices")
-              .formatted(roughBytes(needed), name, roughBytes(free), RESERVE_PERCENT),
+              .formatted(approximateBytes(needed), name, approximateBytes(free), RESERVE_PERCENT),
           needed - usable);
     }
   }
@@ -124,7 +124,7 @@ final class ScratchGroup implements AutoCloseable {
             .formatted(String.join(", ", all), host.host(), all.size() == 1 ? "it" : "them"));
     var create = new ArrayList<>(List.of("-y", "--addtag", Leftover.TAG, OWN_GROUP));
     create.addAll(all);
-    host.expectSuccess(Command.of(LvmCommand.of("vgcreate", create)));
+    host.expectSuccess(HostCommand.of(LvmCommand.of("vgcreate", create)));
     var bench = new ScratchGroup(host, OWN_GROUP, List.copyOf(paths), fast);
     bench.there.add(OWN_GROUP);
     try {
@@ -144,7 +144,7 @@ final class ScratchGroup implements AutoCloseable {
       throw new OutOfSpace(
           ("the benchmark needs %s, but the devices have %s; reduce the benchmark size, or"
               + " add devices")
-              .formatted(roughBytes(neededBytes), roughBytes(usable)),
+              .formatted(approximateBytes(neededBytes), approximateBytes(usable)),
           neededBytes - usable);
     }
   }
@@ -152,13 +152,13 @@ final class ScratchGroup implements AutoCloseable {
   /// Checks that a device has no file system, partition table or LVM signature.
   private static void checkEmpty(HostCommands host, String device) throws StorageFailure {
     Devices.check(device);
-    if (!host.run(Command.of("test", "-b", device)).succeeded()) {
+    if (!host.run(HostCommand.of("test", "-b", device)).succeeded()) {
       throw new StorageFailure.NotFound(
           "block device %s does not exist on %s; list devices with `lsblk`"
               .formatted(device, host.host()));
     }
-    var probe = host.run(Command.of("blkid", "-p", "-o", "export", "--", device));
-    if (probe.exit() != NOTHING_FOUND) {
+    var probe = host.run(HostCommand.of("blkid", "-p", "-o", "export", "--", device));
+    if (probe.exitCode() != NOTHING_FOUND) {
       throw new Refused(
           "%s on %s is not empty: %s; if the data is not needed, run `wipefs --all %s` first"
               .formatted(device, host.host(), probe.stdout().strip().replace('\n', ' '), device));
@@ -219,7 +219,7 @@ final class ScratchGroup implements AutoCloseable {
     var data = create("pool", List.of("--type", "linear", "-L", size(bytes)), devices);
     var options = new ArrayList<>(List.of("-y", "--type", "thin-pool", "-c", size(chunkBytes)));
     options.addAll(List.of("--poolmetadata", metadata.fullName(), data.fullName()));
-    host.expectSuccess(Command.of(LvmCommand.of("lvconvert", options)));
+    host.expectSuccess(HostCommand.of(LvmCommand.of("lvconvert", options)));
     there.remove(metadata.fullName());
     // The conversion leaves the tag behind on a hidden part.
     host.expectSuccess(lvm("lvchange", "--addtag", Leftover.TAG, data.fullName()));
@@ -258,7 +258,7 @@ final class ScratchGroup implements AutoCloseable {
   }
 
   private Scratch lvcreate(Scratch scratch, List<String> arguments) throws StorageFailure {
-    host.expectSuccess(Command.of(LvmCommand.of("lvcreate", arguments)));
+    host.expectSuccess(HostCommand.of(LvmCommand.of("lvcreate", arguments)));
     there.add(scratch.fullName());
     return scratch;
   }
@@ -273,8 +273,8 @@ final class ScratchGroup implements AutoCloseable {
     return Math.ceilDiv(bytes, 1024) + "k";
   }
 
-  private static Command lvm(String command, String... arguments) {
-    return Command.of(LvmCommand.of(command, arguments));
+  private static HostCommand lvm(String command, String... arguments) {
+    return HostCommand.of(LvmCommand.of(command, arguments));
   }
 
   // --- removal

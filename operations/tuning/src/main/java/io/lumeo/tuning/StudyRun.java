@@ -1,6 +1,6 @@
 package io.lumeo.tuning;
 
-import io.lumeo.common.Progress;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.forecasts.TuningResult;
 import io.lumeo.storage.StorageFailure;
 import java.time.Instant;
@@ -18,14 +18,14 @@ final class StudyRun {
   private final String kind;
   private final Fio fio;
   private final Effort effort;
-  private final Progress progress;
+  private final ProgressMonitor progress;
   private final int total;
   private final Map<SortedMap<String, String>, List<SortedMap<String, Double>>> measured =
       new LinkedHashMap<>();
   private int done;
 
   /// @param total how many workloads there will be
-  StudyRun(String kind, Fio fio, Effort effort, Progress progress, int total) {
+  StudyRun(String kind, Fio fio, Effort effort, ProgressMonitor progress, int total) {
     this.kind = kind;
     this.fio = fio;
     this.effort = effort;

@@ -1,7 +1,7 @@
 package io.lumeo.tuning;
 
-import io.lumeo.commands.Commands;
-import io.lumeo.common.Progress;
+import io.lumeo.commands.CommandRunner;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.forecasts.TuningResult;
 import io.lumeo.forecasts.TuningResults;
 import io.lumeo.lvm.HostCommands;
@@ -17,7 +17,7 @@ import java.util.function.Function;
 /// Results are stored in the baseline database.
 ///
 /// Run one benchmark at a time per host, since two would interfere. Not thread-safe. Cancelling
-/// through [Progress] stops a benchmark after the current measurement.
+/// through [ProgressMonitor] stops a benchmark after the current measurement.
 public final class Tuner {
   private static final String CHUNK_SIZE = "chunk-size";
   private static final String SNAPSHOT_COST = "snapshot-cost";
@@ -41,16 +41,16 @@ public final class Tuner {
   private final TuningResults baseline;
   private final InstantSource clock;
   private final Consent consent;
-  private final Progress progress;
+  private final ProgressMonitor progress;
 
   /// @param commands of the host, with root's rights
   /// @param baseline where results are kept
   public Tuner(
-      Commands commands,
+      CommandRunner commands,
       TuningResults baseline,
       InstantSource clock,
       Consent consent,
-      Progress progress) {
+      ProgressMonitor progress) {
     this.host = new HostCommands(commands);
     this.fio = new Fio(host);
     this.baseline = baseline;

@@ -1,6 +1,6 @@
 package io.lumeo.tuning;
 
-import static io.lumeo.common.text.Words.roughBytes;
+import static io.lumeo.common.text.HumanFormat.approximateBytes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.forecasts.TuningResult;
@@ -173,8 +173,8 @@ class AdviceTest {
 
   @Test
   void figuresAreReadAsPeopleReadThem() {
-    assertThat(roughBytes(1536)).isEqualTo("1.5 KiB");
-    assertThat(roughBytes(64L << 10)).isEqualTo("64 KiB");
+    assertThat(approximateBytes(1536)).isEqualTo("1.5 KiB");
+    assertThat(approximateBytes(64L << 10)).isEqualTo("64 KiB");
     assertThat(Words.chunk(64 << 10)).isEqualTo("64k");
     assertThat(Words.chunk(1 << 20)).isEqualTo("1m");
     assertThat(Words.chunkBytes("1m")).isEqualTo(1 << 20);

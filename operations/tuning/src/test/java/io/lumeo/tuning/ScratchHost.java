@@ -3,7 +3,7 @@ package io.lumeo.tuning;
 import static io.lumeo.testing.ScriptedCommands.failure;
 import static io.lumeo.testing.ScriptedCommands.success;
 
-import io.lumeo.commands.Command;
+import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.testing.ScriptedCommands;
 import java.util.ArrayList;
@@ -58,7 +58,7 @@ final class ScratchHost implements ScriptedCommands.Script {
   }
 
   @Override
-  public CommandResult run(Command command) {
+  public CommandResult run(HostCommand command) {
     var words = command.arguments();
     return switch (command.program()) {
       case "lvm" -> lvm(words.get(1), words.subList(4, words.size()));

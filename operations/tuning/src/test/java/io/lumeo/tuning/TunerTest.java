@@ -3,8 +3,8 @@ package io.lumeo.tuning;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.lumeo.commands.Commands;
-import io.lumeo.common.Progress;
+import io.lumeo.commands.CommandRunner;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.forecasts.TuningResult;
 import io.lumeo.forecasts.TuningResults;
 import io.lumeo.state.Database;
@@ -52,10 +52,10 @@ class TunerTest {
   }
 
   private Tuner tuner() {
-    return tuner(ScriptedCommands.answering(host), true, Progress.none());
+    return tuner(ScriptedCommands.answering(host), true, ProgressMonitor.none());
   }
 
-  private Tuner tuner(Commands commands, boolean agrees, Progress progress) {
+  private Tuner tuner(CommandRunner commands, boolean agrees, ProgressMonitor progress) {
     return new Tuner(
         commands,
         baseline,
@@ -135,7 +135,7 @@ class TunerTest {
     for (var place : List.of(VG, DEVICES)) {
       var commands = ScriptedCommands.answering(host);
       assertThatThrownBy(
-              () -> tuner(commands, false, Progress.none()).chunkSize(place, CHUNKS, LITTLE))
+              () -> tuner(commands, false, ProgressMonitor.none()).chunkSize(place, CHUNKS, LITTLE))
           .isInstanceOf(StorageFailure.Cancelled.class)
           .hasMessageContaining("nothing was changed");
       assertThat(commands.ran())
@@ -219,7 +219,7 @@ class TunerTest {
   @Test
   void aStudyThatIsStoppedLeavesNothingAndKeepsNothing() {
     var stop =
-        new Progress() {
+        new ProgressMonitor() {
           private int steps;
 
           @Override
@@ -257,7 +257,7 @@ class TunerTest {
   void whatAKilledStudyLeftStaysUnlessSomebodyAgrees() {
     leave();
     assertThatThrownBy(() ->
-            tuner(ScriptedCommands.answering(host), false, Progress.none())
+            tuner(ScriptedCommands.answering(host), false, ProgressMonitor.none())
                 .snapshotCost(VG, LITTLE))
         .isInstanceOf(StorageFailure.Busy.class)
         .hasMessageContaining("lumeo_tune_pool1");
@@ -296,8 +296,8 @@ class TunerTest {
         var place = random.nextBoolean() ? VG : DEVICES;
         kept.addAll(
             random.nextBoolean()
-                ? tuner(unreliable, true, Progress.none()).layout(place, LITTLE).results()
-                : tuner(unreliable, true, Progress.none()).snapshotCost(place, LITTLE).results());
+                ? tuner(unreliable, true, ProgressMonitor.none()).layout(place, LITTLE).results()
+                : tuner(unreliable, true, ProgressMonitor.none()).snapshotCost(place, LITTLE).results());
         assertThat(host.isAsBefore()).isTrue();
       } catch (StorageFailure failure) {
         assertThat(unreliable.happened()).as(failure.getMessage()).isNotEmpty();

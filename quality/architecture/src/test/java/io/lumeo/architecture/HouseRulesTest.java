@@ -104,7 +104,7 @@ void publicClassesHaveUniqueSimpleNames() {
             .callMethod(Thread.class, "ofVirtual"));
   }
 
-  /// Databind takes longer to start than a command may take in all; `Records` is the mapper.
+  /// Databind takes longer to start than a command may take in all; `JsonRecordMapper` is the mapper.
   @Test
   void thereIsOneMapper() {
     check(noClasses().should().dependOnClassesThat().resideInAPackage("tools.jackson.databind.."));

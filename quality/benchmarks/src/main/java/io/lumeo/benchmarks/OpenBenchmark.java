@@ -68,8 +68,8 @@ final class OpenBenchmark {
   private static double openPool(PoolFiles files, ToDoubleFunction<Object> question)
       throws IOException {
     var options = PoolOptions.DEFAULT.withMetadataCacheBytes(CACHE_BYTES);
-    try (var metadata = FileDevice.open(files.metadata(), FileDevice.Access.READ_WRITE);
-        var data = FileDevice.open(files.data(), FileDevice.Access.READ_WRITE);
+    try (var metadata = FileDevice.open(files.metadata(), FileDevice.AccessMode.READ_WRITE);
+        var data = FileDevice.open(files.data(), FileDevice.AccessMode.READ_WRITE);
         var pool = Pool.open(metadata, data, options, PoolClock.system())) {
       return question.applyAsDouble(pool);
     }

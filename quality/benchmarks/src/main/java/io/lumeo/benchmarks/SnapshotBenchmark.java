@@ -1,7 +1,7 @@
 package io.lumeo.benchmarks;
 
 import io.lumeo.benchmarks.Figure.Target;
-import io.lumeo.common.Progress;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.pools.OpenPool;
 import io.lumeo.pools.PoolAccess;
 import io.lumeo.pools.PoolSystem;
@@ -104,7 +104,7 @@ final class SnapshotBenchmark {
     var asked = new ArrayList<Double>();
     for (int round = 0; round < WARM_UP_ROUNDS + ROUNDS; round++) {
       var began = System.nanoTime();
-      system.apply(system.plan(change), Progress.none());
+      system.apply(system.plan(change), ProgressMonitor.none());
       var between = System.nanoTime();
       volumes.createSnapshot("direct", LargePool.VOLUME, Set.of());
       if (round >= WARM_UP_ROUNDS) {

@@ -69,7 +69,7 @@ public final class Contents {
 
   /// Copies the file at `source` to the device.
   public static void load(Path source, BlockDevice target) throws IOException {
-    try (var file = FileDevice.open(source, FileDevice.Access.READ_ONLY)) {
+    try (var file = FileDevice.open(source, FileDevice.AccessMode.READ_ONLY)) {
       copy(file, target);
     }
   }

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.lumeo.block.BlockDevice;
-import io.lumeo.common.Progress;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.Sha256;
 import io.lumeo.compatibility.lvm.LvmGuest;
 import io.lumeo.storage.StorageFailure;
@@ -45,7 +45,7 @@ interface ContractSite {
 
   /// Renames a snapshot, with the system's own tools if it has any.
   default void rename(Volume snapshot, String name) throws Exception {
-    system().apply(system().plan(new Change.Rename(snapshot.uuid(), name)), Progress.none());
+    system().apply(system().plan(new Change.Rename(snapshot.uuid(), name)), ProgressMonitor.none());
   }
 
   /// Opens a volume by its name.

@@ -3,7 +3,7 @@ package io.lumeo.compatibility;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.lumeo.common.Progress;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.copies.Copied;
 import io.lumeo.copies.CopyComparer;
 import io.lumeo.copies.CopyRequest;
@@ -207,14 +207,14 @@ final class DriverContract {
   }
 
   private void copy(String snapshot) throws Exception {
-    var copied = copy(snapshot, newName(), Progress.none());
+    var copied = copy(snapshot, newName(), ProgressMonitor.none());
     var copy = find(target, copied.volume());
     assertThat(copy.isIncompleteCopy()).isFalse();
     expect(target, copy, snapshots.get(snapshot));
     copies.put(copy.uuid(), snapshots.get(snapshot).clone());
   }
 
-  private Copied copy(String snapshot, String name, Progress progress) throws StorageFailure {
+  private Copied copy(String snapshot, String name, ProgressMonitor progress) throws StorageFailure {
     return new SnapshotCopier(source.system(), target.system(), DriverContract::apply)
         .copy(new CopyRequest(snapshot, targetPool, name, new TreeSet<>(), "contract"), progress);
   }
@@ -238,7 +238,7 @@ final class DriverContract {
       assertThatThrownBy(() -> target.system().plan(use)).hasMessageContaining("incomplete copy");
     }
     var inspection = new InspectionRequest(uuid, true, List.of(), Map.of(), List.of(), null);
-    assertThatThrownBy(() -> target.system().inspect(inspection, Progress.none()))
+    assertThatThrownBy(() -> target.system().inspect(inspection, ProgressMonitor.none()))
         .hasMessageContaining("incomplete copy");
     if (random.nextInt(4) > 0) {
       write(target, incomplete, new byte[(int) incomplete.sizeBytes()]);
@@ -281,7 +281,7 @@ final class DriverContract {
   private void compare() throws StorageFailure {
     var results =
         new CopyComparer(source.system(), target.system(), DriverContract::apply)
-            .compare(volume, targetPool, Progress.none());
+            .compare(volume, targetPool, ProgressMonitor.none());
     assertThat(results).isNotEmpty();
     for (var result : results) {
       var pair = result.pair();
@@ -304,7 +304,7 @@ final class DriverContract {
   }
 
   private static Outcome apply(StorageSystem system, Change change) throws StorageFailure {
-    return system.apply(system.planFromLastLook(change), Progress.none());
+    return system.apply(system.planFromLastLook(change), ProgressMonitor.none());
   }
 
   private static Volume find(ContractSite site, String uuid) throws StorageFailure {
@@ -331,7 +331,7 @@ final class DriverContract {
   }
 
   /// Cancels a copy in a phase, but not before its transfer has begun.
-  static final class StopDuring implements Progress {
+  static final class StopDuring implements ProgressMonitor {
     private final String phase;
     private boolean transferring;
     private boolean reached;

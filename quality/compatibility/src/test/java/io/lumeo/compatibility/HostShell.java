@@ -7,7 +7,7 @@ import io.lumeo.agent.process.TimeSource;
 import io.lumeo.cli.Console;
 import io.lumeo.cli.Lumeo;
 import io.lumeo.cli.operations.AllCommands;
-import io.lumeo.commands.Commands;
+import io.lumeo.commands.CommandRunner;
 import io.lumeo.service.StopSignal;
 import io.lumeo.service.local.Connections;
 import io.lumeo.service.local.ProcessEnvironment;
@@ -36,7 +36,7 @@ public final class HostShell {
   private final TimeSource time;
   private final Monitoring.Factory monitoring;
   private final Map<String, String> variables = new TreeMap<>();
-  private Commands commands;
+  private CommandRunner commands;
 
   /// A shell in which no agent is started.
   public HostShell(KernelRig rig, Path directory) {
@@ -60,7 +60,7 @@ public final class HostShell {
   }
 
   /// Has `lumeo` reach the guest in another way.
-  public HostShell through(Commands other) {
+  public HostShell through(CommandRunner other) {
     commands = other;
     return this;
   }
@@ -150,12 +150,12 @@ public final class HostShell {
         directory.resolve("state"),
         new Connections() {
           @Override
-          public Commands local(boolean sudo) {
+          public CommandRunner local(boolean sudo) {
             return commands;
           }
 
           @Override
-          public Commands ssh(String destination, boolean sudo) {
+          public CommandRunner ssh(String destination, boolean sudo) {
             throw new AssertionError("there is no host " + destination);
           }
         },

@@ -3,14 +3,14 @@ package io.lumeo.compatibility;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.commands.Command;
-import io.lumeo.commands.CommandFailure;
+import io.lumeo.commands.HostCommand;
+import io.lumeo.commands.HostCommandException;
 import io.lumeo.commands.CommandResult;
-import io.lumeo.commands.Commands;
-import io.lumeo.common.Progress;
-import io.lumeo.common.json.InvalidJson;
+import io.lumeo.commands.CommandRunner;
+import io.lumeo.common.ProgressMonitor;
+import io.lumeo.common.json.InvalidJsonException;
 import io.lumeo.common.json.Json;
-import io.lumeo.common.json.Records;
+import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.compatibility.lvm.LvmGuest;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.content.InspectionRequest;
@@ -44,18 +44,18 @@ public final class KilledProcess {
 
   /// Begins to apply a change, and is dead when this returns.
   public static void apply(LvmGuest guest, Change change, Moment moment, String command)
-      throws IOException, CommandFailure, InterruptedException {
-    run(guest, moment, command, Json.text(change));
+      throws IOException, HostCommandException, InterruptedException {
+    run(guest, moment, command, Json.writeString(change));
   }
 
   /// Begins to check the file system of a snapshot, and is dead when this returns.
   public static void inspect(LvmGuest guest, String snapshot, Moment moment, String command)
-      throws IOException, CommandFailure, InterruptedException {
+      throws IOException, HostCommandException, InterruptedException {
     run(guest, moment, command, "inspect", snapshot);
   }
 
   private static void run(LvmGuest guest, Moment moment, String command, String... what)
-      throws IOException, CommandFailure, InterruptedException {
+      throws IOException, HostCommandException, InterruptedException {
     var line =
         new ArrayList<>(
             List.of(
@@ -79,8 +79,8 @@ public final class KilledProcess {
 
   /// Runs what it asks for until its time has come.
   private static void serve(
-      Commands guest, DataInputStream from, DataOutputStream to, Moment moment, String last)
-      throws IOException, CommandFailure, InterruptedException {
+      CommandRunner guest, DataInputStream from, DataOutputStream to, Moment moment, String last)
+      throws IOException, HostCommandException, InterruptedException {
     while (true) {
       var command = read(from);
       boolean isLast = String.join(" ", command.arguments()).startsWith(last);
@@ -95,16 +95,16 @@ public final class KilledProcess {
     }
   }
 
-  private static Command read(DataInputStream from) throws IOException {
+  private static HostCommand read(DataInputStream from) throws IOException {
     var arguments = new ArrayList<String>();
     for (int left = from.readInt(); left > 0; left--) {
       arguments.add(from.readUTF());
     }
-    return Command.of(arguments).within(Duration.ofSeconds(from.readLong()));
+    return HostCommand.of(arguments).withTimeout(Duration.ofSeconds(from.readLong()));
   }
 
   private static void write(DataOutputStream to, CommandResult result) throws IOException {
-    to.writeInt(result.exit());
+    to.writeInt(result.exitCode());
     for (var text : new String[] {result.stdout(), result.stderr()}) {
       var bytes = text.getBytes(UTF_8);
       to.writeInt(bytes.length);
@@ -115,21 +115,21 @@ public final class KilledProcess {
 
   /// The process: applies the change, in JSON, to the guest whose directory it is given, or looks
   /// into one of its snapshots.
-  public static void main(String[] arguments) throws InvalidJson, StorageFailure {
+  public static void main(String[] arguments) throws InvalidJsonException, StorageFailure {
     var system = LvmGuest.system(new Relayed(System.in, System.out), Path.of(arguments[0]), 0);
     if (arguments[1].equals("inspect")) {
       var all = new InspectionRequest(arguments[2], true, List.of(), Map.of(), List.of(), null);
-      system.inspect(all, Progress.none());
+      system.inspect(all, ProgressMonitor.none());
       return;
     }
     var change =
-        Records.fromStoredTree(
+        JsonRecordMapper.fromStoredTree(
             Json.read(arguments[1].getBytes(StandardCharsets.UTF_8)), Change.class);
-    system.apply(system.plan(change), Progress.none());
+    system.apply(system.plan(change), ProgressMonitor.none());
   }
 
   /// Commands that the process which started this one runs.
-  private record Relayed(DataInputStream from, DataOutputStream to) implements Commands {
+  private record Relayed(DataInputStream from, DataOutputStream to) implements CommandRunner {
     Relayed(InputStream from, OutputStream to) {
       this(new DataInputStream(from), new DataOutputStream(to));
     }
@@ -140,13 +140,13 @@ public final class KilledProcess {
     }
 
     @Override
-    public synchronized CommandResult run(Command command) {
+    public synchronized CommandResult run(HostCommand command) {
       try {
         to.writeInt(command.arguments().size());
         for (var argument : command.arguments()) {
           to.writeUTF(argument);
         }
-        to.writeLong(command.deadline().toSeconds());
+        to.writeLong(command.timeout().toSeconds());
         to.flush();
         return new CommandResult(from.readInt(), text(), text(), Duration.ZERO, false);
       } catch (IOException gone) {

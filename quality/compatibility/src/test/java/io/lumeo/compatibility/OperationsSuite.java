@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.lumeo.common.Progress;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.policies.Amount;
 import io.lumeo.policies.GrowthDecision.Grow;
 import io.lumeo.policies.GrowthFacts;
@@ -137,7 +137,7 @@ public abstract class OperationsSuite {
 
   private Outcome apply(Plan plan) throws StorageFailure {
     seen = null;
-    return place.system().apply(plan, Progress.none());
+    return place.system().apply(plan, ProgressMonitor.none());
   }
 
   /// What is there, as it was after the last change: each look costs a host a second.
@@ -433,11 +433,11 @@ public abstract class OperationsSuite {
             List.of("/sentinel"),
             restored);
     if (!place.isLookedInto()) {
-      assertThatThrownBy(() -> place.system().inspect(request, Progress.none()))
+      assertThatThrownBy(() -> place.system().inspect(request, ProgressMonitor.none()))
           .isInstanceOf(Unsupported.class);
       return;
     }
-    var inspection = place.system().inspect(request, Progress.none());
+    var inspection = place.system().inspect(request, ProgressMonitor.none());
     assertThat(inspection.findings().stream().filter(finding -> !finding.passed()))
         .as(inspection.toString())
         .extracting(Finding::check)
@@ -464,12 +464,12 @@ public abstract class OperationsSuite {
     boolean trashHasSteps = plan(trash).steps().size() > 1;
     var plan = dying.plan(trashHasSteps ? trash : completionOfACopy("cut-copy"));
     assertThat(plan.steps()).hasSizeGreaterThan(1);
-    assertThatThrownBy(() -> dying.apply(plan, Progress.none())).isInstanceOf(Died.class);
+    assertThatThrownBy(() -> dying.apply(plan, ProgressMonitor.none())).isInstanceOf(Died.class);
     var unfinished = place.system().unfinished();
     assertThat(unfinished).hasSize(1);
     assertThat(unfinished.getFirst().plan()).isEqualTo(plan);
     seen = null;
-    var outcome = place.system().finish(unfinished.getFirst(), Progress.none());
+    var outcome = place.system().finish(unfinished.getFirst(), ProgressMonitor.none());
     assertThat(outcome.result()).isEqualTo(Result.DONE);
     assertThat(place.system().unfinished()).isEmpty();
     if (trashHasSteps) {

@@ -13,7 +13,7 @@ import io.lumeo.alerts.Evaluator;
 import io.lumeo.alerts.metrics.Metric;
 import io.lumeo.alerts.metrics.MetricsPage;
 import io.lumeo.alerts.metrics.Observation;
-import io.lumeo.commands.LocalCommands;
+import io.lumeo.commands.LocalCommandRunner;
 import io.lumeo.configuration.Secrets;
 import io.lumeo.service.client.DirectoryPool;
 import io.lumeo.testing.Repository;
@@ -127,7 +127,7 @@ class PrometheusReadsOurMetricsIT {
           Evaluator.evaluate(AlertState.empty(), trouble, AlertSettings.defaults(), Instant.now());
       evaluation
           .standing()
-          .forEach(notice -> ours.add(notice.alert().rule() + " " + notice.severity().word()));
+          .forEach(notice -> ours.add(notice.alert().rule() + " " + notice.severity().label()));
       assertThat(ours).hasSizeGreaterThan(5);
       var query =
           "/api/v1/query?query="
@@ -178,7 +178,7 @@ class PrometheusReadsOurMetricsIT {
                         state.toAbsolutePath(),
                         TimeSource.system(),
                         new Random(2)),
-                    LocalCommands.direct()),
+                    LocalCommandRunner.direct()),
             Watch.factory("test"),
             new Secrets(_ -> Optional.empty()));
     try (var agent = Agent.open(configuration, parts);

@@ -5,7 +5,7 @@ import static io.lumeo.compatibility.lvm.LvmGuest.none;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.lumeo.common.Progress;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.compatibility.lvm.LvmGuest;
 import io.lumeo.copies.Copied;
 import io.lumeo.copies.CopyRequest;
@@ -62,7 +62,7 @@ class SnapshotCopiesIT {
       guest.shell("dd if=/dev/urandom of=/mnt/data/much bs=1M count=24 conv=fsync");
 
       snapshot(guest, "one");
-      var first = copy(guest, "one", Progress.none());
+      var first = copy(guest, "one", ProgressMonitor.none());
       assertThat(first.base()).isEmpty();
       assertThat(first.carriedBytes()).isBetween(24 * MIB, 70 * MIB);
       expectSame(guest, "one", first);
@@ -80,12 +80,12 @@ class SnapshotCopiesIT {
       assertThatThrownBy(() -> copy(guest, "two", new CutAfter(8 * MIB)))
           .isInstanceOf(StorageFailure.Cancelled.class)
           .hasMessageContaining("the next attempt resumes");
-      var second = copy(guest, "two", Progress.none());
+      var second = copy(guest, "two", ProgressMonitor.none());
       assertThat(second.base()).contains("one");
       assertThat(second.carriedBytes()).isBetween(12 * MIB, 40 * MIB);
       assertThat(pool(guest).data().usedBytes() - before).isBetween(12 * MIB, 40 * MIB);
       expectSame(guest, "two", second);
-      assertThat(copy(guest, "two", Progress.none()).unchanged()).isTrue();
+      assertThat(copy(guest, "two", ProgressMonitor.none()).unchanged()).isTrue();
       guest.expectWritten("data");
 
       assertThat(guest.output("lvs --noheadings -o lv_name @lumeo.hold=far")).isEqualTo("two");
@@ -96,7 +96,7 @@ class SnapshotCopiesIT {
                   .inspect(
                       new InspectionRequest(
                           second.volume(), true, List.of("/more"), Map.of(), List.of(), null),
-                      Progress.none())
+                      ProgressMonitor.none())
                   .findings())
           .allMatch(finding -> finding.passed());
       expectSameInAPoolOfOurOwn(guest);
@@ -119,7 +119,7 @@ class SnapshotCopiesIT {
       var copier =
           new SnapshotCopier(guest.system, guest.system, (_, change) -> guest.apply(change));
       var pool = guest.uuid("backup");
-      copier.copy(new CopyRequest(guest.uuid("one"), pool, "base", none(), "b"), Progress.none());
+      copier.copy(new CopyRequest(guest.uuid("one"), pool, "base", none(), "b"), ProgressMonitor.none());
       assertThatThrownBy(() -> guest.system.delta(guest.uuid("base"), null, 0, 1))
           .hasMessageContaining("vg/backup is inactive");
       assertThat(guest.output("dmsetup ls")).doesNotContain("vg-backup");
@@ -127,7 +127,7 @@ class SnapshotCopiesIT {
 
       var copied =
           copier.copy(
-              new CopyRequest(guest.uuid("two"), pool, "next", none(), "b"), Progress.none());
+              new CopyRequest(guest.uuid("two"), pool, "next", none(), "b"), ProgressMonitor.none());
 
       assertThat(copied.base()).contains("one");
       assertThat(copied.warnings()).isEmpty();
@@ -152,12 +152,12 @@ class SnapshotCopiesIT {
           guest.rig.disk(1));
       var far = new ContractSite.OfLvm(guest, "far");
       snapshot(guest, "one");
-      var first = copy(guest, "one", Progress.none());
+      var first = copy(guest, "one", ProgressMonitor.none());
       assertThat(first.warnings()).singleElement().asString().contains("512-byte", "4096-byte");
       var inspection =
           new InspectionRequest(
               first.volume(), true, List.of("/lost+found"), Map.of(), List.of(), null);
-      assertThat(guest.system.inspect(inspection, Progress.none()).verdict())
+      assertThat(guest.system.inspect(inspection, ProgressMonitor.none()).verdict())
           .isEqualTo(Inspection.Verdict.PASSED);
       assertThat(guest.output("losetup --all")).hasLineCount(1);
       assertThat(guest.system.unmodifiedExtents(guest.uuid("one")))
@@ -176,7 +176,7 @@ class SnapshotCopiesIT {
 
       // The source has a hole here.
       far.write(stopped.volume("far/far-two").orElseThrow(), new Extent(14 * MIB, 65536), (byte) 2);
-      var second = copy(guest, "two", Progress.none());
+      var second = copy(guest, "two", ProgressMonitor.none());
       assertThat(second.base()).isEmpty();
       assertThat(second.warnings()).anyMatch(warning -> warning.contains("started over"));
       expectSame(guest, "two", second);
@@ -215,8 +215,8 @@ class SnapshotCopiesIT {
       throws StorageFailure {
     var wanted = new CopyRequest(snapshot, pool, name, new TreeSet<>(), "other");
     new SnapshotCopier(
-            source, target, (on, change) -> on.apply(on.planFromLastLook(change), Progress.none()))
-        .copy(wanted, Progress.none());
+            source, target, (on, change) -> on.apply(on.planFromLastLook(change), ProgressMonitor.none()))
+        .copy(wanted, ProgressMonitor.none());
   }
 
   private static String sum(PoolAccess pool, String volume) throws IOException {
@@ -238,7 +238,7 @@ class SnapshotCopiesIT {
   }
 
   /// Stops after so many bytes.
-  private record CutAfter(long bytes) implements Progress {
+  private record CutAfter(long bytes) implements ProgressMonitor {
     private static long done;
 
     @Override
@@ -256,11 +256,11 @@ class SnapshotCopiesIT {
     guest.apply(new Change.CreateSnapshot(guest.uuid("data"), name, null, false, true, none()));
   }
 
-  private static Copied copy(LvmGuest guest, String name, Progress progress) throws StorageFailure {
+  private static Copied copy(LvmGuest guest, String name, ProgressMonitor progress) throws StorageFailure {
     return new SnapshotCopier(
             guest.system,
             guest.system,
-            (on, change) -> on.apply(on.planFromLastLook(change), Progress.none()))
+            (on, change) -> on.apply(on.planFromLastLook(change), ProgressMonitor.none()))
         .copy(
             new CopyRequest(
                 guest.uuid(name), pool(guest).uuid(), "far-" + name, new TreeSet<>(), "far"),

@@ -3,7 +3,7 @@ package io.lumeo.compatibility;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.lumeo.common.Progress;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.policies.RunKey;
 import io.lumeo.policies.SnapshotTags;
 import io.lumeo.storage.StorageFailure;
@@ -144,6 +144,6 @@ final class SnapshotNameContract {
   }
 
   private Outcome apply(Change change) throws StorageFailure {
-    return system.apply(system.planFromLastLook(change), Progress.none());
+    return system.apply(system.planFromLastLook(change), ProgressMonitor.none());
   }
 }

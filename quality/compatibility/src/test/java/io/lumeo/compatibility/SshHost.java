@@ -1,6 +1,6 @@
 package io.lumeo.compatibility;
 
-import io.lumeo.commands.SshCommands;
+import io.lumeo.commands.SshCommandRunner;
 import io.lumeo.testing.Tool;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -89,8 +89,8 @@ public final class SshHost implements AutoCloseable {
   /// Ends the connection that `ssh` keeps, and sshd with it.
   @Override
   public void close() {
-    SshCommands.to(
-            name(), SshCommands.usualDirectory(name -> Optional.ofNullable(System.getenv(name))))
+    SshCommandRunner.forDestination(
+            name(), SshCommandRunner.defaultRuntimeDirectory(name -> Optional.ofNullable(System.getenv(name))))
         .withOptions(List.of("-F", directory.resolve("ssh_config").toString()))
         .close();
   }

@@ -1,6 +1,6 @@
 package io.lumeo.compatibility;
 
-import io.lumeo.common.Progress;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.problem.Remedy;
 import io.lumeo.storage.Capability;
 import io.lumeo.storage.ForwardingSystem;
@@ -55,7 +55,7 @@ public final class TroubledDriver implements StorageDriver {
     return new ForwardingSystem(memory) {
       /// A system in memory gives its pool nothing back by itself.
       @Override
-      public Outcome apply(Plan plan, Progress progress) throws StorageFailure {
+      public Outcome apply(Plan plan, ProgressMonitor progress) throws StorageFailure {
         var outcome = memory.apply(plan, progress);
         if (plan.change() instanceof Change.Delete) {
           memory.freeData("attic", POOL_BYTES);
@@ -89,10 +89,10 @@ public final class TroubledDriver implements StorageDriver {
     try {
       var attic = system.contents().pool("attic").orElseThrow().uuid();
       var create = new Change.CreateVolume(attic, "junk", POOL_BYTES, new TreeSet<>());
-      system.apply(system.plan(create), Progress.none());
+      system.apply(system.plan(create), ProgressMonitor.none());
       var junk = system.contents().volume("attic/junk").orElseThrow().uuid();
       system.write(junk, 850 * MIB);
-      system.apply(system.plan(new Change.Trash(junk, Duration.ofDays(7))), Progress.none());
+      system.apply(system.plan(new Change.Trash(junk, Duration.ofDays(7))), ProgressMonitor.none());
     } catch (StorageFailure e) {
       throw new IllegalStateException(e);
     }

@@ -41,7 +41,7 @@ public final class FakeDriver implements StorageDriver {
           new PoolRemedies(
               Map.of(),
               "Ask the carpenter to look at {name}.",
-              Remedy.look("shelfctl check"),
+              Remedy.inspect("shelfctl check"),
               Remedy.manual("Screw another board to {name}.")));
 
   /// By state directory and name, so that the commands and the server of one JVM see the same.

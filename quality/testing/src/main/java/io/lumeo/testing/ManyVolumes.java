@@ -1,8 +1,8 @@
 package io.lumeo.testing;
 
-import io.lumeo.commands.Command;
+import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.CommandResult;
-import io.lumeo.commands.Commands;
+import io.lumeo.commands.CommandRunner;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -17,7 +17,7 @@ import java.util.stream.Stream;
 /// tenth is mounted.
 ///
 /// Answers are made beforehand and given at once, so that what a reader of them takes is its own.
-public final class ManyVolumes implements Commands {
+public final class ManyVolumes implements CommandRunner {
   private static final int VOLUMES_OF_POOL = 100;
   private static final int POOLS_OF_GROUP = 10;
   private static final long VOLUME_BYTES = 10L << 30;
@@ -68,7 +68,7 @@ public final class ManyVolumes implements Commands {
   }
 
   @Override
-  public CommandResult run(Command command) {
+  public CommandResult run(HostCommand command) {
     var arguments = command.arguments();
     return answer(
         switch (command.program()) {

@@ -1,6 +1,6 @@
 package io.lumeo.testing;
 
-import io.lumeo.common.Progress;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.storage.Capability;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
@@ -452,7 +452,7 @@ public final class MemorySystem implements StorageSystem {
   }
 
   @Override
-  public synchronized Outcome apply(Plan plan, Progress progress) throws StorageFailure {
+  public synchronized Outcome apply(Plan plan, ProgressMonitor progress) throws StorageFailure {
     var draft = plans().draft(plan.change());
     if (draft.group().sequence != plan.sequence()) {
       throw new StorageFailure.Moved(
@@ -540,7 +540,7 @@ public final class MemorySystem implements StorageSystem {
   }
 
   @Override
-  public synchronized Outcome finish(UnfinishedPlan plan, Progress progress) throws StorageFailure {
+  public synchronized Outcome finish(UnfinishedPlan plan, ProgressMonitor progress) throws StorageFailure {
     failToRead();
     var known = unfinished.remove(plan.plan().id());
     if (known == null || known.stepsDone() == 0) {
@@ -556,7 +556,7 @@ public final class MemorySystem implements StorageSystem {
   }
 
   @Override
-  public synchronized Inspection inspect(InspectionRequest request, Progress progress)
+  public synchronized Inspection inspect(InspectionRequest request, ProgressMonitor progress)
       throws StorageFailure {
     failToRead();
     if (progress.isCancelled()) {
@@ -617,7 +617,7 @@ public final class MemorySystem implements StorageSystem {
 
   /// Its volumes share no blocks, so each frees all that it holds.
   @Override
-  public Map<String, Long> exclusiveBytes(Set<String> volumes, Progress progress)
+  public Map<String, Long> exclusiveBytes(Set<String> volumes, ProgressMonitor progress)
       throws StorageFailure {
     var bytes = new HashMap<String, Long>();
     for (var volume : inventory().volumes()) {

@@ -2,9 +2,9 @@ package io.lumeo.testing;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.lumeo.common.json.InvalidJson;
+import io.lumeo.common.json.InvalidJsonException;
 import io.lumeo.common.json.Json;
-import io.lumeo.common.json.Records;
+import io.lumeo.common.json.JsonRecordMapper;
 import java.lang.foreign.MemorySegment;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.ParameterizedType;
@@ -59,11 +59,11 @@ public final class RecordSamples {
   }
 
   /// Asserts that each sample is read back from its JSON as it was written.
-  public static void assertRoundTrip(Class<?> type) throws InvalidJson {
+  public static void assertRoundTrip(Class<?> type) throws InvalidJsonException {
     for (var sample : of(type)) {
       var tree = Json.read(Json.write(sample));
-      assertEquals(sample, Records.fromTree(tree, type));
-      assertEquals(sample, Records.fromStoredTree(tree, type));
+      assertEquals(sample, JsonRecordMapper.fromTree(tree, type));
+      assertEquals(sample, JsonRecordMapper.fromStoredTree(tree, type));
     }
   }
 
@@ -76,7 +76,7 @@ public final class RecordSamples {
           List.of((Object[]) constants.getEnumConstants());
       case Class<?> record when record.isRecord() -> records(record);
       case Class<?> sealed when sealed.isSealed() ->
-          Records.subtypes(sealed).stream()
+          JsonRecordMapper.subtypes(sealed).stream()
               .<Object>flatMap(subtype -> values(subtype).stream())
               .toList();
       default -> throw new IllegalArgumentException("there is no sample of " + type);
@@ -124,7 +124,7 @@ public final class RecordSamples {
 
   private List<@Nullable Object> choices(RecordComponent component) {
     var choices = new ArrayList<@Nullable Object>(values(component.getGenericType()));
-    if (Records.isNullable(component) && component.getType() != Optional.class) {
+    if (JsonRecordMapper.isNullable(component) && component.getType() != Optional.class) {
       choices.add(null);
     }
     return choices;

@@ -1,6 +1,6 @@
 package io.lumeo.testing;
 
-import io.lumeo.common.json.Records;
+import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.PoolTraits;
@@ -42,9 +42,9 @@ public final class SampleDataPool {
         "host",
         Instant.EPOCH,
         List.of(
-            pool("names", Records.with(plain, "dataPool", "data"), 1), pool("data", plain, 1000)),
+            pool("names", JsonRecordMapper.with(plain, "dataPool", "data"), 1), pool("data", plain, 1000)),
         List.of(
-            Records.with(
+            JsonRecordMapper.with(
                 db, "attributes", new Volume.Attributes(null, null, null, null, "data", null))),
         List.of(),
         List.of());

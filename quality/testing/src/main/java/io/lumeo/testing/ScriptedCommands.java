@@ -1,9 +1,9 @@
 package io.lumeo.testing;
 
-import io.lumeo.commands.Command;
-import io.lumeo.commands.CommandFailure;
+import io.lumeo.commands.HostCommand;
+import io.lumeo.commands.HostCommandException;
 import io.lumeo.commands.CommandResult;
-import io.lumeo.commands.Commands;
+import io.lumeo.commands.CommandRunner;
 import java.time.Duration;
 import java.util.EnumSet;
 import java.util.List;
@@ -21,12 +21,12 @@ import org.jspecify.annotations.Nullable;
 /// ```
 ///
 /// Safe for use by several threads if the script is.
-public final class ScriptedCommands implements Commands {
+public final class ScriptedCommands implements CommandRunner {
 
   /// What a host does in place of this one: changes what it has, and answers.
   @FunctionalInterface
   public interface Script {
-    CommandResult run(Command command) throws CommandFailure, InterruptedException;
+    CommandResult run(HostCommand command) throws HostCommandException, InterruptedException;
   }
 
   /// What can go wrong with one command.
@@ -64,7 +64,7 @@ public final class ScriptedCommands implements Commands {
   private final Random random;
   private final double probability;
   private final List<Mishap> mishaps;
-  private final List<Command> ran = new CopyOnWriteArrayList<>();
+  private final List<HostCommand> ran = new CopyOnWriteArrayList<>();
   private final List<Mishap> happened = new CopyOnWriteArrayList<>();
 
   private ScriptedCommands(Script script, Random random, double probability, Set<Mishap> mishaps) {
@@ -100,7 +100,7 @@ public final class ScriptedCommands implements Commands {
   }
 
   /// What was asked for so far, whatever became of it.
-  public List<Command> ran() {
+  public List<HostCommand> ran() {
     return List.copyOf(ran);
   }
 
@@ -115,7 +115,7 @@ public final class ScriptedCommands implements Commands {
   }
 
   @Override
-  public CommandResult run(Command command) throws CommandFailure, InterruptedException {
+  public CommandResult run(HostCommand command) throws HostCommandException, InterruptedException {
     ran.add(command);
     var mishap = draw();
     return mishap == null ? script.run(command) : run(command, mishap);
@@ -130,19 +130,19 @@ public final class ScriptedCommands implements Commands {
     return mishap;
   }
 
-  private CommandResult run(Command command, Mishap mishap)
-      throws CommandFailure, InterruptedException {
+  private CommandResult run(HostCommand command, Mishap mishap)
+      throws HostCommandException, InterruptedException {
     return switch (mishap) {
       case FAILS -> failure(FAILED, "it failed because the test wants it");
       case IS_NOT_STARTED ->
-          throw new CommandFailure.NotStarted(command + " could not be started: the test's doing");
+          throw new HostCommandException.NotStarted(command + " could not be started: the test's doing");
       case HANGS -> throw timedOut(command);
       case HANGS_AFTERWARDS -> {
         script.run(command);
         throw timedOut(command);
       }
       case IS_STUCK ->
-          throw new CommandFailure.Stuck(command + " cannot be killed: the test's doing");
+          throw new HostCommandException.Stuck(command + " cannot be killed: the test's doing");
       case IS_KILLED -> failure(KILLED, "");
       case IS_KILLED_AFTERWARDS -> {
         script.run(command);
@@ -154,10 +154,10 @@ public final class ScriptedCommands implements Commands {
         yield answer(answer, answer.stdout().substring(0, answer.stdout().length() / 2));
       }
       case IS_NOT_REACHED ->
-          throw new CommandFailure.Unreachable("the host is not reached: the test's doing");
+          throw new HostCommandException.Unreachable("the host is not reached: the test's doing");
       case LOSES_CONNECTION -> {
         script.run(command);
-        throw new CommandFailure.Unreachable("the connection is lost: the test's doing");
+        throw new HostCommandException.Unreachable("the connection is lost: the test's doing");
       }
       case IS_INTERRUPTED -> {
         script.run(command);
@@ -166,13 +166,13 @@ public final class ScriptedCommands implements Commands {
     };
   }
 
-  private static CommandFailure timedOut(Command command) {
-    return new CommandFailure.TimedOut(command + " was ended after its deadline: the test's doing");
+  private static HostCommandException timedOut(HostCommand command) {
+    return new HostCommandException.TimedOut(command + " was ended after its deadline: the test's doing");
   }
 
   private static CommandResult answer(CommandResult answer, String stdout) {
     return new CommandResult(
-        answer.exit(), stdout, answer.stderr(), answer.duration(), answer.truncated());
+        answer.exitCode(), stdout, answer.stderr(), answer.duration(), answer.truncated());
   }
 
   private synchronized String garbage() {

@@ -1,9 +1,9 @@
 package io.lumeo.testing;
 
-import io.lumeo.commands.Command;
-import io.lumeo.commands.CommandFailure;
+import io.lumeo.commands.HostCommand;
+import io.lumeo.commands.HostCommandException;
 import io.lumeo.commands.CommandResult;
-import io.lumeo.commands.Commands;
+import io.lumeo.commands.CommandRunner;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -82,35 +82,35 @@ public final class Transcript {
   }
 
   /// The host that gives the same answers again, and knows no other command.
-  public Commands replay() {
-    return new Commands() {
+  public CommandRunner replay() {
+    return new CommandRunner() {
       @Override
       public String host() {
         return "recorded";
       }
 
       @Override
-      public CommandResult run(Command command) {
+      public CommandResult run(HostCommand command) {
         return answer(command).orElseThrow(() -> new AssertionError("not recorded: " + command));
       }
     };
   }
 
   /// The answer to a command, if it was recorded.
-  public Optional<CommandResult> answer(Command command) {
+  public Optional<CommandResult> answer(HostCommand command) {
     return Optional.ofNullable(answers.get(command.toString()));
   }
 
   /// A host whose answers are remembered here.
-  public Commands recording(Commands host) {
-    return new Commands() {
+  public CommandRunner recording(CommandRunner host) {
+    return new CommandRunner() {
       @Override
       public String host() {
         return host.host();
       }
 
       @Override
-      public CommandResult run(Command command) throws CommandFailure, InterruptedException {
+      public CommandResult run(HostCommand command) throws HostCommandException, InterruptedException {
         var answer = host.run(command);
         answers.put(command.toString(), answer);
         return answer;
@@ -148,7 +148,7 @@ public final class Transcript {
                 "$ %s\n= %d\n%s%s"
                     .formatted(
                         entry.getKey(),
-                        entry.getValue().exit(),
+                        entry.getValue().exitCode(),
                         marked("| ", entry.getValue().stdout()),
                         marked("! ", entry.getValue().stderr())))
             .collect(Collectors.joining());

@@ -2,8 +2,8 @@ package io.lumeo.testing;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.common.json.InvalidJson;
-import io.lumeo.common.json.Records;
+import io.lumeo.common.json.InvalidJsonException;
+import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.SnapshotSpace;
 import io.lumeo.storage.UsageSample;
@@ -32,13 +32,13 @@ class ModelAsJsonTest {
         InspectionRequest.class,
         Inspection.class
       })
-  void itIsReadBackAsItWasWritten(Class<?> type) throws InvalidJson {
+  void itIsReadBackAsItWasWritten(Class<?> type) throws InvalidJsonException {
     RecordSamples.assertRoundTrip(type);
   }
 
   @Test
   void theSamplesCoverEveryChange() {
     assertThat(RecordSamples.of(Change.class).stream().<Class<?>>map(Object::getClass).distinct())
-        .containsExactlyElementsOf(Records.subtypes(Change.class));
+        .containsExactlyElementsOf(JsonRecordMapper.subtypes(Change.class));
   }
 }

@@ -3,8 +3,8 @@ package io.lumeo.testing;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.lumeo.commands.Command;
-import io.lumeo.commands.CommandFailure;
+import io.lumeo.commands.HostCommand;
+import io.lumeo.commands.HostCommandException;
 import io.lumeo.testing.ScriptedCommands.Mishap;
 import java.util.EnumSet;
 import java.util.List;
@@ -14,7 +14,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
 class ScriptedCommandsTest {
-  private static final Command COMMAND = Command.of("lvcreate", "-n", "v");
+  private static final HostCommand COMMAND = HostCommand.of("lvcreate", "-n", "v");
 
   private final AtomicInteger done = new AtomicInteger();
 
@@ -36,18 +36,18 @@ class ScriptedCommandsTest {
 
   @Test
   void everyMishapHappensAsItSays() throws Exception {
-    assertThat(only(Mishap.FAILS).run(COMMAND).exit()).isEqualTo(5);
-    assertThat(only(Mishap.IS_KILLED).run(COMMAND).exit()).isEqualTo(137);
-    assertFails(Mishap.IS_NOT_STARTED, CommandFailure.NotStarted.class);
-    assertFails(Mishap.HANGS, CommandFailure.TimedOut.class);
-    assertFails(Mishap.IS_STUCK, CommandFailure.Stuck.class);
-    assertFails(Mishap.IS_NOT_REACHED, CommandFailure.Unreachable.class);
+    assertThat(only(Mishap.FAILS).run(COMMAND).exitCode()).isEqualTo(5);
+    assertThat(only(Mishap.IS_KILLED).run(COMMAND).exitCode()).isEqualTo(137);
+    assertFails(Mishap.IS_NOT_STARTED, HostCommandException.NotStarted.class);
+    assertFails(Mishap.HANGS, HostCommandException.TimedOut.class);
+    assertFails(Mishap.IS_STUCK, HostCommandException.Stuck.class);
+    assertFails(Mishap.IS_NOT_REACHED, HostCommandException.Unreachable.class);
     assertThat(done).as("nothing was done so far").hasValue(0);
 
-    assertFails(Mishap.HANGS_AFTERWARDS, CommandFailure.TimedOut.class);
-    assertFails(Mishap.LOSES_CONNECTION, CommandFailure.Unreachable.class);
+    assertFails(Mishap.HANGS_AFTERWARDS, HostCommandException.TimedOut.class);
+    assertFails(Mishap.LOSES_CONNECTION, HostCommandException.Unreachable.class);
     assertFails(Mishap.IS_INTERRUPTED, InterruptedException.class);
-    assertThat(only(Mishap.IS_KILLED_AFTERWARDS).run(COMMAND).exit()).isEqualTo(137);
+    assertThat(only(Mishap.IS_KILLED_AFTERWARDS).run(COMMAND).exitCode()).isEqualTo(137);
     assertThat(only(Mishap.ANSWERS_HALF).run(COMMAND).stdout()).isEqualTo("a long");
     assertThat(only(Mishap.ANSWERS_GARBAGE).run(COMMAND).stdout()).isNotEqualTo("a long answer");
     assertThat(done).as("each of these was done").hasValue(6);
@@ -73,7 +73,7 @@ class ScriptedCommandsTest {
     for (int i = 0; i < 100; i++) {
       try {
         host.run(COMMAND);
-      } catch (CommandFailure | InterruptedException mishap) {
+      } catch (HostCommandException | InterruptedException mishap) {
         assertThat(host.happened()).isNotEmpty();
       }
     }

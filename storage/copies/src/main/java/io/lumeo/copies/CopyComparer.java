@@ -1,6 +1,6 @@
 package io.lumeo.copies;
 
-import io.lumeo.common.Progress;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageSystem;
 import java.util.ArrayList;
@@ -25,7 +25,7 @@ public record CopyComparer(
   /// @param pool the uuid of the target pool
   /// @return no result for a copy whose source snapshot has been deleted
   /// @throws StorageFailure.Cancelled if `progress` asks to stop
-  public List<Result> compare(String origin, String pool, Progress progress) throws StorageFailure {
+  public List<Result> compare(String origin, String pool, ProgressMonitor progress) throws StorageFailure {
     var verifier = new CopyVerifier(source, target, progress);
     var pairs =
         CopyPair.allOf(origin, pool, source.outline(), target.outline())

@@ -3,7 +3,7 @@ package io.lumeo.copies;
 import static io.lumeo.storage.content.Extent.subtract;
 import static io.lumeo.storage.content.Extent.union;
 
-import io.lumeo.common.Progress;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.Sha256;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.StorageFailure;
@@ -25,7 +25,7 @@ import java.util.stream.Stream;
 /// A range is skipped only if block mappings show it equal: it is a hole on both sides, or both
 /// sides still share it with a pair that is known to be equal. A copy may be larger than its
 /// source, as some systems round sizes up; the excess must read as zeroes.
-record CopyVerifier(StorageSystem source, StorageSystem target, Progress progress) {
+record CopyVerifier(StorageSystem source, StorageSystem target, ProgressMonitor progress) {
 
   /// Whether a copy equals its source.
   ///

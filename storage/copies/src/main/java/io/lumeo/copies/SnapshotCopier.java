@@ -1,8 +1,8 @@
 package io.lumeo.copies;
 
-import io.lumeo.common.Progress;
-import io.lumeo.common.json.Records;
-import io.lumeo.common.text.Words;
+import io.lumeo.common.ProgressMonitor;
+import io.lumeo.common.json.JsonRecordMapper;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.CommandFailed;
@@ -193,7 +193,7 @@ public final class SnapshotCopier {
   private static NotFound gone(StorageSystem system, String uuid) {
     return new NotFound(
         "%s no longer exists on %s"
-            .formatted(Words.printable(uuid), system.name()));
+            .formatted(HumanFormat.sanitize(uuid), system.name()));
   }
 
   /// The snapshot with this UUID, or one that is tagged as having the same content.
@@ -247,7 +247,7 @@ public final class SnapshotCopier {
   ///     before each batch
   /// @throws StorageFailure.Cancelled if it is cancelled; the next attempt resumes it
   /// @throws StorageFailure.CommandFailed if the new copy differs from the snapshot; it is deleted
-  public Copied copy(CopyRequest request, Progress progress) throws StorageFailure {
+  public Copied copy(CopyRequest request, ProgressMonitor progress) throws StorageFailure {
     var operation = new Operation(request, progress);
     while (true) {
       var copied = operation.attempt();
@@ -259,13 +259,13 @@ public final class SnapshotCopier {
 
   /// One call of [#copy]. An attempt that finds a modified copy excludes it from the next attempt.
   private final class Operation {
-    private final Progress progress;
+    private final ProgressMonitor progress;
     private final CopyVerifier verifier;
     private final Set<String> warnings = new LinkedHashSet<>();
     private CopyRequest request;
     private long transferredBytes;
 
-    Operation(CopyRequest request, Progress progress) {
+    Operation(CopyRequest request, ProgressMonitor progress) {
       this.request = request;
       this.progress = progress;
       this.verifier = new CopyVerifier(source, target, progress);
@@ -342,7 +342,7 @@ public final class SnapshotCopier {
         // Keep the name if it must start over. A policy's tags record the requested name, and a
         // copy with another one would count as renamed.
         if (!OwnTags.isOfPolicy(request.tags())) {
-          request = Records.with(request, "name", begun.name());
+          request = JsonRecordMapper.with(request, "name", begun.name());
         }
         return begun.uuid();
       }

@@ -1,6 +1,6 @@
 package io.lumeo.copies;
 
-import io.lumeo.common.text.Words;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.OutOfSpace;
@@ -54,11 +54,11 @@ public record TargetSpace(StorageSystem system, Pool pool) {
       throw new OutOfSpace(
           "the copy needs up to %s, but %s on %s has only %s free; %s more is needed"
               .formatted(
-                  Words.bytes(needed),
+                  HumanFormat.bytes(needed),
                   pool.name(),
                   system.name(),
-                  Words.bytes(data.freeBytes()),
-                  Words.bytes(missing)),
+                  HumanFormat.bytes(data.freeBytes()),
+                  HumanFormat.bytes(missing)),
           missing);
     }
   }

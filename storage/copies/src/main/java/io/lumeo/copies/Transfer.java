@@ -1,7 +1,7 @@
 package io.lumeo.copies;
 
-import io.lumeo.common.Progress;
-import io.lumeo.common.text.Words;
+import io.lumeo.common.ProgressMonitor;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.Cancelled;
 import io.lumeo.storage.StorageSystem;
@@ -28,7 +28,7 @@ record Transfer(
     StorageSystem target,
     String copy,
     TargetSpace room,
-    Progress progress) {
+    ProgressMonitor progress) {
   /// The largest batch: the unit of verification and retransmission.
   static final long BATCH_BYTES = 1L << 30;
 
@@ -78,7 +78,7 @@ record Transfer(
               ("the copy was cancelled after %s of %s; the next attempt resumes from the"
                   + " last complete batch of up to %s")
                   .formatted(
-                      Words.bytes(before + at), Words.bytes(total), Words.bytes(BATCH_BYTES)));
+                      HumanFormat.bytes(before + at), HumanFormat.bytes(total), HumanFormat.bytes(BATCH_BYTES)));
         }
         var piece = await(next);
         long behind = at + piece.remaining();

@@ -3,8 +3,8 @@ package io.lumeo.copies;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.lumeo.common.Progress;
-import io.lumeo.common.json.Records;
+import io.lumeo.common.ProgressMonitor;
+import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.storage.ForwardingSystem;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.Cancelled;
@@ -57,7 +57,7 @@ class SnapshotCopierTest {
             .thinPool("far", "pool", GIB, GIB);
     copier =
         new SnapshotCopier(
-            here, there, (on, change) -> on.apply(on.planFromLastLook(change), Progress.none()));
+            here, there, (on, change) -> on.apply(on.planFromLastLook(change), ProgressMonitor.none()));
     home = here.thinVolume("thin", "home", 10 * GIB);
     here.overwrite(home, new Extent(0, MIB));
   }
@@ -69,7 +69,7 @@ class SnapshotCopierTest {
   }
 
   private static void change(MemorySystem system, Change change) throws StorageFailure {
-    system.apply(system.plan(change), Progress.none());
+    system.apply(system.plan(change), ProgressMonitor.none());
   }
 
   private CopyRequest request(Volume snapshot) {
@@ -79,7 +79,7 @@ class SnapshotCopierTest {
   }
 
   private Copied copy(Volume snapshot) throws StorageFailure {
-    return copier.copy(request(snapshot), Progress.none());
+    return copier.copy(request(snapshot), ProgressMonitor.none());
   }
 
   private List<String> held() {
@@ -127,7 +127,7 @@ class SnapshotCopierTest {
     here.overwrite(home, new Extent(0, 8 * MIB));
     var tuesday = snapshot("tuesday");
     var stopped =
-        new Progress() {
+        new ProgressMonitor() {
           private long done;
 
           @Override
@@ -179,7 +179,7 @@ class SnapshotCopierTest {
     here.overwrite(home, new Extent(0, 8 * MIB));
     var large = snapshot("large");
     var stopped =
-        new Progress() {
+        new ProgressMonitor() {
           @Override
           public void report(String what, long done, long total) {}
 
@@ -255,7 +255,7 @@ class SnapshotCopierTest {
     var monday = snapshot("monday");
     there.overwrite(copy(monday).volume(), new Extent(5 * MIB, 64 * KIB));
 
-    var again = copier.copy(Records.with(request(monday), "name", "again"), Progress.none());
+    var again = copier.copy(JsonRecordMapper.with(request(monday), "name", "again"), ProgressMonitor.none());
 
     assertThat(again.unchanged()).isFalse();
     assertThat(here.holdsSame(monday.uuid(), there, again.volume())).isTrue();
@@ -343,7 +343,7 @@ class SnapshotCopierTest {
     there.overwrite(incompleteCopy(monday, 10 * GIB), new Extent(5 * MIB, 64 * KIB));
     var tags = new TreeSet<>(List.of("lumeo.policy=p", "lumeo.name=home-monday"));
 
-    var copied = copier.copy(Records.with(request(monday), "tags", tags), Progress.none());
+    var copied = copier.copy(JsonRecordMapper.with(request(monday), "tags", tags), ProgressMonitor.none());
 
     assertThat(copied.name()).isEqualTo("home-monday");
   }
@@ -356,7 +356,7 @@ class SnapshotCopierTest {
         new CopyRequest(copy(monday).volume(), monday.pool(), "back", new TreeSet<>(), "here");
 
     var copied =
-        new SnapshotCopier(there, here, SnapshotCopierTest::apply).copy(back, Progress.none());
+        new SnapshotCopier(there, here, SnapshotCopierTest::apply).copy(back, ProgressMonitor.none());
 
     assertThat(copied.warnings()).isEmpty();
     assertThat(copied.volume()).isEqualTo(monday.uuid());
@@ -399,14 +399,14 @@ class SnapshotCopierTest {
 
     var results =
         new CopyComparer(here, there, SnapshotCopierTest::apply)
-            .compare(home, request(monday).pool(), Progress.none());
+            .compare(home, request(monday).pool(), ProgressMonitor.none());
 
     assertThat(results).extracting(CopyComparer.Result::equal).containsExactly(true, false);
     assertThat(copy(snapshot("tuesday")).base()).contains("sunday");
   }
 
   private static Outcome apply(StorageSystem system, Change change) throws StorageFailure {
-    return system.apply(system.plan(change), Progress.none());
+    return system.apply(system.plan(change), ProgressMonitor.none());
   }
 
   /// The requested name is taken.
@@ -418,7 +418,7 @@ class SnapshotCopierTest {
     var taken =
         new CopyRequest(
             tuesday.uuid(), request(tuesday).pool(), "home-monday", new TreeSet<>(), "there");
-    assertThatThrownBy(() -> copier.copy(taken, Progress.none())).isInstanceOf(Refused.class);
+    assertThatThrownBy(() -> copier.copy(taken, ProgressMonitor.none())).isInstanceOf(Refused.class);
     assertThat(held()).containsExactly("monday");
   }
 

@@ -1,6 +1,6 @@
 package io.lumeo.storage;
 
-import io.lumeo.common.Progress;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.storage.content.Delta;
 import io.lumeo.storage.content.Extent;
 import io.lumeo.storage.content.Inspection;
@@ -97,7 +97,7 @@ public abstract class ForwardingSystem implements StorageSystem {
   }
 
   @Override
-  public Map<String, Long> exclusiveBytes(Set<String> volumes, Progress progress)
+  public Map<String, Long> exclusiveBytes(Set<String> volumes, ProgressMonitor progress)
       throws StorageFailure {
     return forward(to -> to.exclusiveBytes(volumes, progress));
   }
@@ -160,7 +160,7 @@ public abstract class ForwardingSystem implements StorageSystem {
   }
 
   @Override
-  public Outcome apply(Plan plan, Progress progress) throws StorageFailure {
+  public Outcome apply(Plan plan, ProgressMonitor progress) throws StorageFailure {
     return forward(to -> to.apply(plan, progress));
   }
 
@@ -175,17 +175,17 @@ public abstract class ForwardingSystem implements StorageSystem {
   }
 
   @Override
-  public Outcome finish(UnfinishedPlan plan, Progress progress) throws StorageFailure {
+  public Outcome finish(UnfinishedPlan plan, ProgressMonitor progress) throws StorageFailure {
     return forward(to -> to.finish(plan, progress));
   }
 
   @Override
-  public Outcome undo(UnfinishedPlan plan, Progress progress) throws StorageFailure {
+  public Outcome undo(UnfinishedPlan plan, ProgressMonitor progress) throws StorageFailure {
     return forward(to -> to.undo(plan, progress));
   }
 
   @Override
-  public Inspection inspect(InspectionRequest request, Progress progress) throws StorageFailure {
+  public Inspection inspect(InspectionRequest request, ProgressMonitor progress) throws StorageFailure {
     return forward(to -> to.inspect(request, progress));
   }
 }

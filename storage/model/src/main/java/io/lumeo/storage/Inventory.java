@@ -1,6 +1,6 @@
 package io.lumeo.storage;
 
-import io.lumeo.common.json.Records;
+import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.storage.naming.NameResolver;
 import io.lumeo.storage.naming.SnapshotNames;
 import java.time.Instant;
@@ -65,8 +65,8 @@ public record Inventory(
       return pool;
     }
     var data = Objects.requireNonNullElse(sample.data(), pool.data());
-    var polled = Records.with(pool, Map.of("data", data, "health", sample.health()));
-    return sample.metadata() == null ? polled : Records.with(polled, "metadata", sample.metadata());
+    var polled = JsonRecordMapper.with(pool, Map.of("data", data, "health", sample.health()));
+    return sample.metadata() == null ? polled : JsonRecordMapper.with(polled, "metadata", sample.metadata());
   }
 
   private static Volume withUsage(Volume volume, @Nullable UsageSample sample) {
@@ -76,7 +76,7 @@ public record Inventory(
   /// A copy in which `changed` replaces the volume with the same UUID.
   public Inventory withVolume(Volume changed) {
     var all = volumes.stream().map(it -> it.uuid().equals(changed.uuid()) ? changed : it).toList();
-    return Records.with(this, "volumes", all);
+    return JsonRecordMapper.with(this, "volumes", all);
   }
 
   /// The pool with this uuid, or this name.

@@ -1,7 +1,7 @@
 package io.lumeo.storage;
 
-import io.lumeo.common.Progress;
-import io.lumeo.common.text.Units;
+import io.lumeo.common.ProgressMonitor;
+import io.lumeo.common.text.UnitFormat;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.content.Delta;
 import io.lumeo.storage.content.Extent;
@@ -111,7 +111,7 @@ public interface StorageSystem {
   /// @param volumes their UUIDs
   /// @return bytes by UUID, omitting volumes that no longer exist or cannot be measured
   /// @throws StorageFailure.Cancelled if `progress` is cancelled
-  default Map<String, Long> exclusiveBytes(Set<String> volumes, Progress progress)
+  default Map<String, Long> exclusiveBytes(Set<String> volumes, ProgressMonitor progress)
       throws StorageFailure {
     return Map.of();
   }
@@ -179,7 +179,7 @@ public interface StorageSystem {
   /// @param pool its uuid
   /// @throws StorageFailure if the system cannot be queried
   default int sectorBytes(String pool) throws StorageFailure {
-    return Units.SECTOR_BYTES;
+    return UnitFormat.SECTOR_BYTES;
   }
 
   /// Opens ranges of a volume for a transfer from or to another system. The volume is in use until
@@ -228,7 +228,7 @@ public interface StorageSystem {
   ///
   /// @throws StorageFailure.Moved if the pool has changed since the plan was created
   /// @throws StorageFailure.Busy if the volume must be idle but is in use
-  Outcome apply(Plan plan, Progress progress) throws StorageFailure;
+  Outcome apply(Plan plan, ProgressMonitor progress) throws StorageFailure;
 
   /// Lists the plans that this or an earlier process started but did not finish, oldest first.
   ///
@@ -245,13 +245,13 @@ public interface StorageSystem {
   /// Resumes an interrupted plan, or rolls it back if it can no longer be finished.
   ///
   /// @throws StorageFailure if it can be neither finished nor rolled back
-  Outcome finish(UnfinishedPlan plan, Progress progress) throws StorageFailure;
+  Outcome finish(UnfinishedPlan plan, ProgressMonitor progress) throws StorageFailure;
 
   /// Rolls back the completed steps of an interrupted plan.
   ///
   /// @throws StorageFailure.Refused if a step is irreversible; nothing is rolled back
   /// @throws StorageFailure.Unsupported if the system can only finish plans
-  default Outcome undo(UnfinishedPlan plan, Progress progress) throws StorageFailure {
+  default Outcome undo(UnfinishedPlan plan, ProgressMonitor progress) throws StorageFailure {
     throw new StorageFailure.Unsupported(
         "%s cannot roll back plans; finish plan %s instead".formatted(name(), plan.plan().id()));
   }
@@ -260,5 +260,5 @@ public interface StorageSystem {
   ///
   /// @throws StorageFailure if the inspection cannot be run; failed checks are reported in the
   ///     result
-  Inspection inspect(InspectionRequest request, Progress progress) throws StorageFailure;
+  Inspection inspect(InspectionRequest request, ProgressMonitor progress) throws StorageFailure;
 }

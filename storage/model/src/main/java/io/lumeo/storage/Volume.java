@@ -1,6 +1,6 @@
 package io.lumeo.storage;
 
-import io.lumeo.common.json.Records;
+import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.storage.health.Health;
 import io.lumeo.storage.naming.FlatNamespace;
 import io.lumeo.storage.naming.OwnTags;
@@ -196,8 +196,8 @@ public record Volume(
     var resolved = FlatNamespace.nameOf(name, tags);
     return resolved.equals(name)
         ? this
-        : Records.with(
-            this, Map.of("name", resolved, "attributes", Records.with(attributes, "alias", name)));
+        : JsonRecordMapper.with(
+            this, Map.of("name", resolved, "attributes", JsonRecordMapper.with(attributes, "alias", name)));
   }
 
   public VolumeRef ref() {
@@ -216,7 +216,7 @@ public record Volume(
 
   /// A copy with other tags.
   public Volume withTags(SortedSet<String> newTags) {
-    return newTags.equals(tags) ? this : Records.with(this, "tags", newTags);
+    return newTags.equals(tags) ? this : JsonRecordMapper.with(this, "tags", newTags);
   }
 
   /// A copy with new usage and health.
@@ -224,8 +224,8 @@ public record Volume(
   /// @param newData null keeps the current usage
   public Volume withUsage(@Nullable Usage newData, Health newHealth) {
     return newData == null
-        ? Records.with(this, "health", newHealth)
-        : Records.with(this, Map.of("data", newData, "health", newHealth));
+        ? JsonRecordMapper.with(this, "health", newHealth)
+        : JsonRecordMapper.with(this, Map.of("data", newData, "health", newHealth));
   }
 
   public boolean can(Capability capability) {

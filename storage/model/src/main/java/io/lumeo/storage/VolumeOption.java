@@ -1,6 +1,6 @@
 package io.lumeo.storage;
 
-import io.lumeo.common.text.Words;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.storage.plan.Change;
 import java.util.List;
 import java.util.Map;
@@ -44,7 +44,7 @@ public record VolumeOption(
             "the option %s cannot be '%s'; expected one of: %s"
                 .formatted(
                     option.name,
-                    Words.printable(entry.getValue()),
+                    HumanFormat.sanitize(entry.getValue()),
                     String.join(", ", option.choices)));
       }
     }
@@ -62,7 +62,7 @@ public record VolumeOption(
   }
 
   private static StorageFailure.InvalidArgument unknown(String name, List<VolumeOption> known) {
-    var shown = Words.printable(name);
+    var shown = HumanFormat.sanitize(name);
     var names = String.join(", ", known.stream().map(VolumeOption::name).toList());
     return new StorageFailure.InvalidArgument(
         known.isEmpty()

@@ -3,7 +3,7 @@ package io.lumeo.storage;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.lumeo.common.json.Records;
+import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.storage.PoolTraits.Sharing;
 import io.lumeo.storage.content.Inspection;
 import io.lumeo.storage.content.Inspection.Verdict;
@@ -139,8 +139,8 @@ public class InventoryTest {
   }
 
   private static Pool sharing(String name, Sharing sharing, Usage data) {
-    var traits = Records.with(GROUP.traits(), "sharing", sharing);
-    return Records.with(pool(name, name, null), Map.of("traits", traits, "data", data));
+    var traits = JsonRecordMapper.with(GROUP.traits(), "sharing", sharing);
+    return JsonRecordMapper.with(pool(name, name, null), Map.of("traits", traits, "data", data));
   }
 
   @Test
@@ -148,8 +148,8 @@ public class InventoryTest {
     assertThat(INVENTORY.dataPool("pool0")).contains(THIN_POOL);
     assertThat(INVENTORY.drawingFrom(THIN_POOL)).containsExactly(VOLUME, SNAPSHOT, ORPHAN);
     assertThat(INVENTORY.drawingFrom(GROUP)).isEmpty();
-    var names = Records.with(GROUP, "traits", Records.with(GROUP.traits(), "dataPool", "p-1"));
-    assertThat(Records.with(INVENTORY, "pools", List.of(names, THIN_POOL)).dataPool("vg0"))
+    var names = JsonRecordMapper.with(GROUP, "traits", JsonRecordMapper.with(GROUP.traits(), "dataPool", "p-1"));
+    assertThat(JsonRecordMapper.with(INVENTORY, "pools", List.of(names, THIN_POOL)).dataPool("vg0"))
         .contains(THIN_POOL);
   }
 

@@ -2,7 +2,7 @@ package io.lumeo.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.common.Progress;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.storage.content.Extent;
 import io.lumeo.storage.content.InspectionRequest;
 import io.lumeo.storage.health.Health;
@@ -130,7 +130,7 @@ class ValuesTest {
 
   @Test
   void nobodyListeningStopsNothing() {
-    Progress.none().report("copying", 1, 2);
-    assertThat(Progress.none().isCancelled()).isFalse();
+    ProgressMonitor.none().report("copying", 1, 2);
+    assertThat(ProgressMonitor.none().isCancelled()).isFalse();
   }
 }

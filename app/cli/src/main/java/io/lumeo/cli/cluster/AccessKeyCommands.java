@@ -4,7 +4,7 @@ import io.lumeo.cli.CliSession;
 import io.lumeo.cli.Entry;
 import io.lumeo.cli.Printer;
 import io.lumeo.cli.Printer.Column;
-import io.lumeo.common.json.Records;
+import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.http.Role;
 import io.lumeo.s3.auth.AccessKeyView;
 import io.lumeo.service.cluster.AccessKeyService;
@@ -26,7 +26,7 @@ public final class AccessKeyCommands {
       List.of(
           Column.text("NAME", AccessKeyView::name),
           Column.text("ID", AccessKeyView::id),
-          Column.text("ROLE", key -> Records.word(key.role())),
+          Column.text("ROLE", key -> JsonRecordMapper.enumName(key.role())),
           Column.text("FOR", key -> AccessKeyService.reach(key.prefixes())),
           Column.text("CREATED", AccessKeyView::createdAt),
           Column.text("EXPIRES", AccessKeyView::expiresAt),

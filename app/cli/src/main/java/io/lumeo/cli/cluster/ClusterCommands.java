@@ -6,7 +6,7 @@ import io.lumeo.cli.Printer;
 import io.lumeo.cli.Size;
 import io.lumeo.cluster.protocol.DatanodeRequest.ScrubAction;
 import io.lumeo.cluster.protocol.Peer;
-import io.lumeo.common.json.Records;
+import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.service.cluster.ChosenCluster;
 import io.lumeo.service.cluster.ClusterRecoveryService;
 import io.lumeo.service.cluster.ClusterService;
@@ -339,7 +339,7 @@ public final class ClusterCommands {
         .revoke(new Peer(Peer.Role.valueOf(role.name()), name));
     printer(options)
         .done(
-            "the certificate of %s %s is revoked".formatted(Records.word(role), name),
+            "the certificate of %s %s is revoked".formatted(JsonRecordMapper.enumName(role), name),
             new Revoked(name, role));
   }
 

@@ -2,7 +2,7 @@ package io.lumeo.cli.cluster;
 
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.HostOptions;
-import io.lumeo.common.text.Words;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.service.cluster.ChosenCluster;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.naming.Address;
@@ -34,7 +34,7 @@ class ClusterOptions extends HostOptions {
     if (credentials != null) {
       all.addAll(List.of("--credentials", credentials.toString()));
     }
-    return all.stream().map(Words::quoted).collect(Collectors.joining(" ", "lumeo ", ""));
+    return all.stream().map(HumanFormat::shellQuote).collect(Collectors.joining(" ", "lumeo ", ""));
   }
 
   ChosenCluster cluster(CliSession session, boolean yes) throws StorageFailure, IOException {

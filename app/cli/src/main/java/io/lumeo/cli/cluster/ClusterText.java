@@ -8,8 +8,8 @@ import io.lumeo.cluster.driver.NodeView;
 import io.lumeo.cluster.driver.ScrubView;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
-import io.lumeo.common.json.Records;
-import io.lumeo.common.text.Words;
+import io.lumeo.common.json.JsonRecordMapper;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.problem.ProblemView;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,7 +25,7 @@ final class ClusterText {
   static final List<Column<NodeView>> NODES =
       List.of(
           Column.text("NODE", NodeView::name),
-          Column.text("ROLE", node -> Records.word(node.role())),
+          Column.text("ROLE", node -> JsonRecordMapper.enumName(node.role())),
           Column.text("STATE", ClusterText::state),
           Column.text("ADDRESS", NodeView::address),
           Column.text("ZONE", NodeView::zone),
@@ -50,14 +50,14 @@ final class ClusterText {
               "STATE",
               extent -> extent.open() ? "open" : extent.written() ? "closed" : "unwritten"),
           Column.number("REFERRERS", ExtentView::referrers),
-          Column.number("COST", extent -> Words.bytes(extent.costBytes())),
+          Column.number("COST", extent -> HumanFormat.bytes(extent.costBytes())),
           Column.text("REPLICAS", ClusterText::replicas));
 
   static final List<Column<ScrubView>> SCRUBS =
       List.of(
           Column.text("NODE", ScrubView::node),
           Column.text("SCRUB", scrub -> scrub.running() ? "running" : "idle"),
-          Column.number("CHECKED", scrub -> Words.bytes(scrub.checkedBytes())),
+          Column.number("CHECKED", scrub -> HumanFormat.bytes(scrub.checkedBytes())),
           Column.number("DAMAGED BLOCKS", ScrubView::damagedBlocks));
 
   private ClusterText() {}
@@ -73,8 +73,8 @@ final class ClusterText {
     printer.line(
         "usable:   %s free of %s, at replicas=%d"
             .formatted(
-                Words.bytes(usable.freeBytes()),
-                Words.bytes(usable.sizeBytes()),
+                HumanFormat.bytes(usable.freeBytes()),
+                HumanFormat.bytes(usable.sizeBytes()),
                 usable.replicas()));
     printer.line("raw:      " + space(cluster.space()));
     printer.line("extents:  " + healing(cluster));
@@ -92,7 +92,7 @@ final class ClusterText {
   }
 
   private static String health(ClusterView cluster) {
-    return Records.word(cluster.health())
+    return JsonRecordMapper.enumName(cluster.health())
         + (cluster.healthReason().isEmpty() ? "" : ": " + cluster.healthReason());
   }
 
@@ -128,15 +128,15 @@ final class ClusterText {
 
   static String space(ClusterStatus.Space space) {
     return "%s of %s allocated"
-            .formatted(Words.bytes(space.allocatedBytes()), Words.bytes(space.validBytes()))
+            .formatted(HumanFormat.bytes(space.allocatedBytes()), HumanFormat.bytes(space.validBytes()))
         + unlessZero(space.promisedBytes(), ", %s pending")
         + ", %s on disk, %s reserved for repair"
-            .formatted(Words.bytes(space.usedBytes()), Words.bytes(space.reserveBytes()))
+            .formatted(HumanFormat.bytes(space.usedBytes()), HumanFormat.bytes(space.reserveBytes()))
         + unlessZero(space.failedBytes(), ", %s failed");
   }
 
   private static String unlessZero(long bytes, String clause) {
-    return bytes == 0 ? "" : clause.replace("%s", Words.bytes(bytes));
+    return bytes == 0 ? "" : clause.replace("%s", HumanFormat.bytes(bytes));
   }
 
   static String healing(ClusterView cluster) {
@@ -154,9 +154,9 @@ final class ClusterText {
 
   private static String state(NodeView node) {
     var mode = node.mode();
-    return Records.word(node.state())
+    return JsonRecordMapper.enumName(node.state())
         + (node.leader() ? ", leader" : "")
-        + (mode == null || mode == NodeMode.IN_SERVICE ? "" : ", " + Records.word(mode))
+        + (mode == null || mode == NodeMode.IN_SERVICE ? "" : ", " + JsonRecordMapper.enumName(mode))
         + (node.asyncWal() ? ", async WAL" : "")
         + (node.disks().stream().anyMatch(disk -> disk.failure() != null && !disk.isOutOfSpace())
             ? ", disk failed"
@@ -166,7 +166,7 @@ final class ClusterText {
 
   private static @Nullable String size(NodeView node, ToLongFunction<ClusterStatus.Space> figure) {
     var space = node.space();
-    return space == null ? null : Words.bytes(figure.applyAsLong(space));
+    return space == null ? null : HumanFormat.bytes(figure.applyAsLong(space));
   }
 
   private static String replicas(ExtentView extent) {

@@ -6,7 +6,7 @@ import io.lumeo.cli.Size;
 import io.lumeo.cluster.files.Flaw;
 import io.lumeo.cluster.protocol.files.DirectoryRule;
 import io.lumeo.cluster.protocol.files.FileTotals;
-import io.lumeo.common.json.Records;
+import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.service.cluster.FileDescriptions;
 import io.lumeo.service.cluster.FileListing.Row;
 import io.lumeo.service.cluster.FileService.Status;
@@ -20,7 +20,7 @@ final class FileText {
   static final List<Column<Row>> ROWS =
       List.of(
           Column.number("ID", Row::id),
-          Column.text("KIND", row -> Records.word(row.kind())),
+          Column.text("KIND", row -> JsonRecordMapper.enumName(row.kind())),
           Column.number(
               "SIZE", row -> row.sizeBytes() == null ? null : Size.human(row.sizeBytes())),
           Column.text(
@@ -53,7 +53,7 @@ final class FileText {
 
   static void status(Status status, Printer printer) {
     var reason = status.healthReason().isEmpty() ? "" : ": " + status.healthReason();
-    printer.line("health:    " + Records.word(status.health()) + reason);
+    printer.line("health:    " + JsonRecordMapper.enumName(status.health()) + reason);
     var files = status.files();
     if (files != null) {
       printer.line(

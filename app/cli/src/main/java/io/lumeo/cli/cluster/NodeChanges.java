@@ -8,7 +8,7 @@ import io.lumeo.cluster.driver.ScrubView;
 import io.lumeo.cluster.protocol.DatanodeRequest.ScrubAction;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.Peer;
-import io.lumeo.common.text.Words;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.service.cluster.ClusterService;
 import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
@@ -150,6 +150,6 @@ record NodeChanges(ClusterService cluster, WaitOptions options, Printer printer)
         ? Optional.empty()
         : Optional.of(
             "%d of %d datanodes are scrubbing; %s checked"
-                .formatted(running, scrubs.size(), Words.roughBytes(checked)));
+                .formatted(running, scrubs.size(), HumanFormat.approximateBytes(checked)));
   }
 }

@@ -4,7 +4,7 @@ import io.lumeo.cli.Printer;
 import io.lumeo.cli.Printer.Column;
 import io.lumeo.cluster.files.FileRecovery;
 import io.lumeo.cluster.files.RecoveredFile;
-import io.lumeo.common.text.Words;
+import io.lumeo.common.text.HumanFormat;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 
@@ -20,7 +20,7 @@ final class RecoveryText {
           result.files(),
           List.of(
               Column.text("FILE", file -> Printer.oneLine(file.path())),
-              Column.number("SIZE", file -> Words.bytes(file.sizeBytes())),
+              Column.number("SIZE", file -> HumanFormat.bytes(file.sizeBytes())),
               Column.text("UPLOADED", it -> it.uploadedAt().truncatedTo(ChronoUnit.SECONDS)),
               Column.text("RESULT", file -> Printer.oneLine(meaning(file, dryRun)))));
     }

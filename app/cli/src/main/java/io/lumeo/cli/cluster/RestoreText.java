@@ -4,7 +4,7 @@ import io.lumeo.cli.Printer;
 import io.lumeo.cli.Printer.Column;
 import io.lumeo.cluster.protocol.files.Segment;
 import io.lumeo.cluster.protocol.status.RestoreReport;
-import io.lumeo.common.text.Words;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.service.cluster.ClusterRecoveryService;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
@@ -21,8 +21,8 @@ final class RestoreText {
   private static final List<Column<RestoreReport.Found>> FOUND =
       List.of(
           Column.text("ORPHAN", RestoreReport.Found::id),
-          Column.number("SIZE", found -> Words.bytes(found.sizeBytes())),
-          Column.number("DATA", found -> Words.roughBytes(found.mappedBytes())),
+          Column.number("SIZE", found -> HumanFormat.bytes(found.sizeBytes())),
+          Column.number("DATA", found -> HumanFormat.approximateBytes(found.mappedBytes())),
           Column.text("DESCRIPTION", ClusterRecoveryService::meaning));
 
   private RestoreText() {}
@@ -59,7 +59,7 @@ final class RestoreText {
           "segments kept because they may contain files newer than the backup: "
               + String.join(" ", report.heldSegments()));
     }
-    report.missingFiles().forEach(path -> printer.line("missing file: " + Words.printable(path)));
+    report.missingFiles().forEach(path -> printer.line("missing file: " + HumanFormat.sanitize(path)));
     if (!report.found().isEmpty()) {
       printer.table(report.found(), FOUND);
       printer.line("orphan extents are kept until 'lumeo cluster adopt' or 'lumeo cluster discard'");

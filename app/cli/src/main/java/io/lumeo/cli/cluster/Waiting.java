@@ -4,7 +4,7 @@ import io.lumeo.cli.Printer;
 import io.lumeo.cluster.driver.ClusterView;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
 import io.lumeo.common.RetryWindow;
-import io.lumeo.common.text.Words;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.storage.StorageFailure;
 import java.time.Duration;
 import java.util.Objects;
@@ -39,7 +39,7 @@ record Waiting(WaitOptions options, Printer printer) {
         said = line.get();
         printer.done(Printer.oneLine(said), said);
       }
-      if (!window.goesOn()) {
+      if (!window.awaitNextAttempt()) {
         throw new StorageFailure.TimedOut("timed out; the operation continues: " + line.get());
       }
     }
@@ -54,7 +54,7 @@ record Waiting(WaitOptions options, Printer printer) {
     var copies = cluster.healing().copies();
     if (!copies.isEmpty()) {
       long left = copies.stream().mapToLong(ClusterStatus.Copy::remainingBytes).sum();
-      text.append("; copying %d, %s to go".formatted(copies.size(), Words.roughBytes(left)));
+      text.append("; copying %d, %s to go".formatted(copies.size(), HumanFormat.approximateBytes(left)));
     }
     cluster
         .healing()

@@ -3,7 +3,7 @@ package io.lumeo.cli.operations;
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.ConfigurationOptions;
 import io.lumeo.cli.Printer.Column;
-import io.lumeo.common.text.Words;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.service.audit.AuditNames;
 import io.lumeo.service.audit.AuditService;
 import io.lumeo.service.audit.AuditService.Line;
@@ -74,7 +74,7 @@ record AuditCommands(CliSession session) {
   }
 
   private static String intent(Line item) {
-    return Words.printable(
+    return HumanFormat.sanitize(
         "record %d (%s %s by %s at %s)"
             .formatted(
                 item.sequence(),

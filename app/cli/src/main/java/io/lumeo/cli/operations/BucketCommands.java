@@ -5,7 +5,7 @@ import io.lumeo.cli.ConfigurationOptions;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.Output;
 import io.lumeo.cli.Printer.Column;
-import io.lumeo.common.text.Words;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.copies.buckets.StoredCopy;
 import io.lumeo.copies.buckets.TrashedCopy;
 import io.lumeo.service.backup.BucketService;
@@ -38,8 +38,8 @@ final class BucketCommands {
           Column.text("BACKUP", copy -> copy.manifest().name()),
           Column.text("ID", StoredCopy::shortId),
           Column.text("TAKEN", copy -> copy.manifest().takenAt().truncatedTo(ChronoUnit.SECONDS)),
-          Column.number("SIZE", copy -> Words.bytes(copy.manifest().sizeBytes())),
-          Column.number("DATA", copy -> Words.bytes(copy.manifest().dataBytes())));
+          Column.number("SIZE", copy -> HumanFormat.bytes(copy.manifest().sizeBytes())),
+          Column.number("DATA", copy -> HumanFormat.bytes(copy.manifest().dataBytes())));
 
   private final CliSession session;
 
@@ -91,7 +91,7 @@ final class BucketCommands {
     return List.of(
         Column.text("BACKUP", it -> it.copy().manifest().name()),
         Column.text("ID", it -> it.copy().shortId()),
-        Column.number("DATA", it -> Words.bytes(it.copy().manifest().dataBytes())),
+        Column.number("DATA", it -> HumanFormat.bytes(it.copy().manifest().dataBytes())),
         Column.text("UNTIL", it -> it.until().truncatedTo(ChronoUnit.SECONDS)));
   }
 
@@ -105,7 +105,7 @@ final class BucketCommands {
       var copy = bucket.verify(name);
       var manifest = copy.manifest();
       var said =
-          "%s verified: %s read".formatted(manifest.name(), Words.bytes(manifest.dataBytes()));
+          "%s verified: %s read".formatted(manifest.name(), HumanFormat.bytes(manifest.dataBytes()));
       output.to(session.console()).done(said, copy);
     }
   }
@@ -163,7 +163,7 @@ final class BucketCommands {
   }
 
   private int printDeleted(Changing options, String bucket, BucketService.Deleted deleted) {
-    var bytes = Words.bytes(deleted.freed().bytes());
+    var bytes = HumanFormat.bytes(deleted.freed().bytes());
     return session.finish(
         options,
         "delete %s in %s, and free %s".formatted(deleted.what(), bucket, bytes),
@@ -186,7 +186,7 @@ final class BucketCommands {
           for (var copy : copies) {
             printer.line(
                 "to undo: lumeo bucket restore %s %s"
-                    .formatted(Words.quoted(bucket), copy.shortId()));
+                    .formatted(HumanFormat.shellQuote(bucket), copy.shortId()));
           }
         });
     return ExitCode.OK.code();

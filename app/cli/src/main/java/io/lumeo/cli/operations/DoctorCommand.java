@@ -3,7 +3,7 @@ package io.lumeo.cli.operations;
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.SystemOptions;
-import io.lumeo.common.text.Words;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.Remedy;
@@ -91,7 +91,7 @@ final class DoctorCommand implements Callable<Integer> {
       var words = new ArrayList<>(List.of("lumeo", "doctor", other));
       words.addAll(options.selector().hostWords(""));
       lines.add(
-          words.stream().map(Words::quoted).collect(Collectors.joining(" ", "not examined: ", "")));
+          words.stream().map(HumanFormat::shellQuote).collect(Collectors.joining(" ", "not examined: ", "")));
     }
     return lines;
   }

@@ -7,8 +7,8 @@ import io.lumeo.cli.ConfigurationOptions;
 import io.lumeo.cli.DurationOption;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.Printer.Column;
-import io.lumeo.common.json.Records;
-import io.lumeo.common.text.Words;
+import io.lumeo.common.json.JsonRecordMapper;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.configuration.settings.Hook;
 import io.lumeo.service.backup.MigrationLocator;
 import io.lumeo.service.backup.MigrationService;
@@ -42,11 +42,11 @@ record MigrationCommands(CliSession session) {
           Column.text("MIGRATION", MigrationStatus::id),
           Column.text("FROM", MigrationStatus::from),
           Column.text("TO", MigrationStatus::to),
-          Column.text("STATE", line -> Records.word(line.state())),
+          Column.text("STATE", line -> JsonRecordMapper.enumName(line.state())),
           Column.text("COPIED UP TO", MigrationStatus::copiedUpTo),
           Column.number(
               "REMAINING",
-              line -> line.toCarryBytes() == null ? null : Words.bytes(line.toCarryBytes())));
+              line -> line.toCarryBytes() == null ? null : HumanFormat.bytes(line.toCarryBytes())));
 
   @Command(
       name = "start",
@@ -85,10 +85,10 @@ record MigrationCommands(CliSession session) {
     var state =
         started.carriedBytes() == null
             ? "the agent will transfer %s, and then keep copying changes"
-                .formatted(Words.bytes(status.toCarryBytes() == null ? 0 : status.toCarryBytes()))
+                .formatted(HumanFormat.bytes(status.toCarryBytes() == null ? 0 : status.toCarryBytes()))
             : ("%s transferred, up to date as of %s; no agent is running, so later"
                 + " changes are copied by the next start or finish")
-                .formatted(Words.bytes(started.carriedBytes()), status.copiedUpTo());
+                .formatted(HumanFormat.bytes(started.carriedBytes()), status.copiedUpTo());
     printer.document(
         status,
         () -> {
@@ -189,7 +189,7 @@ record MigrationCommands(CliSession session) {
                       address,
                       moved.volume(),
                       moved.address() == null ? "" : ", at " + moved.address(),
-                      Words.bytes(moved.carriedBytes())));
+                      HumanFormat.bytes(moved.carriedBytes())));
           moved.notes().forEach(printer::line);
           printer.steps(
               "The old volume is kept as %s. To delete it:".formatted(moved.old()),
@@ -221,6 +221,6 @@ record MigrationCommands(CliSession session) {
         .selector()
         .directory()
         .ifPresent(directory -> all.addAll(List.of("--dir", directory.toString())));
-    return all.stream().map(Words::quoted).collect(Collectors.joining(" ", "lumeo ", ""));
+    return all.stream().map(HumanFormat::shellQuote).collect(Collectors.joining(" ", "lumeo ", ""));
   }
 }

@@ -1,7 +1,7 @@
 package io.lumeo.cli.operations;
 
 import io.lumeo.cli.CliSession;
-import io.lumeo.common.text.Words;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.service.backup.BackupService;
 import io.lumeo.service.backup.CopyReport;
 import io.lumeo.storage.StorageFailure;
@@ -71,7 +71,7 @@ final class SnapshotCopy extends SnapshotCommand {
 
   private String command(String comment, String... words) {
     return Stream.concat(Stream.of(words), options.selector().hostWords("").stream())
-        .map(Words::quoted)
+        .map(HumanFormat::shellQuote)
         .collect(Collectors.joining(" ", "  lumeo snapshot ", " # " + comment));
   }
 }

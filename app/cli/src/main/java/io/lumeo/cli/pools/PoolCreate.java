@@ -3,7 +3,7 @@ package io.lumeo.cli.pools;
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.Size;
-import io.lumeo.common.text.Words;
+import io.lumeo.common.text.HumanFormat;
 import java.io.IOException;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -45,7 +45,7 @@ final class PoolCreate implements Callable<Integer> {
     var where = change.pool();
     var serve =
         where.isDirectory()
-            ? "'lumeo up %s'".formatted(Words.quoted(where.toString()))
+            ? "'lumeo up %s'".formatted(HumanFormat.shellQuote(where.toString()))
             : "'lumeo up' and the same --meta and --data";
     var sentence =
         ("pool of %s with %s blocks created in %s; serve it with %s or add a volume with"

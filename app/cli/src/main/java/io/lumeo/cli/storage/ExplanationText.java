@@ -2,7 +2,7 @@ package io.lumeo.cli.storage;
 
 import io.lumeo.cli.Printer;
 import io.lumeo.cli.Printer.Column;
-import io.lumeo.common.text.Words;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.storage.SpaceExplanation;
 import io.lumeo.storage.SpaceExplanation.DiskLoss;
 import io.lumeo.storage.SpaceExplanation.Effect;
@@ -17,24 +17,24 @@ record ExplanationText(SpaceExplanation volume, Printer printer) {
         "%s has a size of %s, holds about %s, and uses %s: %s unique and %s shared."
             .formatted(
                 volume.name(),
-                Words.bytes(volume.sizeBytes()),
-                Words.bytes(volume.mappedBytes()),
-                Words.bytes(volume.uniqueBytes() + volume.sharedBytes()),
-                Words.bytes(volume.uniqueBytes()),
-                Words.bytes(volume.sharedBytes())));
+                HumanFormat.bytes(volume.sizeBytes()),
+                HumanFormat.bytes(volume.mappedBytes()),
+                HumanFormat.bytes(volume.uniqueBytes() + volume.sharedBytes()),
+                HumanFormat.bytes(volume.uniqueBytes()),
+                HumanFormat.bytes(volume.sharedBytes())));
     printer.line("The first two values are logical; all others include every replica.");
     if (volume.debtBytes() > 0) {
       printer.line(
           "%s of it could not be reserved, so writes may find no space; free or add some."
-              .formatted(Words.bytes(volume.debtBytes())));
+              .formatted(HumanFormat.bytes(volume.debtBytes())));
     }
     table(
         volume.parts(),
         List.of(
             Column.number("EXTENTS", Part::extents),
             Column.number("REPLICAS", Part::replicas),
-            Column.number("REPLICAS HOLD", part -> Words.bytes(part.heldBytes())),
-            Column.number("COST", part -> Words.bytes(part.costBytes())),
+            Column.number("REPLICAS HOLD", part -> HumanFormat.bytes(part.heldBytes())),
+            Column.number("COST", part -> HumanFormat.bytes(part.costBytes())),
             Column.text("REASON", ExplanationText::because)));
     table(
         volume.effects(),
@@ -53,7 +53,7 @@ record ExplanationText(SpaceExplanation volume, Printer printer) {
         List.of(
             Column.text("IF THIS DISK FAILS", loss -> loss.node() + "/" + loss.disk()),
             Column.number("EXTENTS THERE", DiskLoss::extents),
-            Column.number("CAPACITY LEFT", loss -> Words.bytes(loss.remainingBytes())),
+            Column.number("CAPACITY LEFT", loss -> HumanFormat.bytes(loss.remainingBytes())),
             Column.text("THEN", ExplanationText::consequence)));
   }
 
@@ -78,7 +78,7 @@ record ExplanationText(SpaceExplanation volume, Printer printer) {
               .map(bytes ->
                   ("Deleting it frees %s of shared space: those extents remain, but are no"
                       + " longer fully reserved.")
-                      .formatted(Words.bytes(bytes)));
+                      .formatted(HumanFormat.bytes(bytes)));
     };
   }
 
@@ -97,7 +97,7 @@ record ExplanationText(SpaceExplanation volume, Printer printer) {
   }
 
   private static String signed(long bytes) {
-    return (bytes > 0 ? "+" : "") + Words.bytes(bytes);
+    return (bytes > 0 ? "+" : "") + HumanFormat.bytes(bytes);
   }
 
   private static String consequence(DiskLoss loss) {

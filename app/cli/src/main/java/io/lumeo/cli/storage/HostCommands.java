@@ -7,7 +7,7 @@ import io.lumeo.cli.Printer;
 import io.lumeo.cli.Printer.Column;
 import io.lumeo.cli.Size;
 import io.lumeo.cli.SystemOptions;
-import io.lumeo.common.json.Records;
+import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.service.inventory.InventoryService;
 import io.lumeo.service.inventory.UsageLine;
 import io.lumeo.storage.FileSystem;
@@ -42,7 +42,7 @@ final class HostCommands {
           Column.number("USED", line -> used(line.data())),
           Column.number("DATA%", line -> percent(line.data())),
           Column.number("META%", line -> percent(line.metadata())),
-          Column.text("HEALTH", line -> Records.word(line.health().state())),
+          Column.text("HEALTH", line -> JsonRecordMapper.enumName(line.health().state())),
           Column.text("UUID", UsageLine::uuid).ifWide());
 
   private final CliSession session;
@@ -118,7 +118,7 @@ final class HostCommands {
             "HEALTH",
             pool ->
                 Objects.requireNonNullElse(
-                    host.usageLevels().get(pool.uuid()), Records.word(pool.health().state()))),
+                    host.usageLevels().get(pool.uuid()), JsonRecordMapper.enumName(pool.health().state()))),
         option("DISCARDS", Pool.Options::discards),
         option("ZERO", options -> options.zeroNewBlocks() ? "yes" : "no"),
         option("WHEN FULL", options -> options.errorIfNoSpace() ? "error" : "queue"),
@@ -143,7 +143,7 @@ final class HostCommands {
   private static List<Column<Volume>> volumeColumns(Inventory found) {
     return List.of(
         Column.text("VOLUME", found::nameOf),
-        Column.text("KIND", volume -> Records.word(volume.kind())),
+        Column.text("KIND", volume -> JsonRecordMapper.enumName(volume.kind())),
         Column.number("SIZE", volume -> Size.human(volume.sizeBytes())),
         Column.number("DATA%", volume -> percent(volume.data())),
         Column.text("ORIGIN", volume -> origin(found, volume)),
@@ -178,7 +178,7 @@ final class HostCommands {
 
   private static String state(Volume volume) {
     if (!volume.health().isOk()) {
-      return Records.word(volume.health().state());
+      return JsonRecordMapper.enumName(volume.health().state());
     }
     var words = new ArrayList<String>();
     words.add(volume.open() ? "open" : volume.active() ? "active" : "inactive");
@@ -208,7 +208,7 @@ final class HostCommands {
 
   private static void complain(List<String> lines, Health health, CommandTarget commands) {
     if (!health.isOk() && !health.message().isEmpty()) {
-      lines.add("%s: %s".formatted(Records.word(health.state()), commands.reasonOf(health)));
+      lines.add("%s: %s".formatted(JsonRecordMapper.enumName(health.state()), commands.reasonOf(health)));
     }
   }
 

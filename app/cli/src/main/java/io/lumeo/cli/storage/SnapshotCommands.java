@@ -8,7 +8,7 @@ import io.lumeo.cli.Printer.Column;
 import io.lumeo.cli.Size;
 import io.lumeo.cli.SystemOptions;
 import io.lumeo.cli.Tags;
-import io.lumeo.common.json.Records;
+import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.service.snapshot.NewSnapshot;
 import io.lumeo.service.snapshot.Rollback;
 import io.lumeo.service.snapshot.SnapshotService;
@@ -35,7 +35,7 @@ final class SnapshotCommands {
       List.of(
           Column.number("OFFSET", ChangedExtent::offset),
           Column.number("LENGTH", range -> Size.human(range.lengthBytes())),
-          Column.text("CHANGE", range -> Records.word(range.kind())));
+          Column.text("CHANGE", range -> JsonRecordMapper.enumName(range.kind())));
 
   private final CliSession session;
 

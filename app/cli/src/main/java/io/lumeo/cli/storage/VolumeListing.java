@@ -5,7 +5,7 @@ import io.lumeo.cli.PlanText;
 import io.lumeo.cli.Printer.Column;
 import io.lumeo.cli.Size;
 import io.lumeo.cli.SystemOptions;
-import io.lumeo.common.text.Words;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.service.inventory.VolumeLister;
 import io.lumeo.service.inventory.VolumeRow;
 import io.lumeo.service.volume.VolumeLookup;
@@ -111,7 +111,7 @@ final class VolumeListing {
     }
     long minutes = ChronoUnit.MINUTES.between(countedAt, now);
     return minutes > 0
-        ? ages.computeIfAbsent(minutes, _ -> Words.duration(Duration.ofMinutes(minutes)) + " ago")
+        ? ages.computeIfAbsent(minutes, _ -> HumanFormat.duration(Duration.ofMinutes(minutes)) + " ago")
         : "<1 min ago";
   }
 

@@ -7,8 +7,8 @@ import io.lumeo.cli.CommandLineFixture;
 import io.lumeo.cli.Console;
 import io.lumeo.cli.Lumeo;
 import io.lumeo.cli.operations.AllCommands;
-import io.lumeo.commands.CommandFailure;
-import io.lumeo.commands.Commands;
+import io.lumeo.commands.HostCommandException;
+import io.lumeo.commands.CommandRunner;
 import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.lvm.SimulatedHost;
 import io.lumeo.service.StopSignal;
@@ -39,7 +39,7 @@ public final class HostFixture {
   public static final Instant NOW = Instant.parse("2026-03-01T12:00:00Z");
 
   private final Path directory;
-  private final Commands host;
+  private final CommandRunner host;
   private final Random random = new Random(42);
 
   /// How commands were asked for: `local`, `sudo`, or the destination.
@@ -48,7 +48,7 @@ public final class HostFixture {
   public final Map<String, String> environment = new TreeMap<>();
 
   /// Other hosts than the one, by their destination.
-  private final Map<String, Commands> others = new TreeMap<>();
+  private final Map<String, CommandRunner> others = new TreeMap<>();
 
   /// Whether somebody has asked the process to end.
   public boolean stopped;
@@ -60,7 +60,7 @@ public final class HostFixture {
 
   public boolean hasLvm = true;
 
-  public HostFixture(Path directory, Commands host) {
+  public HostFixture(Path directory, CommandRunner host) {
     this.directory = directory;
     this.host = host;
   }
@@ -85,13 +85,13 @@ public final class HostFixture {
           }
 
           @Override
-          public Commands local(boolean sudo) {
+          public CommandRunner local(boolean sudo) {
             connections.add(sudo ? "sudo" : "local");
             return host;
           }
 
           @Override
-          public Commands ssh(String destination, boolean sudo) {
+          public CommandRunner ssh(String destination, boolean sudo) {
             connections.add((sudo ? "sudo " : "") + destination);
             return others.getOrDefault(destination, host);
           }
@@ -144,7 +144,7 @@ public final class HostFixture {
   }
 
   /// Lets ssh reach another host.
-  public void addHost(String destination, Commands other) {
+  public void addHost(String destination, CommandRunner other) {
     others.put(destination, other);
   }
 
@@ -153,7 +153,7 @@ public final class HostFixture {
     others.put(
         "nowhere",
         ScriptedCommands.answering(_ -> {
-          throw new CommandFailure.TimedOut("I/O timed out");
+          throw new HostCommandException.TimedOut("I/O timed out");
         }));
     var file = directory.resolve("lumeo.yaml");
     Files.writeString(

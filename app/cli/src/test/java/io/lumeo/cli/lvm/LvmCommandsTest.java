@@ -2,10 +2,10 @@ package io.lumeo.cli.lvm;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.commands.Command;
-import io.lumeo.commands.CommandFailure;
+import io.lumeo.commands.HostCommand;
+import io.lumeo.commands.HostCommandException;
 import io.lumeo.commands.CommandResult;
-import io.lumeo.commands.Commands;
+import io.lumeo.commands.CommandRunner;
 import io.lumeo.lvm.LvmCommand;
 import io.lumeo.lvm.SimulatedHost;
 import java.io.IOException;
@@ -206,14 +206,14 @@ class LvmCommandsTest {
     var looks = new AtomicInteger();
     return new HostFixture(
         directory,
-        new Commands() {
+        new CommandRunner() {
           @Override
           public String host() {
             return host.host();
           }
 
           @Override
-          public CommandResult run(Command command) throws CommandFailure, InterruptedException {
+          public CommandResult run(HostCommand command) throws HostCommandException, InterruptedException {
             if (command.arguments().contains("fullreport")) {
               happens.accept(looks.incrementAndGet());
             }
@@ -429,19 +429,19 @@ class LvmCommandsTest {
   }
 
   /// An agent that changes the group after each of the first reports that a command asks for.
-  private Commands besideAnAgent(int changes) {
+  private CommandRunner besideAnAgent(int changes) {
     var left = new AtomicInteger(changes);
-    return new Commands() {
+    return new CommandRunner() {
       @Override
       public String host() {
         return host.host();
       }
 
       @Override
-      public CommandResult run(Command command) throws CommandFailure, InterruptedException {
+      public CommandResult run(HostCommand command) throws HostCommandException, InterruptedException {
         var result = host.run(command);
         if (command.arguments().contains("fullreport") && left.getAndDecrement() > 0) {
-          host.run(Command.of(LvmCommand.of("lvchange", "--addtag", "agent", "vg/logs")));
+          host.run(HostCommand.of(LvmCommand.of("lvchange", "--addtag", "agent", "vg/logs")));
         }
         return result;
       }
@@ -482,16 +482,16 @@ class LvmCommandsTest {
   }
 
   /// A host that has only this to say to those who are not root.
-  private record Closed(String complaint) implements Commands {
+  private record Closed(String complaint) implements CommandRunner {
     @Override
     public String host() {
       return "this host";
     }
 
     @Override
-    public CommandResult run(Command command) throws CommandFailure {
+    public CommandResult run(HostCommand command) throws HostCommandException {
       if (complaint.startsWith("sudo")) {
-        throw new CommandFailure.NotStarted(complaint);
+        throw new HostCommandException.NotStarted(complaint);
       }
       return new CommandResult(5, "{\"report\": []}", complaint, Duration.ZERO, false);
     }

@@ -3,7 +3,7 @@ package io.lumeo.cli.operations;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cli.lvm.HostFixture;
-import io.lumeo.commands.Commands;
+import io.lumeo.commands.CommandRunner;
 import io.lumeo.configuration.ConfigurationDirectory;
 import io.lumeo.configuration.ConfigurationHistory;
 import io.lumeo.configuration.ConfigurationReader;
@@ -26,7 +26,7 @@ class ConfigurationCommandsTest {
 
   private final List<String> ran = new ArrayList<>();
   private Runnable onSignal = () -> {};
-  private final Commands host =
+  private final CommandRunner host =
       ScriptedCommands.answering(command -> {
         ran.add(command.toString());
         onSignal.run();

@@ -5,10 +5,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cli.lvm.HostFixture;
-import io.lumeo.commands.Command;
-import io.lumeo.commands.CommandFailure;
+import io.lumeo.commands.HostCommand;
+import io.lumeo.commands.HostCommandException;
 import io.lumeo.commands.CommandResult;
-import io.lumeo.commands.LocalCommands;
+import io.lumeo.commands.LocalCommandRunner;
 import io.lumeo.lvm.SimulatedHost;
 import io.lumeo.testing.ScriptedCommands;
 import io.lumeo.thin.PoolOptions;
@@ -59,7 +59,7 @@ class EverydayTest {
   }
 
   /// Each file system has a file `note`, and every directory to copy to is there and empty.
-  private CommandResult answer(Command command) throws CommandFailure, InterruptedException {
+  private CommandResult answer(HostCommand command) throws HostCommandException, InterruptedException {
     var line = String.join(" ", command.arguments());
     if (line.startsWith("nbdfuse")) {
       attached.complete(Path.of(line.substring(line.indexOf("socket=") + "socket=".length())));
@@ -221,14 +221,14 @@ class EverydayTest {
 
   /// A host on which the device that a copy is written through is a file, for the real `dd` and
   /// `sha256sum`.
-  private static CommandResult onFile(Path device, Command command, SimulatedHost host)
-      throws CommandFailure, InterruptedException {
+  private static CommandResult onFile(Path device, HostCommand command, SimulatedHost host)
+      throws HostCommandException, InterruptedException {
     var line = String.join(" ", command.arguments());
     if (line.startsWith("dmsetup create")) {
       var table = UTF_8.decode(command.input().duplicate()).toString();
       long sectors = table.lines().mapToLong(row -> Long.parseLong(row.split(" ", -1)[1])).sum();
-      return LocalCommands.direct()
-          .run(Command.of("truncate", "-s", "" + sectors * 512, "" + device));
+      return LocalCommandRunner.direct()
+          .run(HostCommand.of("truncate", "-s", "" + sectors * 512, "" + device));
     }
     if (line.startsWith("thin_delta")) {
       var firstMib =
@@ -247,11 +247,11 @@ class EverydayTest {
       return host.run(command);
     }
     var words = line.replaceFirst("/dev/mapper/\\S+", device.toString()).split(" ", -1);
-    return LocalCommands.direct()
+    return LocalCommandRunner.direct()
         .run(
-            new Command(
+            new HostCommand(
                 List.of(words),
-                command.deadline(),
+                command.timeout(),
                 command.outputLimitBytes(),
                 command.input(),
                 command.environment(),

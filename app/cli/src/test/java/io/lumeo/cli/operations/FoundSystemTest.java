@@ -3,7 +3,7 @@ package io.lumeo.cli.operations;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cli.lvm.HostFixture;
-import io.lumeo.common.json.Records;
+import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.lvm.SimulatedHost;
 import io.lumeo.storage.ForwardingSystem;
@@ -56,8 +56,8 @@ class FoundSystemTest {
         public Inventory outline() throws StorageFailure {
           var all = inventory();
           var unknown = Collections.<String, Object>singletonMap("data", null);
-          var bare = all.volumes().stream().map(it -> Records.with(it, unknown)).toList();
-          return Records.with(all, "volumes", bare);
+          var bare = all.volumes().stream().map(it -> JsonRecordMapper.with(it, unknown)).toList();
+          return JsonRecordMapper.with(all, "volumes", bare);
         }
       };
     }

@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cli.lvm.HostFixture;
-import io.lumeo.commands.Command;
-import io.lumeo.commands.CommandFailure;
+import io.lumeo.commands.HostCommand;
+import io.lumeo.commands.HostCommandException;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.lvm.SimulatedHost;
 import io.lumeo.service.config.ConfigurationFile;
@@ -64,7 +64,7 @@ class MigrationCommandsTest {
   }
 
   /// The simulated volumes hold nothing.
-  private CommandResult answer(Command command) throws CommandFailure, InterruptedException {
+  private CommandResult answer(HostCommand command) throws HostCommandException, InterruptedException {
     if (command.program().equals("/bin/stop")) {
       host.named("mail").unmounted();
       return ScriptedCommands.success("");

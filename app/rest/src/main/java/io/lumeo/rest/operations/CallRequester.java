@@ -2,7 +2,7 @@ package io.lumeo.rest.operations;
 
 import io.lumeo.agent.change.Author;
 import io.lumeo.block.StorageException;
-import io.lumeo.common.text.Words;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.http.Call;
 import io.lumeo.http.Caller;
 import io.lumeo.http.Route;
@@ -48,7 +48,7 @@ public record CallRequester(Call call, boolean dryRun, Optional<Long> expectedSe
       throw new StorageException.Denied(
           ("snapshot %s belongs to another volume and is outside the scope of token %s; ask"
               + " an administrator for access")
-              .formatted(Words.printable(snapshot), caller.name()));
+              .formatted(HumanFormat.sanitize(snapshot), caller.name()));
     }
   }
 

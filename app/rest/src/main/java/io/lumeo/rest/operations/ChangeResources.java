@@ -7,8 +7,8 @@ import static java.util.Objects.requireNonNull;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.common.json.Json;
-import io.lumeo.common.json.Records;
-import io.lumeo.common.text.Words;
+import io.lumeo.common.json.JsonRecordMapper;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.http.Answer;
 import io.lumeo.http.Call;
 import io.lumeo.http.Role;
@@ -209,7 +209,7 @@ record ChangeResources(ServedSystems systems) implements ResourceGroup {
       if (OwnTags.isRecord(tag)) {
         throw new StorageFailure.InvalidArgument(
             "tag %s is reserved; choose one that does not start with 'lumeo.'"
-                .formatted(Words.printable(tag)));
+                .formatted(HumanFormat.sanitize(tag)));
       }
     }
     return new TreeSet<>(wanted);
@@ -220,7 +220,7 @@ record ChangeResources(ServedSystems systems) implements ResourceGroup {
     var tree = Json.read(call.body().bytes());
     var snapshots = new ArrayList<NewSnapshot>();
     for (var wanted :
-        Records.listFromTree(
+        JsonRecordMapper.listFromTree(
             tree instanceof List<?> ? tree : Collections.singletonList(tree),
             SnapshotRequest.class)) {
       snapshots.add(

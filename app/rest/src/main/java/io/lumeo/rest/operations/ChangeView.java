@@ -1,6 +1,6 @@
 package io.lumeo.rest.operations;
 
-import io.lumeo.common.json.Records;
+import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.http.Caller;
 import io.lumeo.service.ChangeReport;
 import io.lumeo.storage.plan.PlanView;
@@ -48,7 +48,7 @@ public record ChangeView(
                 + " policy's volumes")
                 .formatted(lost.policy(), lost.newName()));
       }
-      plan = Records.with(plan, "notes", notes);
+      plan = JsonRecordMapper.with(plan, "notes", notes);
     }
     if (ended.outcome().isEmpty()) {
       return new ChangeView(plan, Result.WOULD, List.of(), List.of(), List.of(), List.of());

@@ -4,8 +4,8 @@ import io.lumeo.agent.forecast.ForecastView;
 import io.lumeo.alerts.Status;
 import io.lumeo.alerts.StatusBoard;
 import io.lumeo.block.StorageException;
-import io.lumeo.common.json.InvalidJson;
-import io.lumeo.common.json.Records;
+import io.lumeo.common.json.InvalidJsonException;
+import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.forecasts.Measure;
 import io.lumeo.http.Answer;
 import io.lumeo.http.Call;
@@ -222,11 +222,11 @@ record ForecastResources(
                 "query parameter '%s' is missing".formatted(name)));
   }
 
-  private static Optional<Instant> instant(Call call, String name) throws InvalidJson {
+  private static Optional<Instant> instant(Call call, String name) throws InvalidJsonException {
     var text = call.query(name);
     return text.isEmpty()
         ? Optional.empty()
-        : Optional.of(Records.instant("query parameter '%s'".formatted(name), text.get()));
+        : Optional.of(JsonRecordMapper.parseInstant("query parameter '%s'".formatted(name), text.get()));
   }
 
   private static int points(Call call) throws StorageException {

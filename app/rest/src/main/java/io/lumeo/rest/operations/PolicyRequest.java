@@ -1,6 +1,6 @@
 package io.lumeo.rest.operations;
 
-import io.lumeo.common.json.Records;
+import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.configuration.PolicyChange;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -42,7 +42,7 @@ public record PolicyRequest(
   PolicyChange change() {
     var counts = new LinkedHashMap<String, Integer>();
     if (retention != null) {
-      Records.fields(retention)
+      JsonRecordMapper.fields(retention)
           .forEach((key, value) -> {
             if (value instanceof Integer count) {
               counts.put(key, count);

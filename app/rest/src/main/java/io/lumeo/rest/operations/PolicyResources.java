@@ -6,7 +6,7 @@ import io.lumeo.agent.runs.PolicyStatus;
 import io.lumeo.agent.runs.ResolvedPolicy;
 import io.lumeo.agent.runs.RetentionExplanation;
 import io.lumeo.block.StorageException;
-import io.lumeo.common.json.Records;
+import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.configuration.settings.Selector;
 import io.lumeo.http.Answer;
 import io.lumeo.http.Call;
@@ -317,7 +317,7 @@ record PolicyResources(ManagedSystems managed, ServedSystems systems) implements
     return new GrowthView(
         explained.host(),
         item.name(),
-        Records.word(item.facts().target()),
+        JsonRecordMapper.enumName(item.facts().target()),
         item.settings().name(),
         item.facts().usage().usedBytes(),
         item.facts().usage().sizeBytes(),

@@ -3,7 +3,7 @@ package io.lumeo.rest.operations;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.alerts.StatusBoard;
-import io.lumeo.common.json.Records;
+import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.health.CommandTarget;
 import io.lumeo.storage.health.Health;
@@ -25,7 +25,7 @@ class PoolViewTest {
             Health.State.FAILED,
             "it has failed",
             RemedyAction.CHECK_POOL.of().withInstruction("run '{command}'"));
-    var failed = Records.with(inventory.pools().getFirst(), "health", health);
+    var failed = JsonRecordMapper.with(inventory.pools().getFirst(), "health", health);
 
     assertThat(PoolView.of(inventory, failed, STATUSES, DB1).healthReason())
         .isEqualTo("it has failed; run 'check-pool --host db1'");

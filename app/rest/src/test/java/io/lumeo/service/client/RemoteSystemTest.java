@@ -3,7 +3,7 @@ package io.lumeo.service.client;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.lumeo.common.Progress;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.json.Json;
 import io.lumeo.http.ErrorResponse;
 import io.lumeo.pools.PoolSystem;
@@ -210,9 +210,9 @@ class RemoteSystemTest {
 
   @Test
   void aServerThatLivesMayWorkAsLongAsItTakes() throws Exception {
-    var client = client(alive(_ -> afterLongWork(answer(Json.text(Outcome.ended("p"))))), LIMIT);
+    var client = client(alive(_ -> afterLongWork(answer(Json.writeString(Outcome.ended("p"))))), LIMIT);
 
-    assertThat(client.apply(PLAN, Progress.none())).isEqualTo(Outcome.ended("p"));
+    assertThat(client.apply(PLAN, ProgressMonitor.none())).isEqualTo(Outcome.ended("p"));
   }
 
   @Test
@@ -220,10 +220,10 @@ class RemoteSystemTest {
     var problem = ErrorResponse.of(ProblemCode.ALREADY_EXISTS, "volume 'v' already exists");
     var client =
         client(
-            alive(_ -> afterLongWork(answer(Json.text(problem)).replace("200 OK", "409 Conflict"))),
+            alive(_ -> afterLongWork(answer(Json.writeString(problem)).replace("200 OK", "409 Conflict"))),
             LIMIT);
 
-    assertThatThrownBy(() -> client.apply(PLAN, Progress.none()))
+    assertThatThrownBy(() -> client.apply(PLAN, ProgressMonitor.none()))
         .isInstanceOf(StorageFailure.AlreadyExists.class)
         .hasMessage("volume 'v' already exists");
   }
@@ -232,7 +232,7 @@ class RemoteSystemTest {
   void whatAChangeHasDoneIsNotKnownWhenTheServerGoesAway() throws Exception {
     var client = client(alive(_ -> Optional.of("")));
 
-    assertThatThrownBy(() -> client.apply(PLAN, Progress.none()))
+    assertThatThrownBy(() -> client.apply(PLAN, ProgressMonitor.none()))
         .isInstanceOf(StorageFailure.Unreachable.class)
         .hasMessage(
             "the server is not responding (the server closed the connection without a"
@@ -268,7 +268,7 @@ class RemoteSystemTest {
     var client = client(alive(_ -> Optional.of(answer(body))));
 
     assertMakesNoSense(client::inventory);
-    assertMakesNoSense(() -> client.apply(PLAN, Progress.none()));
+    assertMakesNoSense(() -> client.apply(PLAN, ProgressMonitor.none()));
   }
 
   @ParameterizedTest
@@ -277,14 +277,14 @@ class RemoteSystemTest {
     var client = client(alive(_ -> Optional.of(answer(body).replace("200 OK", "500 Oh"))));
 
     assertMakesNoSense(client::inventory);
-    assertMakesNoSense(() -> client.apply(PLAN, Progress.none()));
+    assertMakesNoSense(() -> client.apply(PLAN, ProgressMonitor.none()));
   }
 
   @Test
   void aLineOfProgressThatMakesNoSenseIsTheServersFault() throws Exception {
     var client = client(alive(_ -> Optional.of(PROGRESS_FOLLOWS + "3\r\n{]\n\r\n")));
 
-    assertMakesNoSense(() -> client.apply(PLAN, Progress.none()));
+    assertMakesNoSense(() -> client.apply(PLAN, ProgressMonitor.none()));
   }
 
   private static void assertMakesNoSense(ThrowingCallable question) {

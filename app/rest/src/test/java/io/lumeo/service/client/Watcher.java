@@ -1,11 +1,11 @@
 package io.lumeo.service.client;
 
-import io.lumeo.common.Progress;
+import io.lumeo.common.ProgressMonitor;
 import java.util.ArrayList;
 import java.util.List;
 
 /// Records progress and cancels at a given point.
-public final class Watcher implements Progress {
+public final class Watcher implements ProgressMonitor {
   public final List<String> told = new ArrayList<>();
 
   private final long enough;

@@ -1,7 +1,7 @@
 package io.lumeo.server.cluster;
 
 import io.lumeo.cluster.node.LocalCluster;
-import io.lumeo.common.text.Units;
+import io.lumeo.common.text.UnitFormat;
 import io.lumeo.nbd.SocketAddresses;
 import io.lumeo.server.Server;
 import java.nio.file.Path;
@@ -46,7 +46,7 @@ record ClusterBanner(
                 ? "sudo %s volume mount %s /mnt --fs ext4 --dir %s"
                     .formatted(lumeo, volume.get(), directory)
                 : lumeo + " volume create vol0 10G",
-            Units.text(restartAfter));
+            UnitFormat.format(restartAfter));
   }
 
   private String processes() {

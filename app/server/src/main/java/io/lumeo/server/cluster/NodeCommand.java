@@ -5,7 +5,7 @@ import io.lumeo.cli.ExitCode;
 import io.lumeo.cluster.node.NodeConfiguration;
 import io.lumeo.cluster.node.RestartingNode;
 import io.lumeo.cluster.protocol.Peer;
-import io.lumeo.common.json.Records;
+import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.service.StopSignal;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -72,7 +72,7 @@ public final class NodeCommand implements Callable<Integer> {
         switch (role) {
           case MASTER -> "cluster-master";
           case GATEWAY -> "cluster-gateway";
-          case DATANODE, ADMIN, ANONYMOUS -> Records.word(role);
+          case DATANODE, ADMIN, ANONYMOUS -> JsonRecordMapper.enumName(role);
         };
     try {
       Files.writeString(Path.of("/proc/self/comm"), name, StandardOpenOption.WRITE);

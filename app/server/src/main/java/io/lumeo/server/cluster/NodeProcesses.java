@@ -6,7 +6,7 @@ import io.lumeo.cluster.node.LocalCluster;
 import io.lumeo.cluster.node.NodeConfiguration;
 import io.lumeo.cluster.node.Ports;
 import io.lumeo.cluster.protocol.Peer;
-import io.lumeo.common.text.Units;
+import io.lumeo.common.text.UnitFormat;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -135,7 +135,7 @@ final class NodeProcesses implements Closeable {
             : exitCode > SIGNALLED
                 ? "was killed by signal " + (exitCode - SIGNALLED)
                 : "failed (see %s)".formatted(log(node));
-    tell("%s %s; restarting in %s".formatted(node.id(), how, Units.text(restartAfter)));
+    tell("%s %s; restarting in %s".formatted(node.id(), how, UnitFormat.format(restartAfter)));
     try {
       // The number will be another process's.
       Files.deleteIfExists(node.dataDirectory().resolve("pid"));

@@ -7,7 +7,7 @@ import io.lumeo.cluster.node.LocalDatanode;
 import io.lumeo.cluster.node.NodeConfiguration;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.Peer;
-import io.lumeo.common.text.Words;
+import io.lumeo.common.text.HumanFormat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -73,7 +73,7 @@ public final class VerifyCommand implements Callable<Integer> {
     var sound = "no damage is known";
     if (checksum) {
       var scrub = datanode.scrub(bytes -> tell(node, bytes));
-      sound = "no damage in " + Words.bytes(scrub.checkedBytes());
+      sound = "no damage in " + HumanFormat.bytes(scrub.checkedBytes());
       if (scrub.damagedBlocks() > 0) {
         damage.add("damaged blocks found: " + scrub.damagedBlocks());
       }
@@ -91,7 +91,7 @@ public final class VerifyCommand implements Callable<Integer> {
   private void tell(String node, long checkedBytes) {
     if (System.nanoTime() - toldNanos > BETWEEN_REPORTS.toNanos()) {
       toldNanos = System.nanoTime();
-      console.print("%s: %s checked so far\n".formatted(node, Words.roughBytes(checkedBytes)));
+      console.print("%s: %s checked so far\n".formatted(node, HumanFormat.approximateBytes(checkedBytes)));
     }
   }
 

@@ -36,28 +36,28 @@ public final class FuseDevice implements Closeable {
   private static final long EVENTS =
       POLLFD.byteOffset(MemoryLayout.PathElement.groupElement("events"));
 
-  private static final MemorySegment READ = Linux.find("read");
-  private static final MemorySegment WRITE = Linux.find("write");
-  private static final MemorySegment POLL = Linux.find("poll");
-  private static final MemorySegment FCNTL = Linux.find("fcntl");
-  private static final MemorySegment EVENTFD = Linux.find("eventfd");
+  private static final MemorySegment READ = LinuxSyscalls.find("read");
+  private static final MemorySegment WRITE = LinuxSyscalls.find("write");
+  private static final MemorySegment POLL = LinuxSyscalls.find("poll");
+  private static final MemorySegment FCNTL = LinuxSyscalls.find("fcntl");
+  private static final MemorySegment EVENTFD = LinuxSyscalls.find("eventfd");
 
   private final int descriptor;
 
   /// An eventfd that wakes the reader, which closing the descriptor would not do.
-  private final int event;
+  private final int eventFd;
 
-  private final MemorySegment polled = Arena.ofAuto().allocate(POLLFD, 2);
+  private final MemorySegment pollFds = Arena.ofAuto().allocate(POLLFD, 2);
   private volatile boolean woken;
 
   FuseDevice(int descriptor) throws IOException {
     this.descriptor = descriptor;
-    check("set up", Linux.call(FCNTL, descriptor, F_SETFL, O_NONBLOCK, 0));
-    event = (int) check("set up", Linux.call(EVENTFD, 0, Linux.O_CLOEXEC, 0, 0));
-    polled.set(JAVA_INT, 0, descriptor);
-    polled.set(JAVA_SHORT, EVENTS, POLLIN);
-    polled.set(JAVA_INT, POLLFD.byteSize(), event);
-    polled.set(JAVA_SHORT, POLLFD.byteSize() + EVENTS, POLLIN);
+    check("set up", LinuxSyscalls.call(FCNTL, descriptor, F_SETFL, O_NONBLOCK, 0));
+    eventFd = (int) check("set up", LinuxSyscalls.call(EVENTFD, 0, LinuxSyscalls.O_CLOEXEC, 0, 0));
+    pollFds.set(JAVA_INT, 0, descriptor);
+    pollFds.set(JAVA_SHORT, EVENTS, POLLIN);
+    pollFds.set(JAVA_INT, POLLFD.byteSize(), eventFd);
+    pollFds.set(JAVA_SHORT, POLLFD.byteSize() + EVENTS, POLLIN);
   }
 
   /// Mounts a file system. Its requests block until they are read from this device.
@@ -69,7 +69,7 @@ public final class FuseDevice implements Closeable {
     var openChannel = library().findOrThrow("fuse_open_channel");
     try (var arena = Arena.ofConfined()) {
       long path = arena.allocateFrom(directory.toString()).address();
-      int descriptor = Linux.call(openChannel, path, arena.allocateFrom(options).address(), 0, 0);
+      int descriptor = LinuxSyscalls.call(openChannel, path, arena.allocateFrom(options).address(), 0, 0);
       if (descriptor < 0) {
         throw new StorageException.Failed(
             ("cannot mount at %s; mounting requires the package fuse3 and write access to"
@@ -86,9 +86,9 @@ public final class FuseDevice implements Closeable {
   /// @throws IOException if polling or reading fails
   public int read(MemorySegment target) throws IOException {
     while (!woken) {
-      long count = Linux.callForLong(READ, descriptor, target, target.byteSize(), 0);
+      long count = LinuxSyscalls.callForLong(READ, descriptor, target, target.byteSize(), 0);
       if (count == -Errno.EAGAIN) {
-        int ready = Linux.call(POLL, polled.address(), 2, FOREVER, 0);
+        int ready = LinuxSyscalls.call(POLL, pollFds.address(), 2, FOREVER, 0);
         check("wait for", ready == -Errno.EINTR ? 0 : ready);
       } else if (count == -Errno.ENODEV || count == -Errno.ECONNABORTED) {
         return 0;
@@ -103,7 +103,7 @@ public final class FuseDevice implements Closeable {
   ///
   /// @throws IOException if the kernel rejects the reply
   public void write(MemorySegment reply) throws IOException {
-    long count = Linux.callForLong(WRITE, descriptor, reply, reply.byteSize(), 0);
+    long count = LinuxSyscalls.callForLong(WRITE, descriptor, reply, reply.byteSize(), 0);
     if (count != -Errno.ENOENT && count != -Errno.ENODEV) {
       check("write", count);
     }
@@ -116,14 +116,14 @@ public final class FuseDevice implements Closeable {
     woken = true;
     try (var arena = Arena.ofConfined()) {
       var one = arena.allocateFrom(JAVA_LONG, 1);
-      check("wake the reader of", Linux.callForLong(WRITE, event, one, one.byteSize(), 0));
+      check("wake the reader of", LinuxSyscalls.callForLong(WRITE, eventFd, one, one.byteSize(), 0));
     }
   }
 
   /// Fails all pending and future requests. Does not unmount.
   @Override
   public void close() throws IOException {
-    check("close", Math.min(Linux.close(descriptor), Linux.close(event)));
+    check("close", Math.min(LinuxSyscalls.close(descriptor), LinuxSyscalls.close(eventFd)));
   }
 
   private static SymbolLookup library() throws StorageException {

@@ -13,12 +13,12 @@ import org.junit.jupiter.api.io.TempDir;
 /// Uses a named pipe instead of the kernel; `MountedFilesIT` uses a real mount.
 class FuseDeviceTest {
   @Test
-  void aReaderGetsWhatIsWrittenUntilItIsWoken(@TempDir Path directory) throws Exception {
+  void readsUntilWoken(@TempDir Path directory) throws Exception {
     var pipe = directory.resolve("pipe").toString();
     assertThat(new ProcessBuilder("mkfifo", pipe).start().waitFor()).isZero();
     try (var arena = Arena.ofShared();
         var reader = Executors.newSingleThreadExecutor();
-        var device = new FuseDevice(Linux.open(pipe, Linux.O_RDWR, 0))) {
+        var device = new FuseDevice(LinuxSyscalls.open(pipe, LinuxSyscalls.O_RDWR, 0))) {
       var buffer = arena.allocate(16);
       var first = reader.submit(() -> device.read(buffer));
       var second = reader.submit(() -> device.read(buffer));
@@ -34,7 +34,7 @@ class FuseDeviceTest {
   }
 
   @Test
-  void aMountThatFailsSaysWhatItTakes(@TempDir Path directory) {
+  void aFailedMountListsItsRequirements(@TempDir Path directory) {
     assertThatThrownBy(() -> FuseDevice.mount(directory.resolve("missing"), "ro"))
         .isInstanceOf(StorageException.class)
         .hasMessageContaining("package fuse3");

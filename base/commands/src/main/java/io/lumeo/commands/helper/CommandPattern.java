@@ -16,11 +16,11 @@ import java.util.regex.Pattern;
 /// arguments are matched left to right without backtracking, so patterns are easy to audit.
 final class CommandPattern {
   /// Consumes arguments from an index and returns the next index, or -1 if they do not match.
-  private interface Part {
-    int match(List<String> words, int from);
+  private interface ArgumentMatcher {
+    int match(List<String> arguments, int from);
   }
 
-  private final List<Part> parts = new ArrayList<>();
+  private final List<ArgumentMatcher> matchers = new ArrayList<>();
 
   /// @param types the pattern for each name in braces
   CommandPattern(String line, Map<String, Pattern> types) {
@@ -28,55 +28,55 @@ final class CommandPattern {
     while (!rest.isEmpty()) {
       if (rest.startsWith("[")) {
         int end = rest.indexOf("]*");
-        parts.add(anyOf(rest.substring(1, end), types));
+        matchers.add(anyOf(rest.substring(1, end), types));
         rest = rest.substring(end + 2).strip();
       } else {
         int end = rest.indexOf(' ');
         var word = end < 0 ? rest : rest.substring(0, end);
-        parts.add(
+        matchers.add(
             word.endsWith("}+")
-                ? some(word.substring(0, word.length() - 1), types)
+                ? oneOrMore(word.substring(0, word.length() - 1), types)
                 : one(word, types));
         rest = end < 0 ? "" : rest.substring(end).strip();
       }
     }
   }
 
-  private static Part one(String word, Map<String, Pattern> types) {
+  private static ArgumentMatcher one(String word, Map<String, Pattern> types) {
     if (!word.startsWith("{") || word.equals("{}")) {
-      return (words, from) -> from < words.size() && words.get(from).equals(word) ? from + 1 : -1;
+      return (arguments, from) -> from < arguments.size() && arguments.get(from).equals(word) ? from + 1 : -1;
     }
     var type = types.get(word.substring(1, word.length() - 1));
     if (type == null) {
       throw new IllegalArgumentException("unknown type " + word);
     }
-    return (words, from) ->
-        from < words.size() && type.matcher(words.get(from)).matches() ? from + 1 : -1;
+    return (arguments, from) ->
+        from < arguments.size() && type.matcher(arguments.get(from)).matches() ? from + 1 : -1;
   }
 
-  private static Part some(String word, Map<String, Pattern> types) {
+  private static ArgumentMatcher oneOrMore(String word, Map<String, Pattern> types) {
     var one = one(word, types);
-    return (words, from) -> {
-      int at = one.match(words, from);
-      for (int next = at; next >= 0; next = one.match(words, at)) {
+    return (arguments, from) -> {
+      int at = one.match(arguments, from);
+      for (int next = at; next >= 0; next = one.match(arguments, at)) {
         at = next;
       }
       return at;
     };
   }
 
-  private static Part anyOf(String choices, Map<String, Pattern> types) {
-    var sequences = new ArrayList<List<Part>>();
+  private static ArgumentMatcher anyOf(String choices, Map<String, Pattern> types) {
+    var sequences = new ArrayList<List<ArgumentMatcher>>();
     for (var choice : choices.split("\\|", -1)) {
       sequences.add(
           List.of(choice.strip().split(" +")).stream().map(word -> one(word, types)).toList());
     }
-    return (words, from) -> {
+    return (arguments, from) -> {
       int at = from;
       while (true) {
         int next = -1;
         for (int i = 0; i < sequences.size() && next < 0; i++) {
-          next = sequence(sequences.get(i), words, at);
+          next = sequence(sequences.get(i), arguments, at);
         }
         if (next < 0) {
           return at;
@@ -86,10 +86,10 @@ final class CommandPattern {
     };
   }
 
-  private static int sequence(List<Part> parts, List<String> words, int from) {
+  private static int sequence(List<ArgumentMatcher> matchers, List<String> arguments, int from) {
     int at = from;
-    for (var part : parts) {
-      at = part.match(words, at);
+    for (var matcher : matchers) {
+      at = matcher.match(arguments, at);
       if (at < 0) {
         return -1;
       }
@@ -97,7 +97,7 @@ final class CommandPattern {
     return at;
   }
 
-  boolean allows(List<String> words) {
-    return sequence(parts, words, 0) == words.size();
+  boolean allows(List<String> arguments) {
+    return sequence(matchers, arguments, 0) == arguments.size();
   }
 }

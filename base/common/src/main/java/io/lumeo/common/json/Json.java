@@ -32,7 +32,7 @@ import tools.jackson.core.util.DefaultPrettyPrinter;
 /// The JSON parser and writer. It converts text to and from trees of [Map], [List], [String],
 /// [Long], [Double], [Boolean] and null, with [BigInteger] for unsigned 64-bit values.
 ///
-/// Only Jackson's streaming API is used; [Records] does the data binding. Thread-safe.
+/// Only Jackson's streaming API is used; [JsonRecordMapper] does the data binding. Thread-safe.
 public final class Json {
   /// Records nest only a few levels deep, so deeper input is an error.
   private static final int MAX_DEPTH = 16;
@@ -60,12 +60,12 @@ public final class Json {
   }
 
   /// Like [#write], but returns a string.
-  public static String text(@Nullable Object value) {
+  public static String writeString(@Nullable Object value) {
     return new String(write(value), StandardCharsets.UTF_8);
   }
 
   /// Serializes a value for display: one field per line, indented by two spaces.
-  public static String pretty(@Nullable Object value) {
+  public static String writePretty(@Nullable Object value) {
     var indenter = new DefaultIndenter("  ", "\n");
     var printer =
         new DefaultPrettyPrinter().withObjectIndenter(indenter).withArrayIndenter(indenter);
@@ -98,7 +98,7 @@ public final class Json {
     switch (value) {
       case null -> out.writeNull();
       case String string -> out.writeString(string);
-      case Boolean truth -> out.writeBoolean(truth);
+      case Boolean bool -> out.writeBoolean(bool);
       case Double number -> out.writeNumber(number);
       case BigInteger number -> out.writeNumber(number);
       case Number number -> out.writeNumber(number.longValue());
@@ -116,7 +116,7 @@ public final class Json {
         out.writeEndObject();
       }
       default -> {
-        var tree = Records.toTree(value);
+        var tree = JsonRecordMapper.toTree(value);
         if (value.equals(tree)) {
           throw new IllegalArgumentException("cannot serialize " + value.getClass());
         }
@@ -127,24 +127,24 @@ public final class Json {
 
   /// Parses exactly one JSON value from a request or response body. Only UTF-8 is accepted.
   ///
-  /// @throws InvalidJson if it is malformed; the message gives the line and column
-  public static @Nullable Object read(byte[] text) throws InvalidJson {
+  /// @throws InvalidJsonException if it is malformed; the message gives the line and column
+  public static @Nullable Object read(byte[] text) throws InvalidJsonException {
     return read("the body", text);
   }
 
   /// Parses exactly one JSON value from any source.
   ///
-  /// @param what describes the input in messages: `the file`
-  /// @throws InvalidJson if it is malformed or not UTF-8
-  public static @Nullable Object read(String what, byte[] text) throws InvalidJson {
+  /// @param source describes the input in messages: `the file`
+  /// @throws InvalidJsonException if it is malformed or not UTF-8
+  public static @Nullable Object read(String source, byte[] text) throws InvalidJsonException {
     var decoder = StandardCharsets.UTF_8.newDecoder();
-    return read(FACTORY, what, new InputStreamReader(new ByteArrayInputStream(text), decoder));
+    return read(FACTORY, source, new InputStreamReader(new ByteArrayInputStream(text), decoder));
   }
 
   /// Reads the output of another program, which may nest deeper and repeat a field, as fio does.
   ///
-  /// @throws InvalidJson if the output is malformed
-  public static @Nullable Object readOutput(String program, String output) throws InvalidJson {
+  /// @throws InvalidJsonException if the output is malformed
+  public static @Nullable Object readOutput(String program, String output) throws InvalidJsonException {
     return read(LENIENT, "the output of " + program, new StringReader(output));
   }
 
@@ -157,26 +157,26 @@ public final class Json {
     return value;
   }
 
-  private static @Nullable Object read(JsonFactory factory, String what, Reader characters)
-      throws InvalidJson {
+  private static @Nullable Object read(JsonFactory factory, String source, Reader characters)
+      throws InvalidJsonException {
     try (var parser = factory.createParser(ObjectReadContext.empty(), characters)) {
       if (parser.nextToken() == null) {
-        throw new InvalidJson(what + " is empty; it must be a JSON object");
+        throw new InvalidJsonException(source + " is empty; it must be a JSON object");
       }
       var tree = value(parser, factory.equals(LENIENT));
       if (parser.nextToken() != null) {
-        throw new InvalidJson("unexpected content after the JSON value");
+        throw new InvalidJsonException("unexpected content after the JSON value");
       }
       return tree;
     } catch (JacksonException e) {
       if (e.getCause() instanceof CharacterCodingException) {
-        throw new InvalidJson(what + " is not valid UTF-8");
+        throw new InvalidJsonException(source + " is not valid UTF-8");
       }
       var location = e.getLocation();
-      throw new InvalidJson(
+      throw new InvalidJsonException(
           "%s is not JSON: line %d, column %d: %s"
               .formatted(
-                  what,
+                  source,
                   location == null ? 1 : location.getLineNr(),
                   location == null ? 1 : location.getColumnNr(),
                   firstLine(e.getOriginalMessage())));
@@ -188,9 +188,9 @@ public final class Json {
     return SOURCE.matcher(message.lines().findFirst().orElse("unreadable")).replaceAll("");
   }
 
-  /// @param mayRepeat whether duplicate fields are allowed; the parser's own check would allocate a
+  /// @param allowDuplicates whether duplicate fields are allowed; the parser's own check would allocate a
   ///     set per object
-  private static @Nullable Object value(JsonParser parser, boolean mayRepeat) {
+  private static @Nullable Object value(JsonParser parser, boolean allowDuplicates) {
     return switch (parser.currentToken()) {
       case START_OBJECT -> {
         var map = new LinkedHashMap<String, @Nullable Object>();
@@ -198,8 +198,8 @@ public final class Json {
           var name = parser.currentName();
           parser.nextToken();
           int before = map.size();
-          map.put(name, value(parser, mayRepeat));
-          if (map.size() == before && !mayRepeat) {
+          map.put(name, value(parser, allowDuplicates));
+          if (map.size() == before && !allowDuplicates) {
             throw new StreamReadException(parser, "field '" + name + "' appears twice");
           }
         }
@@ -208,12 +208,12 @@ public final class Json {
       case START_ARRAY -> {
         var list = new ArrayList<@Nullable Object>();
         while (parser.nextToken() != JsonToken.END_ARRAY) {
-          list.add(value(parser, mayRepeat));
+          list.add(value(parser, allowDuplicates));
         }
         yield list;
       }
       case VALUE_STRING -> parser.getString();
-      case VALUE_NUMBER_INT -> wholeNumber(parser);
+      case VALUE_NUMBER_INT -> readInteger(parser);
       case VALUE_NUMBER_FLOAT -> parser.getDoubleValue();
       case VALUE_TRUE -> true;
       case VALUE_FALSE -> false;
@@ -223,7 +223,7 @@ public final class Json {
   }
 
   /// The parser rejects values that do not fit in 64 bits.
-  private static Number wholeNumber(JsonParser parser) {
+  private static Number readInteger(JsonParser parser) {
     if (parser.getNumberType() == JsonParser.NumberType.BIG_INTEGER) {
       var number = parser.getBigIntegerValue();
       if (number.signum() > 0 && number.bitLength() <= Long.SIZE) {

@@ -14,24 +14,24 @@ class JsonTest {
   private record TrimView(String name, long freedBytes) {}
 
   @Test
-  void whatIsWrittenIsReadAgain() throws Exception {
+  void roundTrips() throws Exception {
     var tree =
         Map.of("name", "v \"0\"", "size", 1L << 60, "ratio", 0.5, "on", true, "tags", List.of("a"));
 
     assertThat(Json.read(Json.write(tree))).isEqualTo(tree);
-    assertThat(Json.read(bytes(Json.pretty(tree)))).isEqualTo(tree);
+    assertThat(Json.read(bytes(Json.writePretty(tree)))).isEqualTo(tree);
   }
 
   @Test
   void aRecordIsItsComponentsInOrder() {
-    var json = Json.text(new TrimView("v", 65536));
+    var json = Json.writeString(new TrimView("v", 65536));
 
     assertThat(json).isEqualTo("{\"name\":\"v\",\"freedBytes\":65536}");
   }
 
   @Test
-  void peopleGetOneFieldALine() {
-    assertThat(Json.pretty(new TrimView("v", 1)))
+  void prettyPrintsOneFieldPerLine() {
+    assertThat(Json.writePretty(new TrimView("v", 1)))
         .isEqualTo("{\n  \"name\" : \"v\",\n  \"freedBytes\" : 1\n}");
   }
 
@@ -51,9 +51,9 @@ class JsonTest {
         "{\"a\":1e999999999999999999999999999999999999}",
         "\u0000"
       })
-  void whatIsNotJsonIsRefusedInOneLine(String text) {
+  void invalidJsonGetsAOneLineError(String text) {
     assertThatThrownBy(() -> Json.read(bytes(text)))
-        .isInstanceOf(InvalidJson.class)
+        .isInstanceOf(InvalidJsonException.class)
         .message()
         .doesNotContain("\n", "Source", "REDACTED");
   }
@@ -68,7 +68,7 @@ class JsonTest {
 
   @Test
   void depthIsBounded() {
-    assertThatThrownBy(() -> Json.read(bytes("[".repeat(100_000)))).isInstanceOf(InvalidJson.class);
+    assertThatThrownBy(() -> Json.read(bytes("[".repeat(100_000)))).isInstanceOf(InvalidJsonException.class);
   }
 
   private static byte[] bytes(String text) {

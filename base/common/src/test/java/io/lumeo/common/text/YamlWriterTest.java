@@ -16,7 +16,7 @@ import org.snakeyaml.engine.v2.api.Load;
 import org.snakeyaml.engine.v2.api.LoadSettings;
 
 class YamlWriterTest {
-  private static final List<String> WORDS =
+  private static final List<String> STRINGS =
       List.of(
           "v", "no", "1", "0x1f", "1_000", "~", "- a", "a: b", "#", "", " ", "é", "\u0085", "/x");
 
@@ -68,13 +68,13 @@ class YamlWriterTest {
         "!a",
         "%a"
       })
-  void whatCouldBeSomethingElseIsQuoted(String text) {
+  void quotesAmbiguousStrings(String text) {
     assertThat(YamlWriter.block(text)).startsWith("\"").endsWith("\"");
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"v", "vol0", "/dev/vg/lv", "out-of-data-space", "a.b_c+d"})
-  void plainWordsAreLeftAlone(String text) {
+  void leavesPlainStringsUnquoted(String text) {
     assertThat(YamlWriter.block(text)).isEqualTo(text);
   }
 
@@ -96,12 +96,12 @@ class YamlWriterTest {
       case 1 -> random.nextBoolean();
       case 2 -> random.nextInt();
       case 3 -> random.nextInt(1000) / 8.0;
-      case 4 -> WORDS.get(random.nextInt(WORDS.size()));
+      case 4 -> STRINGS.get(random.nextInt(STRINGS.size()));
       case 5 -> characters(random);
       case 6, 7 -> {
         var map = new LinkedHashMap<String, @Nullable Object>();
         for (int i = random.nextInt(4); i > 0; i--) {
-          map.put(WORDS.get(random.nextInt(WORDS.size())), tree(random, depth + 1));
+          map.put(STRINGS.get(random.nextInt(STRINGS.size())), tree(random, depth + 1));
         }
         yield map;
       }

@@ -1,7 +1,7 @@
 package io.lumeo.cluster.api;
 
 import io.lumeo.common.json.Json;
-import io.lumeo.common.json.Records;
+import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.http.Answer;
 import io.lumeo.http.Call;
 import io.lumeo.http.Route;
@@ -17,7 +17,7 @@ import java.util.Map;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/// Serializes node API responses with [Records], converting component names to `snake_case`. Map
+/// Serializes node API responses with [JsonRecordMapper], converting component names to `snake_case`. Map
 /// keys are data and are not converted.
 public final class ApiJson {
   private static final Pattern HUMP = Pattern.compile("(?<=[a-z0-9])(?=[A-Z])");
@@ -39,7 +39,7 @@ public final class ApiJson {
 
   /// A response with status 200 and the record on one line.
   public static Answer answer(Record item) {
-    var line = Json.text(renamed(Records.toTree(item), item.getClass())) + "\n";
+    var line = Json.writeString(renamed(JsonRecordMapper.toTree(item), item.getClass())) + "\n";
     return Answer.of(200, "application/json", line.getBytes(StandardCharsets.UTF_8));
   }
 

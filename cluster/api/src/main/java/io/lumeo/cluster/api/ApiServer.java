@@ -4,7 +4,7 @@ import io.lumeo.cluster.network.HttpConnection;
 import io.lumeo.cluster.protocol.Peer;
 import io.lumeo.cluster.protocol.RequestLog;
 import io.lumeo.cluster.protocol.Service;
-import io.lumeo.common.json.Records;
+import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.http.Answer;
 import io.lumeo.http.Caller;
 import io.lumeo.http.HttpLimits;
@@ -67,7 +67,7 @@ public final class ApiServer implements HttpConnection.Server, AutoCloseable {
       HttpLimits limits) {
     var info =
         new OpenApi.Info(
-            "LumeoFS " + Records.word(node.role()),
+            "LumeoFS " + JsonRecordMapper.enumName(node.role()),
             "1",
             "The API of one cluster node.",
             Map.of("administrator", Map.of("type", "mutualTLS")),
@@ -149,7 +149,7 @@ public final class ApiServer implements HttpConnection.Server, AutoCloseable {
 
     // A refused client is logged as anonymous, since a browser may have lent its certificate.
     var name =
-        (peer.role() == Peer.Role.ANONYMOUS ? "address" : Records.word(peer.role()))
+        (peer.role() == Peer.Role.ANONYMOUS ? "address" : JsonRecordMapper.enumName(peer.role()))
             + " "
             + peer.id();
     var details =

@@ -11,7 +11,7 @@ import io.lumeo.cluster.protocol.files.FileTotals;
 import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.cluster.protocol.files.Precondition;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
-import io.lumeo.common.json.Records;
+import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.http.Answer;
 import io.lumeo.http.Call;
 import io.lumeo.http.Caller;
@@ -117,7 +117,7 @@ public final class FileRoutes {
     var word = request.query("scope").orElse("current");
     var scope =
         Stream.of(FileQuery.Scope.values())
-            .filter(each -> Records.word(each).equals(word))
+            .filter(each -> JsonRecordMapper.enumName(each).equals(word))
             .findAny()
             .orElseThrow(
                 () -> new ClusterException(Code.INVALID, "'scope' must be current, versions or trash"));

@@ -6,7 +6,7 @@ import io.lumeo.cluster.protocol.FileRequest;
 import io.lumeo.cluster.protocol.files.DirectoryRule;
 import io.lumeo.cluster.protocol.files.FileChange;
 import io.lumeo.cluster.protocol.files.RuleEdit;
-import io.lumeo.common.text.Units;
+import io.lumeo.common.text.UnitFormat;
 import io.lumeo.http.Call;
 import io.lumeo.http.Route;
 import java.io.IOException;
@@ -138,10 +138,10 @@ public record RuleRoutes(ClusterCalls calls) {
       throw new ClusterException(
           Code.INVALID, "'%s' must be a duration such as 0s, 90m, 30d or forever".formatted(name));
     }
-    return text.equals(FOREVER) ? DirectoryRule.FOREVER : Units.duration(text);
+    return text.equals(FOREVER) ? DirectoryRule.FOREVER : UnitFormat.parseDuration(text);
   }
 
   private static String text(Duration time) {
-    return time.equals(DirectoryRule.FOREVER) ? FOREVER : Units.text(time);
+    return time.equals(DirectoryRule.FOREVER) ? FOREVER : UnitFormat.format(time);
   }
 }

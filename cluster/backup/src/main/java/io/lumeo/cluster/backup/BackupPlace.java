@@ -2,7 +2,7 @@ package io.lumeo.cluster.backup;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.cluster.network.AdminClient;
-import io.lumeo.common.Progress;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.copies.buckets.BucketUrl;
 import io.lumeo.problem.RemedyAction;
 import java.io.Closeable;
@@ -62,7 +62,7 @@ public final class BackupPlace implements Closeable {
   ///     running, `BUSY` if a volume cannot be flushed
   /// @throws StorageException.Failed if an extent is unreadable, unless it is a fragment that the
   ///     rest of its stripe can rebuild
-  public BackupSummary take(BackupKind kind, AdminClient admin, Progress progress)
+  public BackupSummary take(BackupKind kind, AdminClient admin, ProgressMonitor progress)
       throws IOException {
     requireNotABackup();
     return switch (kind) {
@@ -89,7 +89,7 @@ public final class BackupPlace implements Closeable {
   /// Deletes the backups of a kind that are dated before `before`, except the latest.
   ///
   /// @throws IOException if they cannot be listed or deleted
-  public void expire(BackupKind kind, Instant before, Progress progress) throws IOException {
+  public void expire(BackupKind kind, Instant before, ProgressMonitor progress) throws IOException {
     var oldest = kind.nameAt(before.isBefore(Instant.EPOCH) ? Instant.EPOCH : before);
     var expired =
         kind.latestFirst(store).stream().skip(1).filter(name -> name.compareTo(oldest) < 0);

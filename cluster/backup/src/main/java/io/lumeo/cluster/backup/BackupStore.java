@@ -1,6 +1,6 @@
 package io.lumeo.cluster.backup;
 
-import io.lumeo.common.Progress;
+import io.lumeo.common.ProgressMonitor;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStream;
@@ -52,7 +52,7 @@ sealed interface BackupStore extends Closeable permits DirectoryStore, BucketSto
 
   Contents contents(String name) throws IOException;
 
-  Draft begin(Progress progress) throws IOException;
+  Draft begin(ProgressMonitor progress) throws IOException;
 
-  void delete(BackupKind kind, List<String> names, Progress progress) throws IOException;
+  void delete(BackupKind kind, List<String> names, ProgressMonitor progress) throws IOException;
 }

@@ -1,7 +1,7 @@
 package io.lumeo.cluster.backup;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.common.Progress;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.copies.buckets.BucketDirectories;
 import io.lumeo.copies.buckets.BucketUrl;
 import io.lumeo.copies.buckets.DirectoryIndex;
@@ -93,12 +93,12 @@ final class BucketStore implements BackupStore {
   }
 
   @Override
-  public Draft begin(Progress progress) throws IOException {
+  public Draft begin(ProgressMonitor progress) throws IOException {
     return new Unfinished(call(() -> directories.begin(progress)));
   }
 
   @Override
-  public void delete(BackupKind kind, List<String> names, Progress progress) throws IOException {
+  public void delete(BackupKind kind, List<String> names, ProgressMonitor progress) throws IOException {
     switch (kind) {
       case METADATA -> {
         for (var name : names) {

@@ -2,9 +2,9 @@ package io.lumeo.cluster.backup;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.cluster.protocol.Geometry;
-import io.lumeo.common.Progress;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.json.Json;
-import io.lumeo.common.json.Records;
+import io.lumeo.common.json.JsonRecordMapper;
 import java.io.BufferedInputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -54,7 +54,7 @@ public final class DataBackup {
     }
     prove(MANIFEST);
     var manifest = Json.read(MANIFEST, bytes(MANIFEST));
-    for (var extent : Records.listFromTree(manifest, SavedExtent.class)) {
+    for (var extent : JsonRecordMapper.listFromTree(manifest, SavedExtent.class)) {
       if (extent.parent() != 0 && !extents.containsKey(extent.parent())) {
         throw damaged(MANIFEST);
       }
@@ -99,7 +99,7 @@ public final class DataBackup {
   /// verified as it is read.
   ///
   /// @throws StorageException.Damaged for the first file that is missing or damaged
-  public void prove(Progress progress) throws IOException {
+  public void prove(ProgressMonitor progress) throws IOException {
     int done = 0;
     for (var extent : extents.values()) {
       progress.report("verify the backup", done++, extents.size());

@@ -8,10 +8,10 @@ import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.Stripe;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
-import io.lumeo.common.Progress;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.Sha256;
 import io.lumeo.common.json.Json;
-import io.lumeo.common.json.Records;
+import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.problem.RemedyAction;
 import java.io.Closeable;
 import java.io.IOException;
@@ -41,7 +41,7 @@ final class DataBackupWriter {
   private final BackupStore store;
   private final BackupStore.Draft draft;
   private final String id;
-  private final Progress progress;
+  private final ProgressMonitor progress;
   private final TreeMap<Long, SavedExtent> extents = new TreeMap<>();
   private final SortedMap<String, String> sums = new TreeMap<>();
   private final Set<Long> leftOut = new HashSet<>();
@@ -51,7 +51,7 @@ final class DataBackupWriter {
   private long copiedBytes;
 
   private DataBackupWriter(
-      AdminClient admin, BackupStore store, BackupStore.Draft draft, String id, Progress progress) {
+      AdminClient admin, BackupStore store, BackupStore.Draft draft, String id, ProgressMonitor progress) {
     this.admin = admin;
     this.store = store;
     this.draft = draft;
@@ -60,7 +60,7 @@ final class DataBackupWriter {
   }
 
   /// The masters allow one backup at a time, which also protects the staging area.
-  static BackupSummary take(AdminClient admin, BackupStore store, Progress progress)
+  static BackupSummary take(AdminClient admin, BackupStore store, ProgressMonitor progress)
       throws IOException {
     var id = UUID.randomUUID().toString();
     try (var _ = (Closeable) () -> admin.call(new AdminRequest.HoldBackup(id, false))) {
@@ -193,7 +193,7 @@ final class DataBackupWriter {
 
   private BackupSummary finish(SavedMetadata saved) throws IOException {
     var files = saved.files();
-    files.put(DataBackup.MANIFEST, Json.write(Records.toTree(List.copyOf(extents.values()))));
+    files.put(DataBackup.MANIFEST, Json.write(JsonRecordMapper.toTree(List.copyOf(extents.values()))));
     files.forEach((name, bytes) -> sums.put(name, Sha256.hex(bytes)));
     var lines = new StringBuilder();
     sums.forEach((name, sum) -> lines.append(sum).append("  ").append(name).append('\n'));

@@ -2,7 +2,7 @@ package io.lumeo.cluster.backup;
 
 import io.lumeo.block.TrustedDirectory;
 import io.lumeo.common.DurableFiles;
-import io.lumeo.common.Progress;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.Sha256;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
@@ -52,7 +52,7 @@ record DirectoryStore(Path directory) implements BackupStore {
     try (var trusted = TrustedDirectory.open(directory)) {
       trusted.write(name, content, TrustedDirectory.PRIVATE);
     }
-    DurableFiles.forceName(directory.resolve(name));
+    DurableFiles.syncParentDirectory(directory.resolve(name));
   }
 
   @Override
@@ -66,7 +66,7 @@ record DirectoryStore(Path directory) implements BackupStore {
   }
 
   @Override
-  public Draft begin(Progress progress) throws IOException {
+  public Draft begin(ProgressMonitor progress) throws IOException {
     Directories.makePrivate(directory);
     requireOwn();
     var draft = directory.resolve(UNFINISHED);
@@ -80,7 +80,7 @@ record DirectoryStore(Path directory) implements BackupStore {
 
   /// Renames each backup first, so that a partially deleted one never appears complete.
   @Override
-  public void delete(BackupKind kind, List<String> names, Progress progress) throws IOException {
+  public void delete(BackupKind kind, List<String> names, ProgressMonitor progress) throws IOException {
     var expired = directory.resolve("expired_" + kind.prefix());
     Directories.delete(expired);
     for (var name : names) {
@@ -95,7 +95,7 @@ record DirectoryStore(Path directory) implements BackupStore {
 
   private void requireOwn() throws IOException {
     try (var trusted = TrustedDirectory.open(directory)) {
-      trusted.requireOwn();
+      trusted.requireOwnedByCaller();
     }
   }
 

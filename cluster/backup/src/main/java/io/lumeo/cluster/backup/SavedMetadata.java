@@ -9,7 +9,7 @@ import io.lumeo.cluster.protocol.Geometry;
 import io.lumeo.cluster.protocol.ReplicatedLog;
 import io.lumeo.common.DurableFiles;
 import io.lumeo.common.json.Json;
-import io.lumeo.common.json.Records;
+import io.lumeo.common.json.JsonRecordMapper;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -98,7 +98,7 @@ public final class SavedMetadata {
   }
 
   private static Description describe(byte[] json, String place) throws IOException {
-    return Records.fromTree(Json.read(place, json), Description.class);
+    return JsonRecordMapper.fromTree(Json.read(place, json), Description.class);
   }
 
   /// Fetches the state from the leader; see [AdminRequest.Backup].
@@ -145,7 +145,7 @@ public final class SavedMetadata {
 
   /// By their paths in a backup.
   SortedMap<String, byte[]> files() {
-    var json = Json.pretty(Records.toTree(description)) + "\n";
+    var json = Json.writePretty(JsonRecordMapper.toTree(description)) + "\n";
     return new TreeMap<>(
         Map.of(
             DIRECTORY + "/" + DESCRIPTION,

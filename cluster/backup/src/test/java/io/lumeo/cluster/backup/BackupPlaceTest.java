@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.lumeo.block.StorageException;
 import io.lumeo.cluster.metadata.ClusterState;
 import io.lumeo.cluster.protocol.Geometry;
-import io.lumeo.common.Progress;
+import io.lumeo.common.ProgressMonitor;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -56,7 +56,7 @@ class BackupPlaceTest {
   void expiryNeverDeletesTheLatestBackup() throws Exception {
     var older = write(NOW.minusSeconds(60));
     var latest = write(NOW);
-    place.expire(BackupKind.METADATA, NOW.plusSeconds(60), Progress.none());
+    place.expire(BackupKind.METADATA, NOW.plusSeconds(60), ProgressMonitor.none());
     assertThat(older).doesNotExist();
     assertThat(latest).exists();
   }

@@ -6,10 +6,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.cluster.protocol.Geometry;
-import io.lumeo.common.Progress;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.Sha256;
 import io.lumeo.common.json.Json;
-import io.lumeo.common.json.Records;
+import io.lumeo.common.json.JsonRecordMapper;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -39,10 +39,10 @@ class DataBackupTest {
             CHILD.file(),
             blocks(2, 0),
             DataBackup.MANIFEST,
-            Json.write(Records.toTree(List.of(PARENT, CHILD))));
+            Json.write(JsonRecordMapper.toTree(List.of(PARENT, CHILD))));
     var store = new DirectoryStore(directory);
     var sums = new StringBuilder();
-    try (var draft = store.begin(Progress.none())) {
+    try (var draft = store.begin(ProgressMonitor.none())) {
       for (var file : files.entrySet()) {
         draft.write(file.getKey(), out -> out.write(file.getValue()));
         sums.append(Sha256.hex(file.getValue()) + "  " + file.getKey() + "\n");
@@ -62,9 +62,9 @@ class DataBackupTest {
 
   @Test
   void verificationFindsAChangedExtent() throws Exception {
-    backup.prove(Progress.none());
+    backup.prove(ProgressMonitor.none());
     Files.write(directory.resolve("backup", CHILD.file()), blocks(3, 0));
-    assertThatThrownBy(() -> backup.prove(Progress.none()))
+    assertThatThrownBy(() -> backup.prove(ProgressMonitor.none()))
         .isInstanceOf(StorageException.Damaged.class);
   }
 

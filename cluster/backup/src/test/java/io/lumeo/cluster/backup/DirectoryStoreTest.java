@@ -2,7 +2,7 @@ package io.lumeo.cluster.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.common.Progress;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.Sha256;
 import java.nio.file.Path;
 import java.util.List;
@@ -15,7 +15,7 @@ class DirectoryStoreTest {
   @Test
   void anUnpublishedBackupIsInvisibleAndLeavesNothing() throws Exception {
     try (var store = new DirectoryStore(directory);
-        var draft = store.begin(Progress.none())) {
+        var draft = store.begin(ProgressMonitor.none())) {
       draft.write("file", out -> out.write(1));
       assertThat(BackupKind.DATA.latestFirst(store)).isEmpty();
     }
@@ -25,15 +25,15 @@ class DirectoryStoreTest {
   @Test
   void aSharedFileOutlivesTheBackupThatWroteIt() throws Exception {
     try (var store = new DirectoryStore(directory)) {
-      try (var draft = store.begin(Progress.none())) {
+      try (var draft = store.begin(ProgressMonitor.none())) {
         draft.write("file", out -> out.write(1));
         draft.publish("old");
       }
-      try (var draft = store.begin(Progress.none())) {
+      try (var draft = store.begin(ProgressMonitor.none())) {
         draft.share("old", "file");
         draft.publish("new");
       }
-      store.delete(BackupKind.DATA, List.of("old"), Progress.none());
+      store.delete(BackupKind.DATA, List.of("old"), ProgressMonitor.none());
       assertThat(store.contents("new").holds("file", Sha256.hex(new byte[] {1}))).isTrue();
     }
   }

@@ -4,7 +4,7 @@ import io.lumeo.cluster.network.Addresses;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ReplicatedLog.Member;
 import io.lumeo.common.json.Json;
-import io.lumeo.common.json.Records;
+import io.lumeo.common.json.JsonRecordMapper;
 import java.io.IOException;
 import java.net.UnknownHostException;
 import java.nio.file.Files;
@@ -26,7 +26,7 @@ final class Members {
   static void writeInitial(Path directory, List<Member> members) throws IOException {
     Files.createDirectories(directory);
     try (var out = new AtomicFileOutputStream(directory.resolve(INITIAL).toFile())) {
-      out.write(Json.write(Records.toTree(members)));
+      out.write(Json.write(JsonRecordMapper.toTree(members)));
     }
   }
 
@@ -35,7 +35,7 @@ final class Members {
   static List<Member> readInitial(Path directory) throws IOException {
     var file = directory.resolve(INITIAL);
     return Files.exists(file)
-        ? Records.listFromTree(Json.read(file.toString(), Files.readAllBytes(file)), Member.class)
+        ? JsonRecordMapper.listFromTree(Json.read(file.toString(), Files.readAllBytes(file)), Member.class)
         : List.of();
   }
 

@@ -1,6 +1,6 @@
 package io.lumeo.cluster.erasure;
 
-import io.lumeo.block.linux.IsaL;
+import io.lumeo.block.linux.IsalMatrixMultiplier;
 import java.lang.foreign.MemorySegment;
 import java.util.List;
 import java.util.Optional;
@@ -15,7 +15,7 @@ public interface Engine {
 
   /// Intel's ISA-L, if it is installed.
   static Optional<Engine> isaL() {
-    return IsaL.load().map(library -> library::multiply);
+    return IsalMatrixMultiplier.load().map(library -> library::multiply);
   }
 
   /// ISA-L if it is installed, otherwise the Java engine.

@@ -15,7 +15,7 @@ import io.lumeo.cluster.protocol.files.FileHealth;
 import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.cluster.protocol.files.Precondition;
 import io.lumeo.cluster.protocol.status.RestoreReport;
-import io.lumeo.common.Progress;
+import io.lumeo.common.ProgressMonitor;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.time.Instant;
@@ -96,13 +96,13 @@ public final class FileRecovery {
   /// Scans all candidate segments, which takes as long as downloading them.
   ///
   /// @throws ClusterException `NOT_FOUND` if the masters were not restored, `BUSY` during a restore
-  public static Result run(AdminClient admin, Order order, Progress progress) throws IOException {
+  public static Result run(AdminClient admin, Order order, ProgressMonitor progress) throws IOException {
     try (var files = ClusterFiles.open(admin)) {
       return new FileRecovery(admin, files, order).run(progress);
     }
   }
 
-  private Result run(Progress progress) throws IOException {
+  private Result run(ProgressMonitor progress) throws IOException {
     var problems = new ArrayList<String>();
     var all = LostSegments.find(admin, report, problems);
     var scan = new NoteScan(files.geometry(), files::read);
@@ -131,7 +131,7 @@ public final class FileRecovery {
     return new Result(done, List.copyOf(segments), problems);
   }
 
-  private static List<String> scanAll(List<Lost> all, NoteScan scan, Progress progress)
+  private static List<String> scanAll(List<Lost> all, NoteScan scan, ProgressMonitor progress)
       throws IOException {
     var problems = new ArrayList<String>();
     int done = 0;

@@ -9,7 +9,7 @@ import io.lumeo.cluster.protocol.Request;
 import io.lumeo.cluster.protocol.Service;
 import io.lumeo.cluster.protocol.status.Enrolled;
 import io.lumeo.common.Sha256;
-import io.lumeo.common.json.Records;
+import io.lumeo.common.json.JsonRecordMapper;
 import java.security.GeneralSecurityException;
 import java.security.PublicKey;
 import java.time.Duration;
@@ -115,7 +115,7 @@ public final class CertificateService implements Service {
     var node = holder.peer();
     LOG.log(
         System.Logger.Level.INFO,
-        "issuing a certificate to %s %s".formatted(Records.word(node.role()), node.id()));
+        "issuing a certificate to %s %s".formatted(JsonRecordMapper.enumName(node.role()), node.id()));
     var now = loop.now();
     return loop.blocking(() -> {
       try {

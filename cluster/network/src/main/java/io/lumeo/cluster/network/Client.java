@@ -4,7 +4,7 @@ import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.Done;
 import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.Request;
-import io.lumeo.common.json.Records;
+import io.lumeo.common.json.JsonRecordMapper;
 import java.io.EOFException;
 import java.io.IOException;
 import java.time.Duration;
@@ -131,7 +131,7 @@ final class Client {
     var request = call.request;
     if (request != null && !Roles.mayAnswer(role, request)) {
       fail(
-          call, unreachable("a %s listens there; check the address".formatted(Records.word(role))));
+          call, unreachable("a %s listens there; check the address".formatted(JsonRecordMapper.enumName(role))));
       return;
     }
     var conflict = connection.conflict();

@@ -2,7 +2,7 @@ package io.lumeo.cluster.network;
 
 import io.lumeo.cluster.protocol.Peer;
 import io.lumeo.common.Sha256;
-import io.lumeo.common.json.Records;
+import io.lumeo.common.json.JsonRecordMapper;
 import java.net.Socket;
 import java.security.GeneralSecurityException;
 import java.security.cert.CertPathValidator;
@@ -71,7 +71,7 @@ final class ClusterTrust extends X509ExtendedTrustManager {
     }
     var role = subject.peer().role();
     if (!roles.isEmpty() && !roles.contains(role)) {
-      throw new CertificateException("its certificate has the role " + Records.word(role));
+      throw new CertificateException("its certificate has the role " + JsonRecordMapper.enumName(role));
     }
   }
 

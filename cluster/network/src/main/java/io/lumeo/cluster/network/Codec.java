@@ -5,9 +5,9 @@ import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.Done;
 import io.lumeo.cluster.protocol.Request;
 import io.lumeo.cluster.protocol.Software;
-import io.lumeo.common.json.InvalidJson;
+import io.lumeo.common.json.InvalidJsonException;
 import io.lumeo.common.json.Json;
-import io.lumeo.common.json.Records;
+import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.problem.Remedy;
 import io.lumeo.problem.RemedyAction;
 import java.lang.foreign.MemorySegment;
@@ -24,12 +24,12 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /// Turns requests and replies into frames and back. The five messages of the data path are packed
-/// by hand. All others are JSON by [Records], with a `MemorySegment` as the frame's data.
+/// by hand. All others are JSON by [JsonRecordMapper], with a `MemorySegment` as the frame's data.
 final class Codec {
   private static final byte[] EMPTY = {};
   private static final String REQUEST = "request";
   private static final Map<String, Class<?>> REQUESTS =
-      Records.subtypes(Request.class).stream()
+      JsonRecordMapper.subtypes(Request.class).stream()
           .collect(Collectors.toUnmodifiableMap(Codec::name, type -> type));
 
   record Failure(
@@ -190,7 +190,7 @@ final class Codec {
         return new LinkedHashMap<>(fields);
       }
       throw unreadable("it is not a JSON object");
-    } catch (InvalidJson e) {
+    } catch (InvalidJsonException e) {
       throw unreadable(e.getMessage());
     }
   }
@@ -199,8 +199,8 @@ final class Codec {
       throws ClusterException {
     dataComponent(type).ifPresent(name -> fields.put(name, frame.data()));
     try {
-      return Records.fromTree(fields, type);
-    } catch (InvalidJson e) {
+      return JsonRecordMapper.fromTree(fields, type);
+    } catch (InvalidJsonException e) {
       throw unreadable(e.getMessage());
     }
   }

@@ -62,13 +62,13 @@ record CredentialsDirectory(Path path) {
   }
 
   void write(String name, String text) throws IOException {
-    try (var directory = TrustedDirectory.make(path)) {
-      directory.requireOwn();
+    try (var directory = TrustedDirectory.openOrCreate(path)) {
+      directory.requireOwnedByCaller();
       directory.write(
           name,
           text.getBytes(US_ASCII),
           name.equals(AUTHORITY) ? TrustedDirectory.READABLE : TrustedDirectory.PRIVATE);
     }
-    DurableFiles.forceName(path.resolve(name));
+    DurableFiles.syncParentDirectory(path.resolve(name));
   }
 }

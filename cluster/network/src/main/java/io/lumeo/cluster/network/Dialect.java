@@ -1,7 +1,7 @@
 package io.lumeo.cluster.network;
 
 import io.lumeo.cluster.protocol.ProtocolVersion;
-import io.lumeo.common.json.Records;
+import io.lumeo.common.json.JsonRecordMapper;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.reflect.RecordComponent;
@@ -41,9 +41,9 @@ final class Dialect {
         : OWN;
   }
 
-  /// As [Records#fields].
+  /// As [JsonRecordMapper#fields].
   Map<String, @Nullable Object> fields(Record message) {
-    var tree = Records.fields(message);
+    var tree = JsonRecordMapper.fields(message);
     if (!known.isEmpty()) {
       trim(message, tree);
     }

@@ -54,7 +54,7 @@ public final class Enrollment {
             failure.code() == ClusterException.Code.UNREACHABLE
                 || failure.code() == ClusterException.Code.NOT_LEADER
                 || failure.code() == ClusterException.Code.BUSY;
-        if (!passes || !retries.goesOn()) {
+        if (!passes || !retries.awaitNextAttempt()) {
           throw failure;
         }
         if (failure.leader() != null && !untried.contains(failure.leader())) {

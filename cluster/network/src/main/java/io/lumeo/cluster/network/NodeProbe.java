@@ -1,6 +1,6 @@
 package io.lumeo.cluster.network;
 
-import io.lumeo.common.json.InvalidJson;
+import io.lumeo.common.json.InvalidJsonException;
 import io.lumeo.common.json.Json;
 import io.lumeo.http.HttpClient;
 import java.io.IOException;
@@ -41,7 +41,7 @@ public record NodeProbe(String cluster, InstantSource clock, Duration patience) 
               && Json.at(health, "node") instanceof String name
           ? judge(node, name, health, itsTime).map(NodeProbe::harmless)
           : stranger;
-    } catch (ProtocolException | InvalidJson | DateTimeParseException _) {
+    } catch (ProtocolException | InvalidJsonException | DateTimeParseException _) {
       return stranger;
     } catch (IOException e) {
       var why = harmless("%s does not respond (%s)".formatted(address, e.getMessage()));

@@ -7,7 +7,7 @@ import io.lumeo.cluster.protocol.JoinRequest;
 import io.lumeo.cluster.protocol.Peer;
 import io.lumeo.cluster.protocol.Request;
 import io.lumeo.cluster.protocol.Service;
-import io.lumeo.common.json.Records;
+import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.problem.RemedyAction;
 import java.io.IOException;
 import java.net.SocketException;
@@ -102,7 +102,7 @@ final class Responder {
     if (revoked.revokes(connection.subject())) {
       throw new ClusterException(
           ClusterException.Code.DENIED,
-          "the certificate of %s '%s' is revoked".formatted(Records.word(peer.role()), peer.id()),
+          "the certificate of %s '%s' is revoked".formatted(JsonRecordMapper.enumName(peer.role()), peer.id()),
           RemedyAction.CREATE_JOIN_TOKEN
               .of()
               .withInstruction(
@@ -116,7 +116,7 @@ final class Responder {
       throw new ClusterException(
           ClusterException.Code.DENIED,
           "the certificate of %s '%s' does not allow %s; check that the node's id and role are those it joined with"
-              .formatted(Records.word(peer.role()), peer.id(), Codec.name(request.getClass())));
+              .formatted(JsonRecordMapper.enumName(peer.role()), peer.id(), Codec.name(request.getClass())));
     }
     return request;
   }

@@ -9,7 +9,7 @@ import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.Done;
 import io.lumeo.cluster.protocol.Request;
-import io.lumeo.common.json.Records;
+import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.testing.RecordSamples;
 import io.lumeo.testing.SeededTest;
 import java.io.ByteArrayInputStream;
@@ -37,7 +37,7 @@ class CodecTest {
             Codec.reply(overTheWire(Codec.reply(1, (Record) reply, Dialect.OWN)), request), reply);
       }
     }
-    assertThat(seen).containsExactlyInAnyOrderElementsOf(Records.subtypes(Request.class));
+    assertThat(seen).containsExactlyInAnyOrderElementsOf(JsonRecordMapper.subtypes(Request.class));
   }
 
   @Test
@@ -87,7 +87,7 @@ class CodecTest {
   }
 
   private static Map<String, Object> comparable(Object message) {
-    var fields = Records.fields((Record) message);
+    var fields = JsonRecordMapper.fields((Record) message);
     fields.replaceAll((_, value) ->
         value instanceof MemorySegment data
             ? ByteBuffer.wrap(data.toArray(ValueLayout.JAVA_BYTE))

@@ -14,7 +14,7 @@ import io.lumeo.cluster.protocol.ProtocolVersion;
 import io.lumeo.cluster.protocol.Request;
 import io.lumeo.cluster.protocol.Software;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
-import io.lumeo.common.json.InvalidJson;
+import io.lumeo.common.json.InvalidJsonException;
 import io.lumeo.common.json.Json;
 import io.lumeo.testing.RecordSamples;
 import java.io.DataInputStream;
@@ -89,7 +89,7 @@ class VersionsTest {
   }
 
   @Test
-  void anOlderCallerGetsOnlyTheFieldsThatItKnows() throws IOException, InvalidJson {
+  void anOlderCallerGetsOnlyTheFieldsThatItKnows() throws IOException, InvalidJsonException {
     var recording = WireFormat.facts();
     recording.removeIf(fact -> fact.startsWith("field ClusterStatus.ClusterStatus versions "));
 

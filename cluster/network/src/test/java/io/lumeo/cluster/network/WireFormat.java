@@ -2,7 +2,7 @@ package io.lumeo.cluster.network;
 
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.Request;
-import io.lumeo.common.json.Records;
+import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.problem.UnknownValue;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -28,7 +28,7 @@ final class WireFormat {
 
   static SortedSet<String> facts() throws IOException {
     var format = new WireFormat();
-    for (var request : Records.subtypes(Request.class)) {
+    for (var request : JsonRecordMapper.subtypes(Request.class)) {
       format.add("request", format.visit(request), format.visit(Codec.REPLIES.get(request)));
     }
     format.visit(Codec.Failure.class);
@@ -71,19 +71,19 @@ final class WireFormat {
     } else if (type.isEnum()) {
       var constants = type.getEnumConstants();
       for (int place = 0; place < constants.length; place++) {
-        add("constant", name, "%02d".formatted(place), Records.word((Enum<?>) constants[place]));
+        add("constant", name, "%02d".formatted(place), JsonRecordMapper.enumName((Enum<?>) constants[place]));
       }
     } else if (type.isRecord()) {
       add("record", name);
       for (var component : type.getRecordComponents()) {
         var need =
-            Records.isNullable(component)
+            JsonRecordMapper.isNullable(component)
                 ? "nullable"
-                : Records.mayBeLeftOut(component) ? "optional" : "required";
+                : JsonRecordMapper.isOptional(component) ? "optional" : "required";
         add("field", name, component.getName(), visit(component.getGenericType()), need);
       }
     } else {
-      Records.subtypes(type).forEach(subtype -> add("subtype", name, visit(subtype)));
+      JsonRecordMapper.subtypes(type).forEach(subtype -> add("subtype", name, visit(subtype)));
     }
   }
 

@@ -108,7 +108,7 @@ public record ClusterDirectory(Path path) {
 
   /// Replaces a file atomically and durably.
   static void write(Path file, String text) throws IOException {
-    try (var directory = TrustedDirectory.around(file)) {
+    try (var directory = TrustedDirectory.openParentOf(file)) {
       directory.write(
           String.valueOf(file.getFileName()),
           text.getBytes(StandardCharsets.UTF_8),

@@ -8,7 +8,7 @@ import io.lumeo.cluster.datanode.RestoredReplicas;
 import io.lumeo.cluster.network.Credentials;
 import io.lumeo.cluster.protocol.Geometry;
 import io.lumeo.cluster.store.ExtentStore;
-import io.lumeo.common.Progress;
+import io.lumeo.common.ProgressMonitor;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
@@ -35,7 +35,7 @@ public final class DatanodeRestore {
   /// @throws StorageException.InvalidArgument if the backup belongs to another cluster, or a disk
   ///     to another datanode
   public static Result run(
-      DataBackup backup, NodeConfiguration node, boolean all, Progress progress)
+      DataBackup backup, NodeConfiguration node, boolean all, ProgressMonitor progress)
       throws IOException {
     var saved = backup.metadata();
     requireSameCluster(node, saved.description());
@@ -56,7 +56,7 @@ public final class DatanodeRestore {
 
   /// Restores the given extents without checking the cluster.
   static Result restore(
-      DataBackup backup, NodeConfiguration node, List<SavedExtent> wanted, Progress progress)
+      DataBackup backup, NodeConfiguration node, List<SavedExtent> wanted, ProgressMonitor progress)
       throws IOException {
     try (var _ = DirectoryLock.take(node.dataDirectory())) {
       backup.prove(progress);
@@ -69,7 +69,7 @@ public final class DatanodeRestore {
   }
 
   private static int fill(
-      DataBackup backup, List<SavedExtent> wanted, List<ExtentStore> stores, Progress progress)
+      DataBackup backup, List<SavedExtent> wanted, List<ExtentStore> stores, ProgressMonitor progress)
       throws IOException {
     var replicas = new RestoredReplicas(stores);
     int restored = 0;

@@ -27,7 +27,7 @@ public final class DirectoryLock implements Closeable {
   public static DirectoryLock take(Path directory) throws IOException {
     makePrivate(directory);
     try (var trusted = TrustedDirectory.open(directory)) {
-      trusted.requireOwn();
+      trusted.requireOwnedByCaller();
     }
     var channel =
         FileChannel.open(

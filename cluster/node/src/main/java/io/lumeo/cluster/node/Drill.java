@@ -9,11 +9,11 @@ import io.lumeo.cluster.backup.SavedMetadata;
 import io.lumeo.cluster.network.AdminClient;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.status.RestoreReport;
-import io.lumeo.common.Progress;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.RetryWindow;
-import io.lumeo.common.json.Records;
-import io.lumeo.common.text.Units;
-import io.lumeo.common.text.Words;
+import io.lumeo.common.json.JsonRecordMapper;
+import io.lumeo.common.text.UnitFormat;
+import io.lumeo.common.text.HumanFormat;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -43,11 +43,11 @@ public final class Drill {
   private final SavedMetadata saved;
   private final LocalCluster layout;
   private final Consumer<Step> steps;
-  private final Progress progress;
+  private final ProgressMonitor progress;
   private final AtomicReference<@Nullable Throwable> fatal = new AtomicReference<>();
   private long stepNanos = System.nanoTime();
 
-  private Drill(DataBackup backup, Path directory, Consumer<Step> steps, Progress progress)
+  private Drill(DataBackup backup, Path directory, Consumer<Step> steps, ProgressMonitor progress)
       throws IOException {
     this.backup = backup;
     this.steps = steps;
@@ -65,7 +65,7 @@ public final class Drill {
   /// @param steps receives each completed step
   /// @throws StorageException.Damaged if the backup is damaged or the restored cluster differs from
   ///     it
-  public static void run(DataBackup backup, Path scratch, Consumer<Step> steps, Progress progress)
+  public static void run(DataBackup backup, Path scratch, Consumer<Step> steps, ProgressMonitor progress)
       throws IOException {
     var directory = Files.createTempDirectory(scratch, "drill");
     try (var _ = (Closeable) () -> Directories.delete(directory)) {
@@ -82,7 +82,7 @@ public final class Drill {
         ((NodeConfiguration.DatanodeRole) datanode.role()).disks().getFirst().directory());
     done(
         "verified the checksums and restored %d extents (%s)"
-            .formatted(restored.restored(), Words.roughBytes(backup.sizeBytes())));
+            .formatted(restored.restored(), HumanFormat.approximateBytes(backup.sizeBytes())));
     try (var admin = AdminClient.open(layout.directory().credentials());
         var _ = start(DATANODE)) {
       var checks = new DrillChecks(backup, saved.state(), admin, progress);
@@ -110,8 +110,8 @@ public final class Drill {
     var node = layout.node(DATANODE);
     var role = (NodeConfiguration.DatanodeRole) node.role();
     var disk = role.disks().getFirst();
-    var roomy = Records.with(disk, "capacityBytes", disk.capacityBytes() + 2 * backup.sizeBytes());
-    return Records.with(node, "role", Records.with(role, "disks", List.of(roomy)));
+    var roomy = JsonRecordMapper.with(disk, "capacityBytes", disk.capacityBytes() + 2 * backup.sizeBytes());
+    return JsonRecordMapper.with(node, "role", JsonRecordMapper.with(role, "disks", List.of(roomy)));
   }
 
   private RestoreReport restoreMaster(AdminClient admin) throws IOException {
@@ -125,9 +125,9 @@ public final class Drill {
         return report;
       }
       without = report.heard().contains(DATANODE) ? others : without;
-    } while (retries.goesOn());
+    } while (retries.awaitNextAttempt());
     throw new StorageException.Failed(
-        "restoring the drill's master timed out after " + Units.text(PATIENCE));
+        "restoring the drill's master timed out after " + UnitFormat.format(PATIENCE));
   }
 
   private Node start(String name) throws IOException {

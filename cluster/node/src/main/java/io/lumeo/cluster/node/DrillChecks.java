@@ -13,7 +13,7 @@ import io.lumeo.cluster.protocol.files.FileQuery;
 import io.lumeo.cluster.protocol.files.Segment;
 import io.lumeo.cluster.protocol.status.RestoreReport;
 import io.lumeo.cluster.protocol.status.VolumeInfo;
-import io.lumeo.common.Progress;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.Sha256;
 import io.lumeo.nbd.client.NbdClient;
 import java.io.IOException;
@@ -28,7 +28,7 @@ import java.util.stream.Stream;
 
 /// Compares the cluster of a [Drill] with its backup. Each check throws [StorageException.Damaged]
 /// at the first difference.
-record DrillChecks(DataBackup backup, ClusterState saved, AdminClient admin, Progress progress) {
+record DrillChecks(DataBackup backup, ClusterState saved, AdminClient admin, ProgressMonitor progress) {
   private static final Duration TIMEOUT = Duration.ofMinutes(1);
   private static final int PAGE = 1000;
 

@@ -1,6 +1,6 @@
 package io.lumeo.cluster.node;
 
-import io.lumeo.common.json.Records;
+import io.lumeo.common.json.JsonRecordMapper;
 import java.io.Closeable;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
@@ -121,10 +121,10 @@ public final class InProcessCluster implements Closeable {
 
   private static NodeConfiguration patient(NodeConfiguration node) {
     return node.role() instanceof NodeConfiguration.MasterRole master
-        ? Records.with(
+        ? JsonRecordMapper.with(
             node,
             "role",
-            Records.with(master, "electionTimeout", NodeConfiguration.MAX_ELECTION_TIMEOUT))
+            JsonRecordMapper.with(master, "electionTimeout", NodeConfiguration.MAX_ELECTION_TIMEOUT))
         : node;
   }
 

@@ -1,10 +1,10 @@
 package io.lumeo.cluster.node;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.common.json.InvalidJson;
+import io.lumeo.common.json.InvalidJsonException;
 import io.lumeo.common.json.Json;
-import io.lumeo.common.text.Suggestions;
-import io.lumeo.common.text.Units;
+import io.lumeo.common.text.SpellingSuggester;
+import io.lumeo.common.text.UnitFormat;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.net.InetAddress;
@@ -103,7 +103,7 @@ final class Keys {
     try {
       long bytes =
           size.matches()
-              ? Units.bytes(
+              ? UnitFormat.toBytes(
                       new BigDecimal(size.group(1)), size.group(2).isEmpty() ? "B" : size.group(2))
                   .orElse(-1)
               : -1;
@@ -116,7 +116,7 @@ final class Keys {
     throw wrong(
         key,
         "must be a size of at least %s (in bytes, or with a unit as in 10G), not %s"
-            .formatted(Units.text(leastBytes), text));
+            .formatted(UnitFormat.format(leastBytes), text));
   }
 
   /// Reads a list or comma-separated string of `host:port`.
@@ -179,7 +179,7 @@ final class Keys {
       if (!known.contains(key)) {
         throw wrong(
             key,
-            Suggestions.meant(key, known)
+            SpellingSuggester.suggest(key, known)
                 .map("is an unknown key; did you mean '%s'?"::formatted)
                 .orElse("is an unknown key; valid keys: " + String.join(", ", known)));
       }
@@ -219,7 +219,7 @@ final class Keys {
   private static @Nullable Object json(Path file, byte[] text) throws StorageException {
     try {
       return Json.read(file.toString(), text);
-    } catch (InvalidJson e) {
+    } catch (InvalidJsonException e) {
       throw new StorageException.InvalidArgument(String.valueOf(e.getMessage()));
     }
   }

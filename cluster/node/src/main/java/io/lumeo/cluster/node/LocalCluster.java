@@ -9,7 +9,7 @@ import io.lumeo.cluster.protocol.status.ClusterStatus;
 import io.lumeo.cluster.protocol.status.Enrolled;
 import io.lumeo.common.RetryWindow;
 import io.lumeo.common.json.Json;
-import io.lumeo.common.json.Records;
+import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.problem.ProblemCode;
 import java.io.IOException;
 import java.net.UnixDomainSocketAddress;
@@ -175,7 +175,7 @@ public final class LocalCluster {
   public List<String> arguments(NodeConfiguration node) {
     return List.of(
         "cluster",
-        Records.word(node.peer().role()),
+        JsonRecordMapper.enumName(node.peer().role()),
         "-config",
         file(directory, node.id()).toString());
   }
@@ -261,7 +261,7 @@ public final class LocalCluster {
         } catch (ClusterException e) {
           why = String.valueOf(e.getMessage());
         }
-      } while (wanted.getAsBoolean() && retries.goesOn());
+      } while (wanted.getAsBoolean() && retries.awaitNextAttempt());
       throw new StorageException.Failed(
           "the cluster in %s is not ready: %s".formatted(directory.path(), why));
     }
@@ -308,11 +308,11 @@ public final class LocalCluster {
   private static void write(ClusterDirectory directory, Map<String, Object> keys)
       throws IOException {
     ClusterDirectory.write(
-        file(directory, String.valueOf(keys.get("node_id"))), Json.pretty(keys) + "\n");
+        file(directory, String.valueOf(keys.get("node_id"))), Json.writePretty(keys) + "\n");
   }
 
   private static String name(Peer.Role role, int number) {
-    return Records.word(role) + "-" + number;
+    return JsonRecordMapper.enumName(role) + "-" + number;
   }
 
   private static Path file(ClusterDirectory directory, String name) {

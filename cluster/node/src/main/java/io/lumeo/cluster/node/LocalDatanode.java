@@ -43,7 +43,7 @@ public final class LocalDatanode implements AutoCloseable {
     var first = ask(new DatanodeRequest.Scrub(ScrubAction.START));
     var last = first;
     var window = new RetryWindow(FOR_EVER, PAUSE);
-    while (last.running() && window.goesOn()) {
+    while (last.running() && window.awaitNextAttempt()) {
       last = ask(new DatanodeRequest.Scrub(ScrubAction.NONE));
       progress.accept(last.checkedBytes());
     }

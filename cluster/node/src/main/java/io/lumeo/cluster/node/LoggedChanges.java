@@ -12,7 +12,7 @@ import io.lumeo.cluster.protocol.Service;
 import io.lumeo.cluster.protocol.files.FileChange;
 import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.cluster.protocol.files.Upload;
-import io.lumeo.common.json.Records;
+import io.lumeo.common.json.JsonRecordMapper;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -41,11 +41,11 @@ record LoggedChanges(
         log.add(
             new RequestLog.Entry(
                 change.get().kind(),
-                Records.word(from.role()) + " " + from.id(),
+                JsonRecordMapper.enumName(from.role()) + " " + from.id(),
                 "rpc",
-                Records.typeName(asked.getClass()).orElseThrow(),
+                JsonRecordMapper.typeName(asked.getClass()).orElseThrow(),
                 change.get().target(),
-                failure == null ? "done" : Records.word(ClusterException.of(failure).code()),
+                failure == null ? "done" : JsonRecordMapper.enumName(ClusterException.of(failure).code()),
                 change.get().details())));
   }
 

@@ -12,8 +12,8 @@ import io.lumeo.cluster.protocol.Done;
 import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.RequestLog;
 import io.lumeo.cluster.protocol.Service;
-import io.lumeo.common.json.Records;
-import io.lumeo.common.text.Units;
+import io.lumeo.common.json.JsonRecordMapper;
+import io.lumeo.common.text.UnitFormat;
 import io.lumeo.http.Route;
 import io.lumeo.problem.RemedyAction;
 import java.io.Closeable;
@@ -156,7 +156,7 @@ public final class Node implements Closeable {
           "%s belongs to the %s %s; use a separate 'data_dir' for %s"
               .formatted(
                   configuration.dataDirectory(),
-                  Records.word(holder.role()),
+                  JsonRecordMapper.enumName(holder.role()),
                   holder.id(),
                   configuration.id()));
     }
@@ -190,7 +190,7 @@ public final class Node implements Closeable {
 
   /// Records a configuration change applied at runtime.
   void reconfigure(NodeConfiguration.Role role) {
-    configuration = Records.with(configuration, "role", role);
+    configuration = JsonRecordMapper.with(configuration, "role", role);
   }
 
   Consumer<Throwable> onFatal() {
@@ -215,7 +215,7 @@ public final class Node implements Closeable {
         throw ClusterException.of(e);
       } catch (TimeoutException _) {
         throw new IOException(
-            "flushing pending writes timed out after " + Units.text(STOP_TIMEOUT));
+            "flushing pending writes timed out after " + UnitFormat.format(STOP_TIMEOUT));
       }
     });
   }

@@ -5,7 +5,7 @@ import io.lumeo.cluster.datanode.Datanode;
 import io.lumeo.cluster.protocol.Peer;
 import io.lumeo.cluster.protocol.ReplicatedLog;
 import io.lumeo.cluster.protocol.Timings;
-import io.lumeo.common.json.Records;
+import io.lumeo.common.json.JsonRecordMapper;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
@@ -187,7 +187,7 @@ public record NodeConfiguration(
             100,
             standard.suspect().toMillis() / 3,
             standard.heartbeat().toMillis());
-    return Records.with(standard, "heartbeat", Duration.ofMillis(millis));
+    return JsonRecordMapper.with(standard, "heartbeat", Duration.ofMillis(millis));
   }
 
   private static MasterRole master(Keys keys, int port) throws StorageException {

@@ -10,8 +10,8 @@ import io.lumeo.cluster.protocol.Peer;
 import io.lumeo.cluster.protocol.status.DatanodeStatus;
 import io.lumeo.cluster.store.CachedStore;
 import io.lumeo.cluster.store.ExtentStore;
-import io.lumeo.common.json.Records;
-import io.lumeo.common.text.Words;
+import io.lumeo.common.json.JsonRecordMapper;
+import io.lumeo.common.text.HumanFormat;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
 import java.util.ArrayList;
@@ -120,7 +120,7 @@ final class OpenDisks {
             e);
       }
       role =
-          Records.with(
+          JsonRecordMapper.with(
               role, "disks", Stream.concat(role.disks().stream(), Stream.of(disk)).toList());
       node.reconfigure(role);
       LOG.log(Level.INFO, "added disk {0} at {1}", disk.name(), disk.directory());
@@ -143,18 +143,18 @@ final class OpenDisks {
     if (store == null
         || wanted.capacityBytes() < store.capacityBytes() + Geometry.STANDARD.blockBytes()
         || !wanted.equals(
-            Records.with(disks.get(index), "capacityBytes", wanted.capacityBytes()))) {
+            JsonRecordMapper.with(disks.get(index), "capacityBytes", wanted.capacityBytes()))) {
       return false;
     }
     store.growTo(wanted.capacityBytes());
     disks.set(index, wanted);
-    role = Records.with(role, "disks", List.copyOf(disks));
+    role = JsonRecordMapper.with(role, "disks", List.copyOf(disks));
     node.reconfigure(role);
     LOG.log(
         Level.INFO,
         "extended disk {0} to {1}",
         wanted.name(),
-        Words.bytes(store.capacityBytes()));
+        HumanFormat.bytes(store.capacityBytes()));
     return true;
   }
 

@@ -12,7 +12,7 @@ import io.lumeo.cluster.protocol.Service;
 import io.lumeo.cluster.protocol.Software;
 import io.lumeo.cluster.protocol.status.ClusterProblems;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
-import io.lumeo.common.json.Records;
+import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.problem.Problem;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
@@ -115,7 +115,7 @@ final class PeerVersions {
                   why -> problems.add(ClusterProblems.protocolConflict(node, software, why)));
         });
     problems.addAll(status.problems());
-    return Records.with(
+    return JsonRecordMapper.with(
         status, Map.of("versions", List.copyOf(versions), "problems", List.copyOf(problems)));
   }
 

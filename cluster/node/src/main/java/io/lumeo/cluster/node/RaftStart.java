@@ -111,7 +111,7 @@ record RaftStart(
             .join();
         return;
       } catch (CompletionException e) {
-        if (!retries.goesOn()) {
+        if (!retries.awaitNextAttempt()) {
           throw ClusterException.of(e);
         }
       }

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.lumeo.cluster.protocol.RequestLog;
 import io.lumeo.common.json.Json;
-import io.lumeo.common.json.Records;
+import io.lumeo.common.json.JsonRecordMapper;
 import java.io.FileOutputStream;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
@@ -123,7 +123,7 @@ final class RequestFiles implements RequestLog {
     if (directory == null) {
       return true;
     }
-    var file = directory.resolve("%s.%s.jsonl".formatted(node, Records.word(kind)));
+    var file = directory.resolve("%s.%s.jsonl".formatted(node, JsonRecordMapper.enumName(kind)));
     try (var out = new FileOutputStream(file.toFile(), true)) {
       out.write((line + "\n").getBytes(UTF_8));
       return true;
@@ -139,12 +139,12 @@ final class RequestFiles implements RequestLog {
   private static String line(Instant now, Entry entry, long omitted) {
     var fields = new LinkedHashMap<String, @Nullable Object>();
     fields.put("time", now.toString());
-    fields.putAll(Records.fields(entry));
+    fields.putAll(JsonRecordMapper.fields(entry));
     fields.remove("kind");
     if (omitted > 0) {
       fields.put("omitted", omitted);
     }
-    return UNSAFE.matcher(Json.text(fields)).replaceAll(found -> escaped(found.group()));
+    return UNSAFE.matcher(Json.writeString(fields)).replaceAll(found -> escaped(found.group()));
   }
 
   /// As a replacement, in which a backslash is doubled.

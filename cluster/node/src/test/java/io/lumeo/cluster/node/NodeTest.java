@@ -11,7 +11,7 @@ import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.Peer;
 import io.lumeo.cluster.protocol.VolumeChange;
-import io.lumeo.common.json.Records;
+import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.nbd.client.NbdClient;
 import io.lumeo.testing.Nightly;
 import io.lumeo.testing.Timeouts;
@@ -184,13 +184,13 @@ class NodeTest {
       assertThatThrownBy(() -> Node.start(gateway, _ -> {})).hasMessageContaining("is in use");
       assertThatThrownBy(() ->
               Node.start(
-                  Records.with(gateway, "dataDirectory", directory.resolve("other")), _ -> {}))
+                  JsonRecordMapper.with(gateway, "dataDirectory", directory.resolve("other")), _ -> {}))
           .hasMessageContaining("cannot listen on");
     }
-    assertThatThrownBy(() -> Node.start(Records.with(gateway, "id", "other"), _ -> {}))
+    assertThatThrownBy(() -> Node.start(JsonRecordMapper.with(gateway, "id", "other"), _ -> {}))
         .hasMessageContaining("belongs to the gateway gateway-1");
     assertThatThrownBy(() ->
-            Node.start(Records.with(gateway, "dataDirectory", directory.resolve("other")), _ -> {}))
+            Node.start(JsonRecordMapper.with(gateway, "dataDirectory", directory.resolve("other")), _ -> {}))
         .hasMessageContaining("has no certificate yet");
     assertThatThrownBy(() -> LocalCluster.create(new ClusterDirectory(directory), shape))
         .isInstanceOf(StorageException.AlreadyExists.class);
@@ -201,7 +201,7 @@ class NodeTest {
     var shape = new LocalCluster.Shape(1, 1, 0, LocalCluster.randomLoopback());
     var disk = new NodeConfiguration.Disk("d", directory.resolve("mount-point"), 1 << 30, false);
     var datanode =
-        Records.with(
+        JsonRecordMapper.with(
             LocalCluster.create(new ClusterDirectory(directory), shape).node("datanode-1"),
             "role",
             new NodeConfiguration.DatanodeRole("z", List.of(disk), 1, 1, 0, false));

@@ -20,7 +20,7 @@ public interface RequestLog {
   ///     client
   /// @param via `s3`, `rest`, or `rpc` for the cluster protocol
   /// @param result the HTTP status; for `rpc`, `done` or the error code
-  /// @param details values that `Records` can map
+  /// @param details values that `JsonRecordMapper` can map
   record Entry(
       Kind kind,
       @Nullable String who,

@@ -5,9 +5,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.lumeo.block.StorageException;
 import io.lumeo.cluster.files.FileStore;
 import io.lumeo.cluster.protocol.files.S3Properties;
-import io.lumeo.common.json.InvalidJson;
+import io.lumeo.common.json.InvalidJsonException;
 import io.lumeo.common.json.Json;
-import io.lumeo.common.json.Records;
+import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.http.Role;
 import io.lumeo.http.Secrets;
 import io.lumeo.problem.RemedyAction;
@@ -89,7 +89,7 @@ public final class AccessKeys {
             now,
             validFor == null ? null : now.plus(validFor));
     var issued = new Issued(key, Secrets.next().substring(0, SECRET_DIGITS));
-    files.setProperty(S3Properties.KEY + id, null, Json.text(Records.toTree(issued)));
+    files.setProperty(S3Properties.KEY + id, null, Json.writeString(JsonRecordMapper.toTree(issued)));
     return issued;
   }
 
@@ -202,8 +202,8 @@ public final class AccessKeys {
   /// The parser's own message might quote the secret.
   private static Issued parse(String text) throws IOException {
     try {
-      return Records.fromStoredTree(Json.read(text.getBytes(UTF_8)), Issued.class);
-    } catch (InvalidJson _) {
+      return JsonRecordMapper.fromStoredTree(Json.read(text.getBytes(UTF_8)), Issued.class);
+    } catch (InvalidJsonException _) {
       throw new IOException("this version of Lumeo cannot parse an access key stored on the masters");
     }
   }

@@ -46,7 +46,7 @@ final class StoreDirectory implements StoreFiles {
     if (Files.notExists(path)) {
       FileChannel.open(path, StandardOpenOption.CREATE, StandardOpenOption.WRITE).close();
     }
-    var lock = FileDevice.open(path, FileDevice.Access.READ_WRITE);
+    var lock = FileDevice.open(path, FileDevice.AccessMode.READ_WRITE);
     try {
       lock.lockExclusively();
     } catch (IOException e) {
@@ -76,7 +76,7 @@ final class StoreDirectory implements StoreFiles {
     }
     for (var part : Part.values()) {
       if (!isMissing(path(part))) {
-        adopt(part, FileDevice.open(path(part), FileDevice.Access.READ_WRITE));
+        adopt(part, FileDevice.open(path(part), FileDevice.AccessMode.READ_WRITE));
       }
     }
     for (var part : Part.values()) {

@@ -1,7 +1,7 @@
 package io.lumeo.cluster.driver;
 
 import io.lumeo.cluster.protocol.status.VolumeInfo;
-import io.lumeo.common.text.Words;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.storage.StorageFailure;
 import java.util.Optional;
 
@@ -20,6 +20,6 @@ interface Catalog {
         .orElseThrow(() ->
             new StorageFailure.NotFound(
                 "volume %s does not exist in the pool"
-                    .formatted(Words.printable(uuid))));
+                    .formatted(HumanFormat.sanitize(uuid))));
   }
 }

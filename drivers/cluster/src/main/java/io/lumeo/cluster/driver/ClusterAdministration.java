@@ -19,7 +19,7 @@ import io.lumeo.cluster.protocol.files.FilePage;
 import io.lumeo.cluster.protocol.files.FileQuery;
 import io.lumeo.cluster.protocol.files.Redundancy;
 import io.lumeo.cluster.protocol.status.RestoreReport;
-import io.lumeo.common.Progress;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.plan.PlanBuilder;
@@ -298,7 +298,7 @@ public final class ClusterAdministration {
   /// Creates a backup; see [BackupPlace#take].
   ///
   /// @throws StorageFailure if the cluster cannot be read or the backup cannot be written
-  public BackupSummary backUp(BackupPlace place, BackupKind kind, Progress progress)
+  public BackupSummary backUp(BackupPlace place, BackupKind kind, ProgressMonitor progress)
       throws StorageFailure {
     return masters.with("take a backup", client -> place.take(kind, client, progress));
   }
@@ -323,7 +323,7 @@ public final class ClusterAdministration {
   /// Recovers files; see [FileRecovery#run].
   ///
   /// @throws StorageFailure if the recovery fails
-  public FileRecovery.Result recoverFiles(FileRecovery.Order order, Progress progress)
+  public FileRecovery.Result recoverFiles(FileRecovery.Order order, ProgressMonitor progress)
       throws StorageFailure {
     return masters.with("recover the files", client -> FileRecovery.run(client, order, progress));
   }

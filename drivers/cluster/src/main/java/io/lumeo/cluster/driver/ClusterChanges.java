@@ -2,8 +2,8 @@ package io.lumeo.cluster.driver;
 
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.status.Explanation;
-import io.lumeo.common.Progress;
-import io.lumeo.common.text.Words;
+import io.lumeo.common.ProgressMonitor;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Difference;
@@ -45,26 +45,26 @@ record ClusterChanges(String system, Masters masters, VolumeContent content) {
     }
     if (effect.settledBytes() > 0) {
       draft.expect(
-          "uses %s of cluster space, including all replicas", Words.bytes(effect.settledBytes()));
+          "uses %s of cluster space, including all replicas", HumanFormat.bytes(effect.settledBytes()));
     } else if (effect.settledBytes() < 0) {
       draft.expect(
-          "frees %s of cluster space at the next scan", Words.bytes(-effect.settledBytes()));
+          "frees %s of cluster space at the next scan", HumanFormat.bytes(-effect.settledBytes()));
     }
     if (effect.firstWriteBytes() > 0) {
       draft.note(
           "the first write to each shared extent uses more space, up to %s in total",
-          Words.bytes(effect.firstWriteBytes()));
+          HumanFormat.bytes(effect.firstWriteBytes()));
     }
   }
 
   /// Rebuilds the plan and applies it only if it is unchanged. Changes to other volumes do not
   /// invalidate it, so concurrent clients do not conflict.
-  Outcome apply(Plan plan, Progress progress) throws StorageFailure {
+  Outcome apply(Plan plan, ProgressMonitor progress) throws StorageFailure {
     if (!plan.system().equals(system)
         || !PlanId.isOne(plan.id())
         || !plan.pool().equals(masters.uuid())) {
       throw new StorageFailure.NotFound(
-          "plan %s does not belong to %s".formatted(Words.printable(plan.id()), system));
+          "plan %s does not belong to %s".formatted(HumanFormat.sanitize(plan.id()), system));
     }
     if (plan.isEmpty()) {
       return new Outcome(plan.id(), Outcome.Result.UNCHANGED, List.of(), List.of(), List.of());
@@ -81,7 +81,7 @@ record ClusterChanges(String system, Masters masters, VolumeContent content) {
       var volume = ((Catalog) masters::find).get(uuid);
       effects.add(
           "%s reclaimed from '%s'"
-              .formatted(Words.bytes(content.trim(volume, progress)), volume.name()));
+              .formatted(HumanFormat.bytes(content.trim(volume, progress)), volume.name()));
     } else {
       submit(draft);
     }

@@ -32,7 +32,7 @@ record ClusterHealthCheck(ClusterStatus status, List<Problem> problems) {
       // The rest of this master's status may be outdated.
       found.problems.add(
           Problem.of(
-              ProblemCode.NO_MAJORITY,
+              ProblemCode.NO_QUORUM,
               ClusterInventory.POOL,
               "no quorum of masters, so this information may be outdated",
               RemedyAction.EXPLAIN_MASTER_EXPORT
@@ -124,7 +124,7 @@ record ClusterHealthCheck(ClusterStatus status, List<Problem> problems) {
       var reasons =
           switch (problem.code()) {
             case NODE_DOWN -> Stream.ofNullable(silences.get(problem.subject()));
-            case NO_MAJORITY -> silences.values().stream();
+            case NO_QUORUM -> silences.values().stream();
             default -> Stream.<String>empty();
           };
       var detail =
@@ -185,7 +185,7 @@ record ClusterHealthCheck(ClusterStatus status, List<Problem> problems) {
     }
     boolean isPlanned =
         status.datanodes().stream().anyMatch(node -> node.mode() == NodeMode.MAINTENANCE);
-    return Problem.of(ProblemCode.CLUSTER_ATTENTION, ClusterInventory.POOL, reason)
+    return Problem.of(ProblemCode.CLUSTER_PROBLEM, ClusterInventory.POOL, reason)
         .withSeverity(isPlanned ? Severity.INFO : Severity.WARNING);
   }
 

@@ -3,7 +3,7 @@ package io.lumeo.cluster.driver;
 import io.lumeo.cluster.protocol.AdminRequest.Volumes;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
 import io.lumeo.cluster.protocol.status.VolumeInfo;
-import io.lumeo.common.json.Records;
+import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.problem.Remedy;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.Capability;
@@ -195,7 +195,7 @@ record ClusterInventory(ClusterStatus status, @Nullable FloatingSocket floating)
 
   /// Returns the extra fields for `pool show`.
   Map<String, @Nullable Object> details() {
-    var fields = Records.fields(status.space());
+    var fields = JsonRecordMapper.fields(status.space());
     fields.remove("usedBytes");
     fields.put("onDiskBytes", status.space().usedBytes());
     fields.put("datanodes", status.datanodes().size());
@@ -212,7 +212,7 @@ record ClusterInventory(ClusterStatus status, @Nullable FloatingSocket floating)
 
   /// Returns the extra fields for `volume show`.
   static Map<String, @Nullable Object> details(VolumeInfo volume) {
-    var fields = Records.fields(volume.options());
+    var fields = JsonRecordMapper.fields(volume.options());
     fields.put("fewestReplicas", volume.fewestReplicas());
     fields.put("sharedBytes", volume.sharedBytes() < 0 ? null : volume.sharedBytes());
     fields.put("debtBytes", volume.debtBytes());

@@ -3,7 +3,7 @@ package io.lumeo.cluster.driver;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
 import io.lumeo.cluster.protocol.status.VolumeInfo;
-import io.lumeo.common.Progress;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.SnapshotSpace;
@@ -178,7 +178,7 @@ final class ClusterSystem implements StorageSystem {
   }
 
   @Override
-  public Map<String, Long> exclusiveBytes(Set<String> volumes, Progress progress)
+  public Map<String, Long> exclusiveBytes(Set<String> volumes, ProgressMonitor progress)
       throws StorageFailure {
     masters.call("scan the cluster's space usage", new AdminRequest.Scan());
     return masters.volumes(false).volumes().stream()
@@ -216,7 +216,7 @@ final class ClusterSystem implements StorageSystem {
   }
 
   @Override
-  public Inspection inspect(InspectionRequest request, Progress progress) throws StorageFailure {
+  public Inspection inspect(InspectionRequest request, ProgressMonitor progress) throws StorageFailure {
     if (host == null) {
       throw new StorageFailure.Unsupported(
           "no host is available to inspect the volumes of this pool",
@@ -264,7 +264,7 @@ final class ClusterSystem implements StorageSystem {
   }
 
   @Override
-  public Outcome apply(Plan plan, Progress progress) throws StorageFailure {
+  public Outcome apply(Plan plan, ProgressMonitor progress) throws StorageFailure {
     return changes.apply(plan, progress);
   }
 
@@ -290,7 +290,7 @@ final class ClusterSystem implements StorageSystem {
   }
 
   @Override
-  public Outcome finish(UnfinishedPlan plan, Progress progress) throws StorageFailure {
+  public Outcome finish(UnfinishedPlan plan, ProgressMonitor progress) throws StorageFailure {
     return inspections().removeLeftover(plan);
   }
 }

@@ -1,7 +1,7 @@
 package io.lumeo.cluster.driver;
 
 import io.lumeo.cluster.protocol.status.ClusterStatus;
-import io.lumeo.common.text.Words;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.problem.ProblemView;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.health.Health;
@@ -85,7 +85,7 @@ public record ClusterView(
             new StorageFailure.NotFound(
                 "node '%s' does not exist; known nodes: %s"
                     .formatted(
-                        Words.printable(name),
+                        HumanFormat.sanitize(name),
                         String.join(", ", nodes.stream().map(NodeView::name).toList()))));
   }
 }

@@ -2,7 +2,7 @@ package io.lumeo.cluster.driver;
 
 import io.lumeo.cluster.protocol.VolumeChange;
 import io.lumeo.cluster.protocol.status.VolumeInfo;
-import io.lumeo.common.text.Words;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.content.CloneInspector;
 import io.lumeo.storage.naming.OwnTags;
@@ -35,7 +35,7 @@ record CreationPlans(String pool, Catalog volumes, ClusterPlanBuilder draft) {
       String name, long sizeBytes, VolumeChange.Options options, SortedSet<String> tags)
       throws StorageFailure {
     PlanBuilder.checkSize(sizeBytes);
-    var size = Words.bytes(sizeBytes);
+    var size = HumanFormat.bytes(sizeBytes);
     return draft
         .step(
             "create volume '%s' of %s (%s)".formatted(name, size, VolumeOptions.text(options)),
@@ -133,7 +133,7 @@ record CreationPlans(String pool, Catalog volumes, ClusterPlanBuilder draft) {
   private void checkPool(String uuid) throws StorageFailure.NotFound {
     if (!pool.equals(uuid)) {
       throw new StorageFailure.NotFound(
-          "pool %s does not exist".formatted(Words.printable(uuid)));
+          "pool %s does not exist".formatted(HumanFormat.sanitize(uuid)));
     }
   }
 

@@ -7,8 +7,8 @@ import io.lumeo.cluster.protocol.Peer.Role;
 import io.lumeo.cluster.protocol.Software;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
 import io.lumeo.common.RetryWindow;
-import io.lumeo.common.json.Records;
-import io.lumeo.common.text.Units;
+import io.lumeo.common.json.JsonRecordMapper;
+import io.lumeo.common.text.UnitFormat;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.StorageFailure;
 import java.time.Duration;
@@ -196,9 +196,9 @@ public final class RollingUpgrade {
         said = found.get();
         settings.progress().accept("    " + said);
       }
-      if (!window.goesOn()) {
+      if (!window.awaitNextAttempt()) {
         throw new StorageFailure.TimedOut(
-            "timed out after %s: %s".formatted(Units.text(settings.patience()), said));
+            "timed out after %s: %s".formatted(UnitFormat.format(settings.patience()), said));
       }
     }
   }
@@ -221,7 +221,7 @@ public final class RollingUpgrade {
         return Optional.of("%s is down".formatted(node.name()));
       }
       if (mode != null && mode != NodeMode.IN_SERVICE) {
-        return Optional.of("%s is not in service: %s".formatted(node.name(), Records.word(mode)));
+        return Optional.of("%s is not in service: %s".formatted(node.name(), JsonRecordMapper.enumName(mode)));
       }
     }
     return Optional.empty();

@@ -20,7 +20,7 @@ record StatusAlerts(ClusterStatus status, List<Problem> found) {
   /// The problem under the code of its alert rule. A code of a newer version raises a generic
   /// alert.
   static Problem alertOf(Problem reported) {
-    var code = reported.code().alert().orElse(ProblemCode.CLUSTER_ATTENTION);
+    var code = reported.code().alert().orElse(ProblemCode.CLUSTER_PROBLEM);
     boolean isOfPool =
         reported.subject().isEmpty()
             || code == ProblemCode.DISK_NEARLY_FULL
@@ -67,7 +67,7 @@ record StatusAlerts(ClusterStatus status, List<Problem> found) {
     found.add(
         status.healing().degraded() > 0
             ? alert
-            : Problem.of(ProblemCode.CLUSTER_ATTENTION, POOL, alert.detail())
+            : Problem.of(ProblemCode.CLUSTER_PROBLEM, POOL, alert.detail())
                 .withSeverity(Severity.INFO));
   }
 

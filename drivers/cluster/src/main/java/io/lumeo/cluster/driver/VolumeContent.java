@@ -4,7 +4,7 @@ import io.lumeo.block.BlockDevice;
 import io.lumeo.block.ExtentState;
 import io.lumeo.block.ZeroMode;
 import io.lumeo.cluster.protocol.status.VolumeInfo;
-import io.lumeo.common.Progress;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.nbd.server.PrivateServer;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.Volume;
@@ -87,7 +87,7 @@ record VolumeContent(Masters masters) {
   /// read and the hole punch.
   ///
   /// @return the bytes freed per replica
-  long trim(VolumeInfo volume, Progress progress) throws StorageFailure {
+  long trim(VolumeInfo volume, ProgressMonitor progress) throws StorageFailure {
     var what = "deallocate the zeroed blocks of '%s'".formatted(volume.name());
     try (var gateway = PrivateGateway.start(masters);
         var device = gateway.open(volume.uuid())) {

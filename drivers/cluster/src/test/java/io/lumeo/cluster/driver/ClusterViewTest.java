@@ -11,7 +11,7 @@ import io.lumeo.cluster.protocol.files.Redundancy;
 import io.lumeo.cluster.protocol.status.ClusterProblems;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
 import io.lumeo.cluster.protocol.status.DatanodeStatus;
-import io.lumeo.common.json.Records;
+import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.storage.health.Health;
@@ -58,12 +58,12 @@ class ClusterViewTest {
   }
 
   private static UsableSpace usable(ClusterStatus.Datanode... nodes) {
-    return UsableSpace.of(Records.with(status(List.of()), "datanodes", List.of(nodes)));
+    return UsableSpace.of(JsonRecordMapper.with(status(List.of()), "datanodes", List.of(nodes)));
   }
 
   private static ClusterStatus.Datanode datanode(boolean up, long size, long allocated) {
     var space = new ClusterStatus.Space(size, 0, allocated, 0, 0, 0, size / 5);
-    return Records.with(datanodes(1).getFirst(), Map.of("up", up, "space", space));
+    return JsonRecordMapper.with(datanodes(1).getFirst(), Map.of("up", up, "space", space));
   }
 
   @Test

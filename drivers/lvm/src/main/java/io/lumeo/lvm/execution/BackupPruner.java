@@ -1,6 +1,6 @@
 package io.lumeo.lvm.execution;
 
-import io.lumeo.commands.Command;
+import io.lumeo.commands.HostCommand;
 import io.lumeo.lvm.DriverRules;
 import io.lumeo.lvm.HostCommands;
 import io.lumeo.lvm.report.GroupRow;
@@ -56,7 +56,7 @@ public record BackupPruner(HostCommands host, DriverRules rules, Path marks, Ins
 
   private int remove(String group) throws StorageFailure {
     var directory = rules.backupDirectory();
-    var listed = host.run(Command.of("ls", "-1", "--", directory.toString()));
+    var listed = host.run(HostCommand.of("ls", "-1", "--", directory.toString()));
     var old =
         BackupName.expired(
             listed.stdout().lines().toList(),
@@ -67,7 +67,7 @@ public record BackupPruner(HostCommands host, DriverRules rules, Path marks, Ins
     if (!old.isEmpty()) {
       var remove = new ArrayList<>(List.of("rm", "-f", "--"));
       old.forEach(file -> remove.add(directory.resolve(file).toString()));
-      host.expectSuccess(Command.of(remove));
+      host.expectSuccess(HostCommand.of(remove));
     }
     return old.size();
   }

@@ -1,26 +1,26 @@
 package io.lumeo.lvm.execution;
 
-import io.lumeo.commands.Command;
-import io.lumeo.commands.CommandFailure;
+import io.lumeo.commands.HostCommand;
+import io.lumeo.commands.HostCommandException;
 import io.lumeo.commands.CommandResult;
-import io.lumeo.commands.Commands;
+import io.lumeo.commands.CommandRunner;
 import io.lumeo.storage.StorageFailure.Unreachable;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
 
 /// Detects a command that hangs in the kernel, and then blocks changes to the host until it is read
 /// successfully, as each would hang too.
-public final class HangDetector implements Commands {
-  private final Commands commands;
+public final class HangDetector implements CommandRunner {
+  private final CommandRunner commands;
 
   /// The hung command; empty if there is none.
   private final AtomicReference<String> stuck;
 
-  public HangDetector(Commands commands) {
+  public HangDetector(CommandRunner commands) {
     this(commands, new AtomicReference<>(""));
   }
 
-  private HangDetector(Commands commands, AtomicReference<String> stuck) {
+  private HangDetector(CommandRunner commands, AtomicReference<String> stuck) {
     this.commands = commands;
     this.stuck = stuck;
   }
@@ -31,20 +31,20 @@ public final class HangDetector implements Commands {
   }
 
   @Override
-  public CommandResult run(Command command) throws CommandFailure, InterruptedException {
+  public CommandResult run(HostCommand command) throws HostCommandException, InterruptedException {
     try {
       return commands.run(command);
-    } catch (CommandFailure.Stuck e) {
+    } catch (HostCommandException.Stuck e) {
       stuck.set(command.toString());
       throw e;
     }
   }
 
   @Override
-  public Commands ahead(List<Command> batch) throws CommandFailure, InterruptedException {
+  public CommandRunner prefetch(List<HostCommand> batch) throws HostCommandException, InterruptedException {
     try {
-      return new HangDetector(commands.ahead(batch), stuck);
-    } catch (CommandFailure.Stuck e) {
+      return new HangDetector(commands.prefetch(batch), stuck);
+    } catch (HostCommandException.Stuck e) {
       stuck.set("one of " + batch);
       throw e;
     }

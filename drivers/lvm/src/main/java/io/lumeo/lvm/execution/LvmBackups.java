@@ -1,6 +1,6 @@
 package io.lumeo.lvm.execution;
 
-import io.lumeo.commands.Command;
+import io.lumeo.commands.HostCommand;
 import io.lumeo.lvm.HostCommands;
 import io.lumeo.lvm.inventory.SettingsReader;
 import io.lumeo.storage.StorageFailure;
@@ -49,9 +49,9 @@ public record LvmBackups(
   private static Map<String, Long> sequences(HostCommands host, String directory)
       throws StorageFailure {
     var grep =
-        Command.of("grep", "-r", "-H", "-Z", "-s", "-m1", "-E", SEQUENCE_LINE, "--", directory);
+        HostCommand.of("grep", "-r", "-H", "-Z", "-s", "-m1", "-E", SEQUENCE_LINE, "--", directory);
     var sequences = new HashMap<String, Long>();
-    for (var line : host.run(grep.within(DEADLINE)).stdout().lines().toList()) {
+    for (var line : host.run(grep.withTimeout(DEADLINE)).stdout().lines().toList()) {
       var found = SEQUENCE.matcher(line);
       if (found.matches()) {
         sequences.put(found.group(1), Long.parseLong(found.group(2)));
@@ -61,7 +61,7 @@ public record LvmBackups(
   }
 
   private static int files(HostCommands host, String directory) throws StorageFailure {
-    var listed = host.run(Command.of("find", directory, "-name", "*.vg").within(DEADLINE));
+    var listed = host.run(HostCommand.of("find", directory, "-name", "*.vg").withTimeout(DEADLINE));
     return (int) listed.stdout().lines().filter(line -> !line.isBlank()).count();
   }
 }

@@ -1,6 +1,6 @@
 package io.lumeo.lvm.execution;
 
-import io.lumeo.common.text.Words;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.Busy;
@@ -57,7 +57,7 @@ enum LvmError {
   /// @param extentBytes the volume group's extent size
   static StorageFailure failure(String stderr, String what, String said, long extentBytes) {
     var error = of(stderr);
-    var text = "%s failed: %s".formatted(what, Words.printable(said));
+    var text = "%s failed: %s".formatted(what, HumanFormat.sanitize(said));
     return switch (error) {
       case NO_SPACE, NO_SPACE_FOR_NEW -> {
         long needed = error.extents(stderr, "needed") * extentBytes;
@@ -65,7 +65,7 @@ enum LvmError {
         yield new OutOfSpace(
             ("cannot %s: %s is needed, but the volume group has %s free; add a device to"
                 + " the volume group")
-                .formatted(what, Words.bytes(needed), Words.bytes(free)),
+                .formatted(what, HumanFormat.bytes(needed), HumanFormat.bytes(free)),
             needed - free);
       }
       case NO_PLACE -> {
@@ -73,7 +73,7 @@ enum LvmError {
         yield new OutOfSpace(
             ("cannot %s: its layout and allocation policy need %s more of suitable space;"
                 + " add a device to the volume group")
-                .formatted(what, Words.bytes(needed)),
+                .formatted(what, HumanFormat.bytes(needed)),
             needed);
       }
       case POOL_FULL -> new OutOfSpace(text + "; extend the thin pool, then plan again", 0);

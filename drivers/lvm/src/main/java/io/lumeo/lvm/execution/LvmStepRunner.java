@@ -1,12 +1,12 @@
 package io.lumeo.lvm.execution;
 
-import io.lumeo.commands.Command;
-import io.lumeo.commands.CommandFailure;
+import io.lumeo.commands.HostCommand;
+import io.lumeo.commands.HostCommandException;
 import io.lumeo.commands.CommandResult;
-import io.lumeo.commands.Commands;
-import io.lumeo.common.Progress;
+import io.lumeo.commands.CommandRunner;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.RetryWindow;
-import io.lumeo.common.text.Words;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.lvm.HostCommands;
 import io.lumeo.lvm.inventory.HostState;
 import io.lumeo.lvm.inventory.LvmReader;
@@ -46,7 +46,7 @@ public final class LvmStepRunner implements StepRunner<Step> {
 
   public static final Duration POLL_INTERVAL = Duration.ofMillis(200);
 
-  private final Commands commands;
+  private final CommandRunner commands;
   private final LvmReader reader;
   private final Draft<Step> draft;
   private final HostState before;
@@ -63,7 +63,7 @@ public final class LvmStepRunner implements StepRunner<Step> {
   private boolean sawError;
 
   /// @param before the initial host state, read while holding the volume group's lock
-  public LvmStepRunner(Commands commands, LvmReader reader, Draft<Step> draft, HostState before) {
+  public LvmStepRunner(CommandRunner commands, LvmReader reader, Draft<Step> draft, HostState before) {
     this.commands = commands;
     this.reader = reader;
     this.draft = draft;
@@ -156,7 +156,7 @@ public final class LvmStepRunner implements StepRunner<Step> {
     }
     var failing = failing(step);
     var waiting = new RetryWindow(CLOSE_WAIT, POLL_INTERVAL);
-    while (failing.orElse(null) instanceof Condition.NotInUse && waiting.goesOn()) {
+    while (failing.orElse(null) instanceof Condition.NotInUse && waiting.awaitNextAttempt()) {
       look(step.requires());
       failing = failing(step);
     }
@@ -168,7 +168,7 @@ public final class LvmStepRunner implements StepRunner<Step> {
   }
 
   @Override
-  public void run(Step step, Progress progress) throws StepFailed, StorageFailure {
+  public void run(Step step, ProgressMonitor progress) throws StepFailed, StorageFailure {
     if (step.isPreparation()) {
       return;
     }
@@ -179,10 +179,10 @@ public final class LvmStepRunner implements StepRunner<Step> {
       var first = commands.run(command(step, progress));
       boolean again = step.harmless() && !isGood(step, first) && prepare(step);
       result = Optional.of(again ? commands.run(command(step, progress)) : first);
-    } catch (CommandFailure.NotStarted e) {
+    } catch (HostCommandException.NotStarted e) {
       throw new StepFailed(
           new CommandFailed("cannot %s: %s".formatted(step.title(), e.getMessage()), e));
-    } catch (CommandFailure e) {
+    } catch (HostCommandException e) {
       result = resultUnseen(step, e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -196,19 +196,19 @@ public final class LvmStepRunner implements StepRunner<Step> {
   }
 
   private static boolean isGood(Step step, CommandResult result) {
-    return step.goodExits().contains(result.exit());
+    return step.goodExits().contains(result.exitCode());
   }
 
   /// Runs the skipped preparation that precedes a step.
   ///
   /// @return whether there was one
-  private boolean prepare(Step failed) throws CommandFailure, InterruptedException, StepFailed {
+  private boolean prepare(Step failed) throws HostCommandException, InterruptedException, StepFailed {
     int index = draft.steps().indexOf(failed);
     if (index == 0 || !draft.steps().get(index - 1).isPreparation()) {
       return false;
     }
     var step = draft.steps().get(index - 1);
-    var result = commands.run(Command.of(step.arguments()).within(step.deadline()));
+    var result = commands.run(HostCommand.of(step.arguments()).withTimeout(step.deadline()));
     if (!isGood(step, result)) {
       throw new StepFailed(failure(step, result));
     }
@@ -216,28 +216,28 @@ public final class LvmStepRunner implements StepRunner<Step> {
   }
 
   /// Repeatable steps may be cut short.
-  private static Command command(Step step, Progress progress) {
+  private static HostCommand command(Step step, ProgressMonitor progress) {
     var deadline =
         step.done() instanceof Condition.Repeated
-            ? progress.atMost(step.deadline())
+            ? progress.timeLimit(step.deadline())
             : step.deadline();
-    var command = Command.of(step.arguments()).within(deadline);
-    return step.input().isEmpty() ? command : command.reading(step.input());
+    var command = HostCommand.of(step.arguments()).withTimeout(deadline);
+    return step.input().isEmpty() ? command : command.withInput(step.input());
   }
 
   /// A command that timed out or was cut off may have succeeded.
-  private Optional<CommandResult> resultUnseen(Step step, CommandFailure failure)
+  private Optional<CommandResult> resultUnseen(Step step, HostCommandException failure)
       throws StorageFailure {
     var text =
         "%s tried to %s, but the result is unknown: %s; the plan is unfinished"
             .formatted(what(), step.title(), failure.getMessage());
-    if (failure instanceof CommandFailure.TimedOut && !step.isRepeated()) {
+    if (failure instanceof HostCommandException.TimedOut && !step.isRepeated()) {
       look();
       if (isDone(step)) {
         return Optional.empty();
       }
     }
-    throw failure instanceof CommandFailure.Unreachable
+    throw failure instanceof HostCommandException.Unreachable
         ? new Unreachable(text, failure)
         : new TimedOut(text);
   }
@@ -253,7 +253,7 @@ public final class LvmStepRunner implements StepRunner<Step> {
         result
             .stdout()
             .lines()
-            .map(Words::printable)
+            .map(HumanFormat::sanitize)
             .filter(l -> !l.isBlank())
             .forEach(output::add);
       }
@@ -274,9 +274,9 @@ public final class LvmStepRunner implements StepRunner<Step> {
                           ? step.arguments().get(1)
                           : step.arguments().getFirst(),
                       step.done().words(),
-                      result.complaint().isEmpty()
+                      result.errorLine().isEmpty()
                           ? "check the host"
-                          : "output: " + Words.printable(result.complaint()))));
+                          : "output: " + HumanFormat.sanitize(result.errorLine()))));
     }
   }
 
@@ -286,13 +286,13 @@ public final class LvmStepRunner implements StepRunner<Step> {
             .group(draft.plan().pool())
             .map(group -> group.group().extentBytes())
             .orElse(0L);
-    return LvmError.failure(result.stderr(), step.title(), result.complaint(), extentBytes);
+    return LvmError.failure(result.stderr(), step.title(), result.errorLine(), extentBytes);
   }
 
   @Override
   public void takeBack(Step step) throws StorageFailure {
     fresh = false;
-    var undo = Command.of(step.undo()).within(step.deadline());
+    var undo = HostCommand.of(step.undo()).withTimeout(step.deadline());
     var result = new HostCommands(commands).run(undo);
     if (step.done() instanceof Condition.Made made
         && made.kind() == Condition.Kind.CLASSIC_SNAPSHOT) {
@@ -303,7 +303,7 @@ public final class LvmStepRunner implements StepRunner<Step> {
       throw new Partial(
           ("%s is partially applied, and rolling back a step (%s) failed: %s; the plan can"
               + " still be finished")
-              .formatted(what(), step.done().words(), Words.printable(result.complaint())),
+              .formatted(what(), step.done().words(), HumanFormat.sanitize(result.errorLine())),
           new HostCommands(commands).failed(undo, result));
     }
   }
@@ -314,7 +314,7 @@ public final class LvmStepRunner implements StepRunner<Step> {
     var origin = now.report().volume(draft.plan().change().subject());
     if (origin.isPresent()) {
       var device = origin.get().deviceMapperPath().replace("/dev/mapper/", "") + "-real";
-      new HostCommands(commands).run(Command.of("dmsetup", "remove", device));
+      new HostCommands(commands).run(HostCommand.of("dmsetup", "remove", device));
     }
   }
 
@@ -435,7 +435,7 @@ public final class LvmStepRunner implements StepRunner<Step> {
                 .formatted(
                     since.name(),
                     Math.abs(free),
-                    Words.bytes(Math.abs(free) * since.extentBytes()),
+                    HumanFormat.bytes(Math.abs(free) * since.extentBytes()),
                     free < 0 ? "less free" : "more free"));
   }
 

@@ -1,7 +1,7 @@
 package io.lumeo.lvm.health;
 
-import io.lumeo.commands.Command;
-import io.lumeo.common.text.Words;
+import io.lumeo.commands.HostCommand;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.lvm.inventory.BlockProbe;
 import io.lumeo.lvm.inventory.CommandCache;
 import io.lumeo.lvm.inventory.ContentReader;
@@ -24,12 +24,12 @@ import java.util.stream.Stream;
 /// flags. Its lower udev link priority helps only once both devices exist, and not for `blkid`. A
 /// merge would copy a new UUID to the origin.
 public record BootReferences(CommandCache cache) {
-  private static final Command LINES =
-      Command.of(
+  private static final HostCommand LINES =
+      HostCommand.of(
               List.of(
                   "grep -H -s -i -e uuid -e label -- /etc/fstab /etc/crypttab /proc/cmdline"
                       .split(" ", -1)))
-          .within(Step.SHORT);
+          .withTimeout(Step.SHORT);
 
   /// A non-comment line, prefixed with its file name.
   private static final Pattern LINE = Pattern.compile("([^:]+):\\s*+([^#].*)");
@@ -100,6 +100,6 @@ public record BootReferences(CommandCache cache) {
         .map(line -> LINE.matcher(line.replace("\\040", " ").replace("\\x20", " ")))
         .filter(line -> !value.isEmpty() && line.matches())
         .filter(line -> reference.matcher(line.group(2)).find())
-        .map(line -> Words.printable("%s=%s in %s".formatted(tag, value, line.group(1))));
+        .map(line -> HumanFormat.sanitize("%s=%s in %s".formatted(tag, value, line.group(1))));
   }
 }

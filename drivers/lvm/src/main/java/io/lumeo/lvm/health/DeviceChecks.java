@@ -1,7 +1,7 @@
 package io.lumeo.lvm.health;
 
-import static io.lumeo.common.text.Words.quoted;
-import static io.lumeo.common.text.Words.roughBytes;
+import static io.lumeo.common.text.HumanFormat.shellQuote;
+import static io.lumeo.common.text.HumanFormat.approximateBytes;
 import static io.lumeo.problem.Remedy.manual;
 
 import io.lumeo.lvm.report.DeviceRow;
@@ -56,7 +56,7 @@ record DeviceChecks(CheckedHost host, ProblemCollector problems) {
           ProblemCode.DEVICE_NOT_ALLOCATABLE,
           path,
           "%s of volume group %s is free on %s, but the device is not allocatable"
-              .formatted(roughBytes(device.freeBytes()), device.group(), path),
+              .formatted(approximateBytes(device.freeBytes()), device.group(), path),
           List.of(
               manual(
                   "Unless the device is being retired, make it allocatable; see"
@@ -66,7 +66,7 @@ record DeviceChecks(CheckedHost host, ProblemCollector problems) {
 
   private static String sizes(DeviceRow device) {
     return "%s has %s, but LVM uses only %s"
-        .formatted(device.path(), roughBytes(device.deviceBytes()), roughBytes(device.sizeBytes()));
+        .formatted(device.path(), approximateBytes(device.deviceBytes()), approximateBytes(device.sizeBytes()));
   }
 
   /// Long because it has one case per fault.
@@ -91,14 +91,14 @@ record DeviceChecks(CheckedHost host, ProblemCollector problems) {
               path,
               what + " is not accepting I/O",
               List.of(
-                  host.look("lsblk -s -o+STATE " + quoted(fault.physicalVolume())),
+                  host.look("lsblk -s -o+STATE " + shellQuote(fault.physicalVolume())),
                   host.look("dmesg")));
       case FILE_DELETED ->
           add(
               ProblemCode.DEVICE_FILE_DELETED,
               path,
               "the backing file of %s was deleted".formatted(what),
-              "losetup --list " + quoted(path),
+              "losetup --list " + shellQuote(path),
               "Move its data to another device now; see pvmove(8).");
       case ARRAY_DEGRADED ->
           add(
@@ -134,7 +134,7 @@ record DeviceChecks(CheckedHost host, ProblemCollector problems) {
               ProblemCode.DEVICE_SHRUNK,
               subject,
               shrunk(subject),
-              "pvs --segments -o+lv_name,dev_size " + quoted(subject),
+              "pvs --segments -o+lv_name,dev_size " + shellQuote(subject),
               "Restore the device's original size. Accept the new size only if no volume"
                   + " extends beyond it; see pvresize(8).");
       case MISMATCH ->
@@ -143,7 +143,7 @@ record DeviceChecks(CheckedHost host, ProblemCollector problems) {
               subject,
               "%s is using %s, but LVM finds its physical volume on another device"
                   .formatted(subject, detail),
-              "lvs -o+devices " + quoted(subject),
+              "lvs -o+devices " + shellQuote(subject),
               "Exclude the wrong device with LVM's filter or devices file.");
       case ORPHANED ->
           add(
@@ -219,7 +219,7 @@ record DeviceChecks(CheckedHost host, ProblemCollector problems) {
             .findFirst()
             .map(device ->
                 " to %s, but LVM expects %s"
-                    .formatted(roughBytes(device.deviceBytes()), roughBytes(device.sizeBytes())))
+                    .formatted(approximateBytes(device.deviceBytes()), approximateBytes(device.sizeBytes())))
             .orElse("");
   }
 

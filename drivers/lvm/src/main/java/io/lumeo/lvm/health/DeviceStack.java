@@ -1,7 +1,7 @@
 package io.lumeo.lvm.health;
 
-import io.lumeo.commands.Command;
-import io.lumeo.common.json.InvalidJson;
+import io.lumeo.commands.HostCommand;
+import io.lumeo.common.json.InvalidJsonException;
 import io.lumeo.common.json.Json;
 import io.lumeo.lvm.HostCommands;
 import io.lumeo.lvm.report.DeviceRow;
@@ -72,13 +72,13 @@ public record DeviceStack(HostCommands host) {
     var paths = report.devices().filter(device -> !device.missing()).map(DeviceRow::path).toList();
     try {
       return paths.isEmpty() ? List.of() : faultsOf(layers(paths));
-    } catch (StorageFailure.CommandFailed | InvalidJson unknown) {
+    } catch (StorageFailure.CommandFailed | InvalidJsonException unknown) {
       warnings.add("cannot inspect the devices below the physical volumes: " + unknown.getMessage());
       return List.of();
     }
   }
 
-  private List<Layer> layers(List<String> paths) throws StorageFailure, InvalidJson {
+  private List<Layer> layers(List<String> paths) throws StorageFailure, InvalidJsonException {
     var listed =
         host.expectSuccess(
             command("lsblk --json --inverse --paths --output NAME,KNAME,TYPE,RO,STATE --", paths));
@@ -143,8 +143,8 @@ public record DeviceStack(HostCommands host) {
         .forEach(parts -> states.put(prefix + parts[0], parts[1]));
   }
 
-  private static Command command(String words, List<String> more) {
-    return Command.of(Stream.concat(Stream.of(words.split(" ", -1)), more.stream()).toList())
-        .within(DEADLINE);
+  private static HostCommand command(String words, List<String> more) {
+    return HostCommand.of(Stream.concat(Stream.of(words.split(" ", -1)), more.stream()).toList())
+        .withTimeout(DEADLINE);
   }
 }

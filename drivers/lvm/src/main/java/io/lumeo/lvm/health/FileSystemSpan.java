@@ -1,6 +1,6 @@
 package io.lumeo.lvm.health;
 
-import io.lumeo.commands.Command;
+import io.lumeo.commands.HostCommand;
 import io.lumeo.lvm.HostCommands;
 import io.lumeo.lvm.inventory.BlockProbe;
 import io.lumeo.storage.StorageFailure;
@@ -46,8 +46,8 @@ public final class FileSystemSpan {
   /// @param path the device, or the mount point of a mounted XFS, whose superblock on the device
   ///   may be old
   public record Query(String type, String path, boolean isMountPoint) {
-    private Command command() {
-      return Command.of(Stream.concat(tool().stream(), Stream.of(path)).toList()).within(DEADLINE);
+    private HostCommand command() {
+      return HostCommand.of(Stream.concat(tool().stream(), Stream.of(path)).toList()).withTimeout(DEADLINE);
     }
 
     /// `xfs_info` cannot find a mount point with a tab or line feed in its name, as its table
@@ -119,7 +119,7 @@ public final class FileSystemSpan {
     arguments.addAll(List.of("{}", ";"));
     try {
       // The exit status does not identify which query failed.
-      var output = host.run(Command.of(arguments).within(BATCH_DEADLINE)).stdout();
+      var output = host.run(HostCommand.of(arguments).withTimeout(BATCH_DEADLINE)).stdout();
       var byPath = queries.stream().collect(Collectors.toMap(Query::path, q -> q, (a, b) -> a));
       return sizes(output, byPath);
     } catch (StorageFailure.CommandFailed noFind) {

@@ -1,7 +1,7 @@
 package io.lumeo.lvm.health;
 
-import static io.lumeo.common.text.Words.percent;
-import static io.lumeo.common.text.Words.quoted;
+import static io.lumeo.common.text.HumanFormat.percent;
+import static io.lumeo.common.text.HumanFormat.shellQuote;
 import static io.lumeo.problem.Remedy.manual;
 
 import io.lumeo.problem.ProblemCode;
@@ -69,7 +69,7 @@ record GroupChecks(CheckedHost host, ProblemCollector problems) {
           "the metadata area of volume group %s is %s full"
               .formatted(group.name(), percent(metadata.ratio())),
           List.of(
-              host.look("vgs -o+vg_mda_free,vg_mda_size " + quoted(group.name())),
+              host.look("vgs -o+vg_mda_free,vg_mda_size " + shellQuote(group.name())),
               manual(
                   "Remove unneeded volumes, or move the metadata to a device with a larger"
                       + " metadata area; see --metadatasize in pvcreate(8) and --metadataignore"

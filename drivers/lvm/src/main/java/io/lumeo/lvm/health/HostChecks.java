@@ -1,6 +1,6 @@
 package io.lumeo.lvm.health;
 
-import static io.lumeo.common.text.Words.quoted;
+import static io.lumeo.common.text.HumanFormat.shellQuote;
 import static io.lumeo.problem.Remedy.manual;
 
 import io.lumeo.lvm.execution.LvmBackups;
@@ -67,7 +67,7 @@ record HostChecks(CheckedHost host, LvmBackups backups, ProblemCollector problem
     }
     if (backups.archivedFiles() > ARCHIVED_FILES) {
       problems.add(
-          ProblemCode.ARCHIVE_CROWDED,
+          ProblemCode.ARCHIVE_TOO_LARGE,
           backups.archiveDirectory(),
           "%d files have accumulated in %s".formatted(backups.archivedFiles(), backups.archiveDirectory()),
           List.of(manual("Lower backup/retain_days in lvm.conf, or delete the older files.")));
@@ -105,7 +105,7 @@ record HostChecks(CheckedHost host, LvmBackups backups, ProblemCollector problem
           group,
           "data is being moved in volume group %s (%s)".formatted(group.name(), move),
           List.of(
-              host.look("lvs -a -o+copy_percent " + quoted(group.name())),
+              host.look("lvs -a -o+copy_percent " + shellQuote(group.name())),
               manual("If the move was interrupted, resume or abort it; see pvmove(8).")));
     }
   }

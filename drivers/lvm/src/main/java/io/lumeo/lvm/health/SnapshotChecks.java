@@ -1,6 +1,6 @@
 package io.lumeo.lvm.health;
 
-import static io.lumeo.common.text.Words.quoted;
+import static io.lumeo.common.text.HumanFormat.shellQuote;
 import static io.lumeo.problem.Remedy.manual;
 
 import io.lumeo.lvm.inventory.LvmSettings;
@@ -132,7 +132,7 @@ record SnapshotChecks(
           snapshot.health().reason(),
           List.of(
               host.look("dmesg"),
-              host.look("lvs -a -o+lv_merge_failed,origin " + quoted(row.group()))));
+              host.look("lvs -a -o+lv_merge_failed,origin " + shellQuote(row.group()))));
     } else if (Diagnosis.isMerging(row)) {
       mergeWaits(snapshot);
     }

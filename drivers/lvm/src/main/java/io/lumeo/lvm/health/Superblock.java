@@ -2,7 +2,7 @@ package io.lumeo.lvm.health;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
-import io.lumeo.commands.Command;
+import io.lumeo.commands.HostCommand;
 import io.lumeo.lvm.HostCommands;
 import io.lumeo.storage.StorageFailure;
 import java.nio.ByteBuffer;
@@ -50,10 +50,10 @@ record Superblock(ByteBuffer bytes) {
     }
   }
 
-  static Command command(List<String> devices) {
+  static HostCommand command(List<String> devices) {
     var arguments = new ArrayList<>(List.of("head", "-v", "-c", String.valueOf(BYTES), "--"));
     arguments.addAll(devices);
-    return Command.of(arguments).within(DEADLINE).writingBytes();
+    return HostCommand.of(arguments).withTimeout(DEADLINE).withBinaryOutput();
   }
 
   /// Parses `head -v`: a header line precedes each, with a line feed between them.

@@ -1,8 +1,8 @@
 package io.lumeo.lvm.health;
 
-import static io.lumeo.common.text.Words.percent;
-import static io.lumeo.common.text.Words.quoted;
-import static io.lumeo.common.text.Words.roughBytes;
+import static io.lumeo.common.text.HumanFormat.percent;
+import static io.lumeo.common.text.HumanFormat.shellQuote;
+import static io.lumeo.common.text.HumanFormat.approximateBytes;
 import static io.lumeo.problem.Remedy.manual;
 
 import io.lumeo.lvm.report.TargetStatus;
@@ -26,7 +26,7 @@ record ThinPoolChecks(CheckedHost host, ProblemCollector problems) {
         spare(pool);
         settings(pool);
       } else if (pool.isThin()) {
-        problems.ruleOut(ProblemCode.POOL_NOT_WATCHED, pool.uuid());
+        problems.ruleOut(ProblemCode.POOL_NOT_MONITORED, pool.uuid());
         problems.ruleOut(ProblemCode.POOL_METADATA_FILLS_FIRST, pool.uuid());
       }
     }
@@ -72,7 +72,7 @@ record ThinPoolChecks(CheckedHost host, ProblemCollector problems) {
       return;
     }
     if (!host.state().settings().monitorAlive()) {
-      problems.ruleOut(ProblemCode.POOL_NOT_WATCHED, pool.uuid()); // reported once per host
+      problems.ruleOut(ProblemCode.POOL_NOT_MONITORED, pool.uuid()); // reported once per host
     }
     if (self.watched() && pool.data().ratio() * 100 > self.thresholdPercent() + 2) {
       overdue(pool, self);
@@ -96,7 +96,7 @@ record ThinPoolChecks(CheckedHost host, ProblemCollector problems) {
         ProblemCode.POOL_OVER_PROVISIONED,
         pool,
         "pool %s has %s, but its volumes total %s and LVM does not auto-extend it"
-            .formatted(name(pool), roughBytes(pool.data().sizeBytes()), roughBytes(promised)),
+            .formatted(name(pool), approximateBytes(pool.data().sizeBytes()), approximateBytes(promised)),
         host.advisor()
             .propose(
                 new Change.SetSelfExtension(
@@ -123,7 +123,7 @@ record ThinPoolChecks(CheckedHost host, ProblemCollector problems) {
           pool,
           true,
           "the volumes of pool %s total %s, but its volume group lets it grow to only %s"
-              .formatted(name(pool), roughBytes(promised), roughBytes(reachable)),
+              .formatted(name(pool), approximateBytes(promised), approximateBytes(reachable)),
           host.advisor().addDevice(group(pool)));
     }
   }
@@ -170,7 +170,7 @@ record ThinPoolChecks(CheckedHost host, ProblemCollector problems) {
             .formatted(name, running.transactionId(), reported.orElse(0)),
         List.of(
             host.look("dmsetup status --target thin-pool"),
-            host.look("lvs -o+transaction_id " + quoted(name))));
+            host.look("lvs -o+transaction_id " + shellQuote(name))));
   }
 
   private void spare(Pool pool) {
@@ -187,12 +187,12 @@ record ThinPoolChecks(CheckedHost host, ProblemCollector problems) {
         spare == 0
             ? "volume group %s has no metadata spare for pool %s".formatted(group, name)
             : "the metadata spare of volume group %s is %s, but pool %s needs %s"
-                .formatted(group, roughBytes(spare), name, roughBytes(metadata.sizeBytes())),
+                .formatted(group, approximateBytes(spare), name, approximateBytes(metadata.sizeBytes())),
         List.of(
             manual(
                 ("Keep %s free in the volume group. LVM creates a spare when a pool is next"
                     + " created or repaired.")
-                    .formatted(roughBytes(metadata.sizeBytes() - spare)))));
+                    .formatted(approximateBytes(metadata.sizeBytes() - spare)))));
   }
 
   private String name(Pool pool) {

@@ -1,7 +1,7 @@
 package io.lumeo.lvm.health;
 
-import static io.lumeo.common.text.Words.quoted;
-import static io.lumeo.common.text.Words.roughBytes;
+import static io.lumeo.common.text.HumanFormat.shellQuote;
+import static io.lumeo.common.text.HumanFormat.approximateBytes;
 import static io.lumeo.problem.Remedy.manual;
 
 import io.lumeo.lvm.inventory.HostState.Content;
@@ -31,7 +31,7 @@ record VolumeChecks(CheckedHost host, ProblemCollector problems) {
   /// Only an operator knows whether a device is permanently lost.
   static List<Remedy> redundancy(CheckedHost host, String name) {
     return List.of(
-        host.look("lvs -o+lv_health_status,raid_mismatch_count " + quoted(name)),
+        host.look("lvs -o+lv_health_status,raid_mismatch_count " + shellQuote(name)),
         manual(
             "Refresh the volume if its device is back, repair it if the device is lost, or"
                 + " scrub it if its images differ; see lvmraid(7)."));
@@ -60,7 +60,7 @@ record VolumeChecks(CheckedHost host, ProblemCollector problems) {
               ? volume.health().reason()
               : "%s is suspended".formatted(name),
           List.of(
-              host.look("dmsetup info " + quoted(row.deviceName())),
+              host.look("dmsetup info " + shellQuote(row.deviceName())),
               manual("If the process that suspended the volume has exited, resume it; see"
                   + " dmsetup(8).")));
     } else if (volume.health().state() == Health.State.DEGRADED && !volume.isSnapshot()) {
@@ -83,7 +83,7 @@ record VolumeChecks(CheckedHost host, ProblemCollector problems) {
           ProblemCode.SIGNATURES_AMBIGUOUS,
           volume,
           "%s has multiple file system signatures".formatted(name),
-          List.of(host.look("wipefs --no-act " + quoted("/dev/" + name))));
+          List.of(host.look("wipefs --no-act " + shellQuote("/dev/" + name))));
     }
     readOnlyMount(volume, content);
     behind(volume, content);
@@ -123,7 +123,7 @@ record VolumeChecks(CheckedHost host, ProblemCollector problems) {
             .formatted(name(volume), fileSystem.mountPoint()),
         List.of(
             host.look("dmesg"),
-            host.look("findmnt " + quoted(String.valueOf(fileSystem.mountPoint())))));
+            host.look("findmnt " + shellQuote(String.valueOf(fileSystem.mountPoint())))));
   }
 
   /// Detects an extension that was interrupted before the file system was grown.
@@ -148,9 +148,9 @@ record VolumeChecks(CheckedHost host, ProblemCollector problems) {
         "%s is %s, but its %s file system is only %s"
             .formatted(
                 name(volume),
-                roughBytes(volume.sizeBytes()),
+                approximateBytes(volume.sizeBytes()),
                 fileSystem.type(),
-                roughBytes(spanned)),
+                approximateBytes(spanned)),
         advice);
   }
 

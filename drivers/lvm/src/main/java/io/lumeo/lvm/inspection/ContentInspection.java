@@ -1,8 +1,8 @@
 package io.lumeo.lvm.inspection;
 
-import io.lumeo.commands.Command;
-import io.lumeo.common.Progress;
-import io.lumeo.common.text.Words;
+import io.lumeo.commands.HostCommand;
+import io.lumeo.common.ProgressMonitor;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.lvm.HostCommands;
 import io.lumeo.lvm.inspection.PrivateMount.NotMounted;
 import io.lumeo.lvm.inspection.SnapshotFiles.Node;
@@ -37,7 +37,7 @@ public final class ContentInspection {
   private final HostCommands host;
   private final List<DiskContent> contents;
   private final PrivateMount mount;
-  private final Progress progress;
+  private final ProgressMonitor progress;
   private final List<Finding> findings = new ArrayList<>();
   private final List<String> copied = new ArrayList<>();
   private final List<SnapshotFiles> opened = new ArrayList<>();
@@ -48,7 +48,7 @@ public final class ContentInspection {
   private record Match(SnapshotFiles files, Node node) {}
 
   public ContentInspection(
-      HostCommands host, List<DiskContent> contents, PrivateMount mount, Progress progress) {
+      HostCommands host, List<DiskContent> contents, PrivateMount mount, ProgressMonitor progress) {
     this.host = host;
     this.contents = contents;
     this.mount = mount;
@@ -123,7 +123,7 @@ public final class ContentInspection {
   }
 
   private void sentinel(String path) {
-    var check = "find " + Words.printable(path);
+    var check = "find " + HumanFormat.sanitize(path);
     var matches = matches(path);
     findings.add(
         matches.isEmpty()
@@ -132,7 +132,7 @@ public final class ContentInspection {
   }
 
   private void checksum(String path, String expected) {
-    var check = "checksum of " + Words.printable(path);
+    var check = "checksum of " + HumanFormat.sanitize(path);
     var matches = matches(path);
     var sums = matches.stream().flatMap(match -> match.files().sum(match.node()).stream()).toList();
     var wanted = expected.toLowerCase(Locale.ROOT);
@@ -145,12 +145,12 @@ public final class ContentInspection {
     } else if (sums.contains(wanted)) {
       findings.add(new Finding(check, true, wanted));
     } else {
-      failed(check, "found %s, expected %s".formatted(sums.getFirst(), Words.printable(expected)));
+      failed(check, "found %s, expected %s".formatted(sums.getFirst(), HumanFormat.sanitize(expected)));
     }
   }
 
   private void copyOut(String path, InspectionRequest request) throws StorageFailure {
-    var check = "copy " + Words.printable(path);
+    var check = "copy " + HumanFormat.sanitize(path);
     step(check);
     var download = request.downloadTo();
     var target = download == null ? request.copyTo() : download;
@@ -175,7 +175,7 @@ public final class ContentInspection {
             "%d:%s"
                 .formatted(
                     Objects.requireNonNull(match.files().content().partition()).number(),
-                    Words.printable(match.node().path().substring(1))))
+                    HumanFormat.sanitize(match.node().path().substring(1))))
         .collect(Collectors.joining(" or "));
   }
 
@@ -184,9 +184,9 @@ public final class ContentInspection {
     if (!match.node().isRegular() && !match.node().isDirectory()) {
       // A copied device node would give access to a device of the host.
       failed(check, "not a regular file or directory");
-    } else if (!host.run(Command.of("test", "-d", target.toString())).succeeded()) {
+    } else if (!host.run(HostCommand.of("test", "-d", target.toString())).succeeded()) {
       failed(check, "directory %s does not exist on that host; create it first".formatted(target));
-    } else if (host.run(Command.of("test", "-e", copy)).succeeded()) {
+    } else if (host.run(HostCommand.of("test", "-e", copy)).succeeded()) {
       failed(
           check,
           "%s already exists; choose another directory".formatted(copy));
@@ -197,7 +197,7 @@ public final class ContentInspection {
           findings.add(new Finding(check, true, copy));
           copied.add(copy);
         } else {
-          failed(check, Words.printable(result.complaint()));
+          failed(check, HumanFormat.sanitize(result.errorLine()));
         }
       } catch (NotMounted e) {
         findings.add(e.as(check));

@@ -1,6 +1,6 @@
 package io.lumeo.lvm.inspection;
 
-import io.lumeo.common.Progress;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.lvm.HostCommands;
 import io.lumeo.lvm.inventory.BlockProbe;
 import io.lumeo.lvm.plan.Step;
@@ -12,7 +12,7 @@ import java.util.Optional;
 
 /// Distinguishes damage from raw data where `blkid` finds no signature, by searching for backup
 /// superblocks and partition tables.
-record DamageProbe(HostCommands host, DiskContent content, Progress progress) {
+record DamageProbe(HostCommands host, DiskContent content, ProgressMonitor progress) {
   /// `xfs_repair` tries the usual locations first and then scans the entire device, which is wasted
   /// on raw data.
   private static final Duration XFS_SEARCH = Duration.ofSeconds(30);
@@ -64,7 +64,7 @@ record DamageProbe(HostCommands host, DiskContent content, Progress progress) {
     var words = new ArrayList<>(List.of(program));
     words.add(content.path());
     try {
-      var result = host.run(content.command(words).within(progress.atMost(deadline)));
+      var result = host.run(content.command(words).withTimeout(progress.timeLimit(deadline)));
       return result.stdout() + result.stderr();
     } catch (StorageFailure.CommandFailed notInstalled) {
       // A host without that program has no such evidence.

@@ -1,8 +1,8 @@
 package io.lumeo.lvm.inspection;
 
-import io.lumeo.commands.Command;
+import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.MountSandbox;
-import io.lumeo.common.text.Words;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.lvm.HostCommands;
 import io.lumeo.lvm.inventory.BlockProbe;
 import io.lumeo.storage.StorageFailure;
@@ -65,7 +65,7 @@ public record DiskContent(
   }
 
   String whyUnsupported() {
-    return "it contains %s, which Lumeo cannot inspect".formatted(Words.printable(type));
+    return "it contains %s, which Lumeo cannot inspect".formatted(HumanFormat.sanitize(type));
   }
 
   /// The device path for a program run by [#command].
@@ -73,8 +73,8 @@ public record DiskContent(
     return partition == null ? device : MountSandbox.RANGE;
   }
 
-  Command command(List<String> program) {
-    return Command.of(
+  HostCommand command(List<String> program) {
+    return HostCommand.of(
         partition == null
             ? program
             : MountSandbox.onRange(

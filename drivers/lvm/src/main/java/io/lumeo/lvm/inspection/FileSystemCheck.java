@@ -2,8 +2,8 @@ package io.lumeo.lvm.inspection;
 
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.MountSandbox;
-import io.lumeo.common.Progress;
-import io.lumeo.common.text.Words;
+import io.lumeo.common.ProgressMonitor;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.lvm.HostCommands;
 import io.lumeo.lvm.inspection.PrivateMount.NotMounted;
 import io.lumeo.lvm.plan.Step;
@@ -20,7 +20,7 @@ import java.util.regex.Pattern;
 ///
 /// It mounts once first to replay a clone's log; the checkers would report a dirty log as errors.
 record FileSystemCheck(
-    HostCommands host, PrivateMount mount, DiskContent content, Progress progress) {
+    HostCommands host, PrivateMount mount, DiskContent content, ProgressMonitor progress) {
   private static final int NOT_INSTALLED = 127;
 
   /// The exit statuses after SIGHUP, SIGINT, SIGKILL and SIGTERM.
@@ -40,7 +40,7 @@ record FileSystemCheck(
       return judgeUnsupported();
     }
     try {
-      mount.mountOnce(content, progress.atMost(Step.LONG));
+      mount.mountOnce(content, progress.timeLimit(Step.LONG));
     } catch (NotMounted e) {
       return judgeUnmounted(e, runChecker());
     }
@@ -86,7 +86,7 @@ record FileSystemCheck(
   private CommandResult runChecker() throws StorageFailure {
     var program = List.of(checker(), content.isXfs() ? "-n" : "-fn", content.path());
     try {
-      return host.run(content.command(program).within(progress.atMost(Step.LONG)));
+      return host.run(content.command(program).withTimeout(progress.timeLimit(Step.LONG)));
     } catch (StorageFailure.CommandFailed notStarted) {
       // As the shell reports it for a partition.
       return new CommandResult(
@@ -95,17 +95,17 @@ record FileSystemCheck(
   }
 
   private Finding judge(CommandResult result) throws StorageFailure.Cancelled {
-    if (KILLED.contains(result.exit())
-        || (checker().equals("e2fsck") && (result.exit() & ~E2FSCK_ERRORS) == E2FSCK_CANCELLED)) {
+    if (KILLED.contains(result.exitCode())
+        || (checker().equals("e2fsck") && (result.exitCode() & ~E2FSCK_ERRORS) == E2FSCK_CANCELLED)) {
       throw new StorageFailure.Cancelled(
           "%s was interrupted with status %d and has no result; run it again"
-              .formatted(checker(), result.exit()));
+              .formatted(checker(), result.exitCode()));
     }
     if (result.succeeded()) {
       return found(Verdict.PASSED, checker() + " found no errors");
     }
-    var complaint = Words.printable(result.complaint());
-    if (result.exit() == NOT_INSTALLED || result.exit() == MountSandbox.NO_LOOP_DEVICE) {
+    var complaint = HumanFormat.sanitize(result.errorLine());
+    if (result.exitCode() == NOT_INSTALLED || result.exitCode() == MountSandbox.NO_LOOP_DEVICE) {
       return found(Verdict.NOT_VERIFIABLE, "cannot run %s: %s".formatted(checker(), complaint));
     }
     if (isTooNew(result)) {
@@ -120,7 +120,7 @@ record FileSystemCheck(
     }
     return found(
         Verdict.FAILED,
-        "%s exited with status %d: %s".formatted(checker(), result.exit(), complaint));
+        "%s exited with status %d: %s".formatted(checker(), result.exitCode(), complaint));
   }
 
   private static boolean isTooNew(CommandResult result) {

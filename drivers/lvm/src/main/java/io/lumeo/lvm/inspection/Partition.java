@@ -1,7 +1,7 @@
 package io.lumeo.lvm.inspection;
 
-import io.lumeo.commands.Command;
-import io.lumeo.common.text.Units;
+import io.lumeo.commands.HostCommand;
+import io.lumeo.common.text.UnitFormat;
 import io.lumeo.lvm.HostCommands;
 import io.lumeo.storage.StorageFailure;
 import java.util.List;
@@ -26,7 +26,7 @@ record Partition(int number, long offsetBytes, long sizeBytes, String type) {
   /// partitions, or the host would activate a guest's volume groups and arrays.
   static List<Partition> allOf(HostCommands host, String device) throws StorageFailure {
     var list =
-        Command.of(
+        HostCommand.of(
             "partx", "--raw", "--noheadings", "--output", "NR,START,SECTORS,TYPE", "-", device);
     return host.run(list)
         .stdout()
@@ -36,8 +36,8 @@ record Partition(int number, long offsetBytes, long sizeBytes, String type) {
         .map(line ->
             new Partition(
                 Integer.parseInt(line.group(1)),
-                Long.parseLong(line.group(2)) * Units.SECTOR_BYTES,
-                Long.parseLong(line.group(3)) * Units.SECTOR_BYTES,
+                Long.parseLong(line.group(2)) * UnitFormat.SECTOR_BYTES,
+                Long.parseLong(line.group(3)) * UnitFormat.SECTOR_BYTES,
                 line.group(4)))
         .filter(partition -> !EXTENDED.contains(partition.type()))
         .toList();

@@ -1,10 +1,10 @@
 package io.lumeo.lvm.inspection;
 
-import io.lumeo.commands.Command;
+import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.commands.MountSandbox;
 import io.lumeo.common.DeferredInterrupt;
-import io.lumeo.common.text.Words;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.lvm.HostCommands;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.content.Inspection.Finding;
@@ -57,7 +57,7 @@ public final class PrivateMount implements AutoCloseable {
   /// @param directory a dedicated directory; created here and removed by [#close]
   /// @throws StorageFailure if the directory cannot be created
   public static PrivateMount open(HostCommands host, Path directory) throws StorageFailure {
-    host.expectSuccess(Command.of("mkdir", "-p", "-m", "700", directory.toString()));
+    host.expectSuccess(HostCommand.of("mkdir", "-p", "-m", "700", directory.toString()));
     return new PrivateMount(host, directory);
   }
 
@@ -90,8 +90,8 @@ public final class PrivateMount implements AutoCloseable {
   private String safestOptions() throws StorageFailure {
     if (safestOptions == null) {
       var trial =
-          Command.of(MountSandbox.inMount("tmpfs", WITHOUT_LINKS, "none", directory, NOTHING));
-      safestOptions = host.run(trial).exit() == MountSandbox.NOT_MOUNTED ? SAFE : WITHOUT_LINKS;
+          HostCommand.of(MountSandbox.inMount("tmpfs", WITHOUT_LINKS, "none", directory, NOTHING));
+      safestOptions = host.run(trial).exitCode() == MountSandbox.NOT_MOUNTED ? SAFE : WITHOUT_LINKS;
     }
     return safestOptions;
   }
@@ -105,13 +105,13 @@ public final class PrivateMount implements AutoCloseable {
       throws StorageFailure, NotMounted {
     var confined =
         MountSandbox.inMount(content.type(), options, content.path(), directory, program);
-    var command = content.command(confined).within(deadline);
-    var result = host.run(sink == null ? command : command.to(sink));
+    var command = content.command(confined).withTimeout(deadline);
+    var result = host.run(sink == null ? command : command.withSink(sink));
     if (isHostAtFault(result)) {
       throw new NotMounted(
           Verdict.NOT_VERIFIABLE, "%s cannot mount it: %s".formatted(host.host(), reason(result)));
     }
-    if (result.exit() == MountSandbox.NOT_MOUNTED) {
+    if (result.exitCode() == MountSandbox.NOT_MOUNTED) {
       throw new NotMounted(
           Verdict.FAILED, "it cannot be mounted (%s): %s".formatted(options, reason(result)));
     }
@@ -120,13 +120,13 @@ public final class PrivateMount implements AutoCloseable {
 
   /// The first line: the last one of `mount` only points to `dmesg`.
   private String reason(CommandResult result) {
-    return Words.printable(
+    return HumanFormat.sanitize(
         result.stderr().lines().findFirst().orElse("").replace(directory + ": ", ""));
   }
 
   /// Whether the host lacks the driver, loop devices or permission to mount.
   private static boolean isHostAtFault(CommandResult result) {
-    return switch (result.exit()) {
+    return switch (result.exitCode()) {
       case MountSandbox.NO_LOOP_DEVICE -> true;
       case MountSandbox.NOT_MOUNTED ->
           result.stderr().contains("unknown filesystem type")
@@ -139,7 +139,7 @@ public final class PrivateMount implements AutoCloseable {
   @Override
   public void close() throws StorageFailure {
     try (var _ = DeferredInterrupt.begin()) {
-      host.run(Command.of("rmdir", directory.toString()));
+      host.run(HostCommand.of("rmdir", directory.toString()));
     }
   }
 }

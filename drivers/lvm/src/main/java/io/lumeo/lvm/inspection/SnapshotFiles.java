@@ -1,8 +1,8 @@
 package io.lumeo.lvm.inspection;
 
 import io.lumeo.commands.CommandResult;
-import io.lumeo.common.Progress;
-import io.lumeo.common.text.Words;
+import io.lumeo.common.ProgressMonitor;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.lvm.inspection.PrivateMount.NotMounted;
 import io.lumeo.lvm.plan.Step;
 import io.lumeo.storage.StorageFailure;
@@ -44,7 +44,7 @@ final class SnapshotFiles {
 
   private final PrivateMount mount;
   private final DiskContent content;
-  private final Progress progress;
+  private final ProgressMonitor progress;
   private final Map<String, Optional<Node>> known = new HashMap<>();
   private final Map<String, String> sums = new HashMap<>();
 
@@ -71,7 +71,7 @@ final class SnapshotFiles {
     }
   }
 
-  SnapshotFiles(PrivateMount mount, DiskContent content, Progress progress) {
+  SnapshotFiles(PrivateMount mount, DiskContent content, ProgressMonitor progress) {
     this.mount = mount;
     this.content = content;
     this.progress = progress;
@@ -186,15 +186,15 @@ final class SnapshotFiles {
     var stat = run(List.of("stat", "-c", "%s", "--", file.path()));
     var size = stat.stdout().strip();
     if (!size.matches("\\d{1,18}")) {
-      return Optional.of(Words.printable(stat.complaint()));
+      return Optional.of(HumanFormat.sanitize(stat.errorLine()));
     }
     if (Long.parseLong(size) > InspectionRequest.LARGEST_DOWNLOAD_BYTES) {
       return Optional.of(
-          "the file is larger than %s".formatted(Words.bytes(InspectionRequest.LARGEST_DOWNLOAD_BYTES)));
+          "the file is larger than %s".formatted(HumanFormat.bytes(InspectionRequest.LARGEST_DOWNLOAD_BYTES)));
     }
     try (var sink = FileChannel.open(target, StandardOpenOption.WRITE)) {
       var head = List.of("head", "-c", size, "--", file.path());
-      mount.read(content, progress.atMost(Step.LONG), head, sink);
+      mount.read(content, progress.timeLimit(Step.LONG), head, sink);
       // Both a read error and a full local disk show up as a size mismatch.
       return sink.size() == Long.parseLong(size)
           ? Optional.empty()
@@ -208,7 +208,7 @@ final class SnapshotFiles {
     if (progress.isCancelled()) {
       throw new Cancelled("the inspection was stopped before it had read all files");
     }
-    return mount.read(content, progress.atMost(Step.LONG), program, null);
+    return mount.read(content, progress.timeLimit(Step.LONG), program, null);
   }
 
   private static List<List<String>> batches(Collection<String> paths) {

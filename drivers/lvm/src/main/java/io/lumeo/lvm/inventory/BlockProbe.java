@@ -1,6 +1,6 @@
 package io.lumeo.lvm.inventory;
 
-import io.lumeo.commands.Command;
+import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.lvm.HostCommands;
 import io.lumeo.storage.StorageFailure;
@@ -130,7 +130,7 @@ public record BlockProbe(Map<String, String> values, boolean ambivalent) {
       arguments.addAll(List.of("-maxdepth", "0", "-exec"));
       arguments.addAll(BLKID);
       arguments.addAll(List.of("{}", ";"));
-      var result = host.run(Command.of(arguments).within(DEADLINE));
+      var result = host.run(HostCommand.of(arguments).withTimeout(DEADLINE));
       found.putAll(parse(result.stdout()));
       isSilent = result.stderr().isBlank();
     }
@@ -165,7 +165,7 @@ public record BlockProbe(Map<String, String> values, boolean ambivalent) {
     return ask(host, command(blkid, List.of(device)), device);
   }
 
-  private static BlockProbe ask(HostCommands host, Command command, String device)
+  private static BlockProbe ask(HostCommands host, HostCommand command, String device)
       throws StorageFailure {
     var result = host.run(command);
     return result.succeeded()
@@ -174,23 +174,23 @@ public record BlockProbe(Map<String, String> values, boolean ambivalent) {
   }
 
   /// Interprets the exit status for a device without output.
-  private static BlockProbe withoutType(HostCommands host, Command command, CommandResult result)
+  private static BlockProbe withoutType(HostCommands host, HostCommand command, CommandResult result)
       throws StorageFailure {
-    return switch (result.exit()) {
+    return switch (result.exitCode()) {
       case AMBIVALENT -> new BlockProbe(Map.of(), true);
       case 0, NOTHING_FOUND -> NOTHING;
       default -> throw host.failed(command, result);
     };
   }
 
-  public static Command command(List<String> devices) {
+  public static HostCommand command(List<String> devices) {
     return command(BLKID, devices);
   }
 
-  private static Command command(List<String> blkid, List<String> devices) {
+  private static HostCommand command(List<String> blkid, List<String> devices) {
     var arguments = new ArrayList<>(blkid);
     arguments.addAll(devices);
-    return Command.of(arguments).within(DEADLINE);
+    return HostCommand.of(arguments).withTimeout(DEADLINE);
   }
 
   /// Parses `NAME=value` lines; `DEVNAME` starts a device. Shell metacharacters are escaped with a

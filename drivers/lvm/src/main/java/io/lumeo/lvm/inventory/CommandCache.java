@@ -1,6 +1,6 @@
 package io.lumeo.lvm.inventory;
 
-import io.lumeo.commands.Command;
+import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.lvm.HostCommands;
 import io.lumeo.storage.StorageFailure;
@@ -48,7 +48,7 @@ public final class CommandCache {
   }
 
   /// Whether the command has no unexpired result.
-  boolean lacks(Command command) {
+  boolean lacks(HostCommand command) {
     var known = entries.get().get(command.toString());
     return known == null || !known.isRecent(clock.instant());
   }
@@ -56,14 +56,14 @@ public final class CommandCache {
   /// The cached or fresh result, whatever its exit status. Only successes are cached.
   ///
   /// @throws StorageFailure if the command cannot be run
-  public CommandResult run(Command command) throws StorageFailure {
+  public CommandResult run(HostCommand command) throws StorageFailure {
     return run(command, CommandResult::succeeded);
   }
 
   /// Returns the cached or fresh result, caching only results that match the predicate.
   ///
   /// @throws StorageFailure if the command cannot be run
-  public CommandResult run(Command command, Predicate<CommandResult> holds) throws StorageFailure {
+  public CommandResult run(HostCommand command, Predicate<CommandResult> holds) throws StorageFailure {
     var since = entries.get();
     var now = clock.instant();
     var known = since.get(command.toString());

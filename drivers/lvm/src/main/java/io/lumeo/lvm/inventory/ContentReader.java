@@ -1,6 +1,6 @@
 package io.lumeo.lvm.inventory;
 
-import io.lumeo.commands.Command;
+import io.lumeo.commands.HostCommand;
 import io.lumeo.lvm.HostCommands;
 import io.lumeo.lvm.health.FileSystemSpan;
 import io.lumeo.lvm.health.FileSystemSpan.Query;
@@ -151,7 +151,7 @@ public record ContentReader(HostCommands host) {
   ///
   /// @throws StorageFailure.NotFound if there is no such block device
   Content ofDevice(String device) throws StorageFailure {
-    if (!host.run(Command.of("test", "-b", device).within(DEADLINE)).succeeded()) {
+    if (!host.run(HostCommand.of("test", "-b", device).withTimeout(DEADLINE)).succeeded()) {
       throw new StorageFailure.NotFound(
           "block device %s does not exist on %s; list devices with `lsblk`"
               .formatted(device, host.host()));

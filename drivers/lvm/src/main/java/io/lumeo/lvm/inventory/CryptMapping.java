@@ -1,8 +1,8 @@
 package io.lumeo.lvm.inventory;
 
-import io.lumeo.commands.Command;
-import io.lumeo.common.text.Units;
-import io.lumeo.common.text.Words;
+import io.lumeo.commands.HostCommand;
+import io.lumeo.common.text.UnitFormat;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.lvm.HostCommands;
 import io.lumeo.lvm.plan.LvmNameRules;
 import io.lumeo.storage.StorageFailure;
@@ -24,8 +24,8 @@ public record CryptMapping(
   private static final Duration DEADLINE = Duration.ofSeconds(20);
 
   /// `dmsetup` masks keys with zeros.
-  private static final Command COMMAND =
-      Command.of("dmsetup", "table", "--target", "crypt").within(DEADLINE);
+  private static final HostCommand COMMAND =
+      HostCommand.of("dmsetup", "table", "--target", "crypt").withTimeout(DEADLINE);
 
   /// `NAME: 0 SECTORS crypt CIPHER KEY IV_OFFSET MAJOR:MINOR OFFSET [COUNT OPTION…]`; a key that is
   /// in a keyring has a colon in front.
@@ -62,7 +62,7 @@ public record CryptMapping(
     if (!output.lines().allMatch(line -> ANY_LINE.matcher(line).matches())) {
       throw new StorageFailure.CommandFailed(
           "cannot list unlocked volumes on %s: unexpected dmsetup output: %s"
-              .formatted(host.host(), Words.printable(output.strip())));
+              .formatted(host.host(), HumanFormat.sanitize(output.strip())));
     }
     return parse(output);
   }
@@ -76,8 +76,8 @@ public record CryptMapping(
             fields.group("below"),
             new CryptMapping(
                 fields.group("name"),
-                Long.parseLong(fields.group("offset")) * Units.SECTOR_BYTES,
-                Long.parseLong(fields.group("size")) * Units.SECTOR_BYTES,
+                Long.parseLong(fields.group("offset")) * UnitFormat.SECTOR_BYTES,
+                Long.parseLong(fields.group("size")) * UnitFormat.SECTOR_BYTES,
                 fields.group("key").startsWith(":"),
                 fields.group("options").contains(" allow_discards")));
       }

@@ -1,6 +1,6 @@
 package io.lumeo.lvm.inventory;
 
-import io.lumeo.commands.Command;
+import io.lumeo.commands.HostCommand;
 import io.lumeo.lvm.HostCommands;
 import io.lumeo.lvm.LvmCommand;
 import io.lumeo.storage.StorageFailure;
@@ -22,8 +22,8 @@ public record DeviceNames(HostCommands host, List<String> names) {
     // If device numbers are requested too, LVM lists only physical volumes.
     var listed =
         host.run(
-            Command.of(LvmCommand.of("pvs", "-a", "--noheadings", "-o", "pv_name,vg_name"))
-                .within(DEADLINE));
+            HostCommand.of(LvmCommand.of("pvs", "-a", "--noheadings", "-o", "pv_name,vg_name"))
+                .withTimeout(DEADLINE));
     return new DeviceNames(
         host,
         listed
@@ -59,7 +59,7 @@ public record DeviceNames(HostCommands host, List<String> names) {
     command.addAll(paths);
     command.addAll(names);
     var numbers = new HashMap<String, String>();
-    for (var line : host.run(Command.of(command).within(DEADLINE)).stdout().lines().toList()) {
+    for (var line : host.run(HostCommand.of(command).withTimeout(DEADLINE)).stdout().lines().toList()) {
       var words = line.split(" ", 2);
       if (words.length == 2) {
         numbers.put(words[1], words[0]);

@@ -1,6 +1,6 @@
 package io.lumeo.lvm.inventory;
 
-import io.lumeo.commands.Command;
+import io.lumeo.commands.HostCommand;
 import io.lumeo.lvm.HostCommands;
 import io.lumeo.lvm.report.DeviceMapperUuid;
 import io.lumeo.lvm.report.LvmReport;
@@ -18,9 +18,9 @@ import java.util.Map;
 public record KernelStatus(HostCommands host) {
   private static final Duration DEADLINE = Duration.ofSeconds(20);
 
-  static final Command COMMAND = Command.of("dmsetup", "status", "--noflush").within(DEADLINE);
+  static final HostCommand COMMAND = HostCommand.of("dmsetup", "status", "--noflush").withTimeout(DEADLINE);
 
-  private static final Command NAMES = DeviceMapperUuid.listing("name");
+  private static final HostCommand NAMES = DeviceMapperUuid.listing("name");
 
   /// Returns the status of each active volume that has a useful one, by uuid. Device names are
   /// derived from volume names; uuids are queried only if a name is missing, as after a rename.

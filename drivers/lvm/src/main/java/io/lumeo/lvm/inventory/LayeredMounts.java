@@ -1,7 +1,7 @@
 package io.lumeo.lvm.inventory;
 
-import io.lumeo.commands.Command;
-import io.lumeo.common.json.InvalidJson;
+import io.lumeo.commands.HostCommand;
+import io.lumeo.common.json.InvalidJsonException;
 import io.lumeo.common.json.Json;
 import io.lumeo.lvm.HostCommands;
 import io.lumeo.lvm.report.VolumeRow;
@@ -31,7 +31,7 @@ public record LayeredMounts(HostCommands host) {
     // A loop device is not listed as a holder.
     var loops =
         host.expectSuccess(
-            Command.of("losetup", "--noheadings", "--output", "NAME", "--associated", path));
+            HostCommand.of("losetup", "--noheadings", "--output", "NAME", "--associated", path));
     for (var loop : loops.lines().toList()) {
       devices.addAll(withHolders(loop.strip()));
     }
@@ -53,11 +53,11 @@ public record LayeredMounts(HostCommands host) {
   private List<Device> withHolders(String path) throws StorageFailure {
     var output =
         host.expectSuccess(
-            Command.of(
+            HostCommand.of(
                 "lsblk", "--json", "--paths", "--output", "NAME,MAJ:MIN,MOUNTPOINT", "--", path));
     try {
       return flatten(Json.at(Json.readOutput("lsblk", output), "blockdevices"));
-    } catch (InvalidJson e) {
+    } catch (InvalidJsonException e) {
       throw new StorageFailure.CommandFailed(
           "%s (on %s)".formatted(e.getMessage(), host.host()), e);
     }

@@ -1,7 +1,7 @@
 package io.lumeo.lvm.inventory;
 
-import io.lumeo.commands.Command;
-import io.lumeo.commands.Commands;
+import io.lumeo.commands.HostCommand;
+import io.lumeo.commands.CommandRunner;
 import io.lumeo.lvm.HostCommands;
 import io.lumeo.lvm.health.BootReferences;
 import io.lumeo.lvm.inventory.HostState.Content;
@@ -35,7 +35,7 @@ public final class LvmReader {
   private final SettingsReader settings;
   private final ContentReader contents;
 
-  public LvmReader(Commands commands, InstantSource clock) {
+  public LvmReader(CommandRunner commands, InstantSource clock) {
     this(new CommandCache(new HostCommands(commands), clock), clock);
   }
 
@@ -79,15 +79,15 @@ public final class LvmReader {
   }
 
   /// A reader with the usual commands and `others` prefetched.
-  private LvmReader ahead(List<Command> others) throws StorageFailure {
+  private LvmReader ahead(List<HostCommand> others) throws StorageFailure {
     var batch = new ArrayList<>(List.of(reportCommand(false)));
     Stream.of(SettingsReader.SETTINGS).filter(cache::lacks).forEach(batch::add);
     batch.addAll(others);
     return new LvmReader(cache.through(host.ahead(batch)), clock);
   }
 
-  private static Command reportCommand(boolean quiet) {
-    return Command.of(ReportFields.arguments(quiet)).within(REPORT_DEADLINE);
+  private static HostCommand reportCommand(boolean quiet) {
+    return HostCommand.of(ReportFields.arguments(quiet)).withTimeout(REPORT_DEADLINE);
   }
 
   private HostState readAll(boolean closely) throws StorageFailure {
@@ -185,12 +185,12 @@ public final class LvmReader {
   /// @throws StorageFailure if `lvm` cannot be run or prints no version
   public LvmVersion version() throws StorageFailure {
     // Without a device mapper it fails, but only after printing the version.
-    var output = host.run(Command.of("lvm", "version").within(DEADLINE));
+    var output = host.run(HostCommand.of("lvm", "version").withTimeout(DEADLINE));
     return LvmVersion.parse(output.stdout())
         .orElseThrow(() ->
             new StorageFailure.CommandFailed(
                 "cannot determine the LVM version on %s: %s"
-                    .formatted(host.host(), output.complaint())));
+                    .formatted(host.host(), output.errorLine())));
   }
 
   /// LVM reports nothing to non-root users, yet succeeds if they may take its locks. A failing host
@@ -263,7 +263,7 @@ public final class LvmReader {
   /// @throws StorageFailure if the host is unreachable or the program times out
   public boolean has(String tool) throws StorageFailure {
     try {
-      return cache.run(Command.of(tool, "-V"), result -> result.exit() != COMMAND_NOT_FOUND).exit()
+      return cache.run(HostCommand.of(tool, "-V"), result -> result.exitCode() != COMMAND_NOT_FOUND).exitCode()
           != COMMAND_NOT_FOUND;
     } catch (StorageFailure.CommandFailed notStarted) {
       return false;

@@ -1,7 +1,7 @@
 package io.lumeo.lvm.inventory;
 
-import io.lumeo.commands.Command;
-import io.lumeo.common.json.InvalidJson;
+import io.lumeo.commands.HostCommand;
+import io.lumeo.common.json.InvalidJsonException;
 import io.lumeo.common.json.Json;
 import io.lumeo.lvm.HostCommands;
 import io.lumeo.storage.StorageFailure;
@@ -28,8 +28,8 @@ final class MountTable {
           + "nofuse,nofuse.sshfs,nofuse.glusterfs,noproc,nosysfs,nocgroup,nocgroup2,nodebugfs,"
           + "notracefs,nodevpts";
 
-  static final Command COMMAND =
-      Command.of(
+  static final HostCommand COMMAND =
+      HostCommand.of(
               "findmnt",
               "--json",
               "--bytes",
@@ -38,7 +38,7 @@ final class MountTable {
               LOCAL_TYPES,
               "--output",
               "TARGET,SOURCE,MAJ:MIN,FSTYPE,OPTIONS,USED,AVAIL")
-          .within(DEADLINE);
+          .withTimeout(DEADLINE);
 
   /// Mounts hidden by a later mount on the same path.
   private final Set<Mount> covered;
@@ -55,7 +55,7 @@ final class MountTable {
 
   static MountTable read(HostCommands host) throws StorageFailure {
     var result = host.run(COMMAND);
-    if (result.exit() == 1 && result.stdout().isBlank()) {
+    if (result.exitCode() == 1 && result.stdout().isBlank()) {
       return new MountTable(List.of());
     }
     if (!result.succeeded()) {
@@ -63,13 +63,13 @@ final class MountTable {
     }
     try {
       return parse(result.stdout());
-    } catch (InvalidJson e) {
+    } catch (InvalidJsonException e) {
       throw new StorageFailure.CommandFailed(
           "%s (on %s)".formatted(e.getMessage(), host.host()), e);
     }
   }
 
-  static MountTable parse(String text) throws InvalidJson {
+  static MountTable parse(String text) throws InvalidJsonException {
     return new MountTable(below(Json.readOutput("findmnt", text), "filesystems").toList());
   }
 

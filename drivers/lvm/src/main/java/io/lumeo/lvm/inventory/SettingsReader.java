@@ -1,6 +1,6 @@
 package io.lumeo.lvm.inventory;
 
-import io.lumeo.commands.Command;
+import io.lumeo.commands.HostCommand;
 import io.lumeo.lvm.inventory.LvmSettings.Extension;
 import io.lumeo.lvm.report.LvmReport;
 import io.lumeo.lvm.report.VolumeRow;
@@ -23,7 +23,7 @@ public record SettingsReader(CommandCache cache) {
       Pattern.compile("(?m)^\\s*(\\w+)\\s*=\\s*\"?([^\"\\n]*)\"?$");
 
   /// The query for every host with thin pools.
-  static final Command SETTINGS =
+  static final HostCommand SETTINGS =
       config(
           "activation/thin_pool_autoextend_threshold",
           "activation/thin_pool_autoextend_percent",
@@ -33,7 +33,7 @@ public record SettingsReader(CommandCache cache) {
           "config/profile_dir");
 
   /// Tests for dmeventd where no pool is monitored.
-  static final Command MONITOR = Command.of("pgrep", "-x", "dmeventd").within(DEADLINE);
+  static final HostCommand MONITOR = HostCommand.of("pgrep", "-x", "dmeventd").withTimeout(DEADLINE);
 
   /// Reads the effective settings.
   ///
@@ -92,11 +92,11 @@ public record SettingsReader(CommandCache cache) {
 
   /// The `--config` is empty so as to override nothing. It is needed on hosts without `lvm.conf`,
   /// where `lvmconfig` fails if it has no settings at all.
-  public static Command config(String... arguments) {
+  public static HostCommand config(String... arguments) {
     var all =
         new ArrayList<>(List.of("lvm", "lvmconfig", "--type", "full", "--config", "global{}"));
     all.addAll(List.of(arguments));
-    return Command.of(all).within(DEADLINE);
+    return HostCommand.of(all).withTimeout(DEADLINE);
   }
 
   public static Map<String, String> parse(String output) {
@@ -122,12 +122,12 @@ public record SettingsReader(CommandCache cache) {
     try {
       return cache.run(MONITOR).succeeded();
     } catch (StorageFailure.CommandFailed noPgrep) {
-      return cache.run(Command.of("pidof", "dmeventd").within(DEADLINE)).succeeded();
+      return cache.run(HostCommand.of("pidof", "dmeventd").withTimeout(DEADLINE)).succeeded();
     }
   }
 
   private String systemId() throws StorageFailure {
-    var result = cache.run(Command.of("lvm", "systemid").within(DEADLINE));
+    var result = cache.run(HostCommand.of("lvm", "systemid").withTimeout(DEADLINE));
     var colon = result.stdout().indexOf(':');
     return result.succeeded() && colon >= 0 ? result.stdout().substring(colon + 1).strip() : "";
   }

@@ -1,6 +1,6 @@
 package io.lumeo.lvm.plan;
 
-import io.lumeo.common.text.Words;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.lvm.inventory.HostState;
 import io.lumeo.lvm.inventory.HostState.Content;
 import io.lumeo.lvm.report.LvmReport;
@@ -203,9 +203,9 @@ public sealed interface Condition {
       case Named c -> "%s has UUID %s".formatted(c.name(), c.volume());
       case Removed c -> "%s is removed".formatted(c.name());
       case Gone c -> "%s is removed".formatted(c.name());
-      case Sized c -> "%s is at least %s".formatted(c.name(), Words.bytes(c.bytes()));
+      case Sized c -> "%s is at least %s".formatted(c.name(), HumanFormat.bytes(c.bytes()));
       case MetadataSized c ->
-          "the metadata of %s is at least %s".formatted(c.name(), Words.bytes(c.bytes()));
+          "the metadata of %s is at least %s".formatted(c.name(), HumanFormat.bytes(c.bytes()));
       case FileSystemFills c -> "the file system fills %s".formatted(c.name());
       case ShowsAll c -> "the dm-crypt mapping fills %s".formatted(c.name());
       case Blank c -> "%s is blank".formatted(c.name());

@@ -1,6 +1,6 @@
 package io.lumeo.lvm.plan;
 
-import io.lumeo.common.text.Words;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.lvm.LvmCommand;
 import io.lumeo.lvm.report.SegmentRow;
 import io.lumeo.lvm.report.VolumeRow;
@@ -48,7 +48,7 @@ record CopyPlans(PlanContext context, LvmPlanBuilder builder) {
     arguments.add(pool.fullName());
     return builder
         .step(VolumePlans.creation(context, copy.storedName(), Condition.Kind.THIN, arguments))
-        .expect("an empty thin volume %s of %s", context.in(copy.storedName()), Words.bytes(bytes))
+        .expect("an empty thin volume %s of %s", context.in(copy.storedName()), HumanFormat.bytes(bytes))
         .build();
   }
 

@@ -1,6 +1,6 @@
 package io.lumeo.lvm.plan;
 
-import io.lumeo.common.text.Words;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.lvm.inventory.CryptMapping;
 import io.lumeo.lvm.inventory.HostState.Content;
 import io.lumeo.lvm.report.VolumeRow;
@@ -35,7 +35,7 @@ public record EncryptionPlans(PlanContext context, LvmPlanBuilder builder) {
     if (sizeBytes <= HEADER_BYTES) {
       throw new Refused(
           "an encrypted volume must be larger than its %s header"
-              .formatted(Words.bytes(HEADER_BYTES)));
+              .formatted(HumanFormat.bytes(HEADER_BYTES)));
     }
   }
 
@@ -183,7 +183,7 @@ public record EncryptionPlans(PlanContext context, LvmPlanBuilder builder) {
     if (content.mounted()) {
       throw new Busy(
           "%s is mounted at %s; unmount it first"
-              .formatted(volume.fullName(), Words.printable(content.mountPoints().getFirst())));
+              .formatted(volume.fullName(), HumanFormat.sanitize(content.mountPoints().getFirst())));
     }
     var step =
         Step.of(

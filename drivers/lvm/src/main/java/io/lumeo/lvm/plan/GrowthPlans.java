@@ -1,6 +1,6 @@
 package io.lumeo.lvm.plan;
 
-import io.lumeo.common.text.Words;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.lvm.LvmCommand;
 import io.lumeo.lvm.inventory.HostState.Content;
 import io.lumeo.lvm.report.VolumeRow;
@@ -95,7 +95,7 @@ record GrowthPlans(PlanContext context, LvmPlanBuilder builder) {
     builder
         .backUp()
         .step(extension(context, title, volume, extents))
-        .expect("%s: %s → %s", name, Words.bytes(volume.sizeBytes()), context.size(extents));
+        .expect("%s: %s → %s", name, HumanFormat.bytes(volume.sizeBytes()), context.size(extents));
     if (demand.taken() > 0) {
       builder.expect(
           "%s: %d extents (%s) taken",
@@ -278,7 +278,7 @@ record GrowthPlans(PlanContext context, LvmPlanBuilder builder) {
         .touching(volume)
         .step(
             Step.of(
-                    "trim %s".formatted(Words.printable(point)),
+                    "trim %s".formatted(HumanFormat.sanitize(point)),
                     List.of("fstrim", "-v", point),
                     new Condition.Repeated())
                 .within(Step.LONG))

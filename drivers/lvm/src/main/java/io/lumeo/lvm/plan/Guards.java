@@ -1,6 +1,6 @@
 package io.lumeo.lvm.plan;
 
-import io.lumeo.common.text.Words;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.lvm.health.Diagnosis;
 import io.lumeo.lvm.inventory.HostState;
 import io.lumeo.lvm.inventory.HostState.Content;
@@ -66,7 +66,7 @@ public final class Guards {
     if (Diagnosis.isForeign(row, host.settings().systemId())) {
       throw new Refused(
           "volume group %s belongs to host %s; change it there"
-              .formatted(name, Words.printable(row.systemId())));
+              .formatted(name, HumanFormat.sanitize(row.systemId())));
     }
     hasNoDuplicates(host, group.devices());
     if (!row.attributes().writeable()) {
@@ -97,14 +97,14 @@ public final class Guards {
               .formatted(
                   groups.get(0).group().name(),
                   groups.get(1).group().name(),
-                  Words.printable(uuid)));
+                  HumanFormat.sanitize(uuid)));
     }
   }
 
   static void groupNameIsUsable(String name) throws Refused {
     if (!name.matches("[a-zA-Z0-9+_.][a-zA-Z0-9+_.-]*")) {
       throw new Refused(
-          "invalid volume group name '%s'".formatted(Words.printable(name)));
+          "invalid volume group name '%s'".formatted(HumanFormat.sanitize(name)));
     }
   }
 
@@ -300,7 +300,7 @@ public final class Guards {
     if (context.extents(wantedBytes) < context.extents(nowBytes)) {
       throw new Refused(
           "%s is %s and cannot be shrunk, because that would lose data"
-              .formatted(name, Words.bytes(nowBytes)));
+              .formatted(name, HumanFormat.bytes(nowBytes)));
     }
   }
 
@@ -308,7 +308,7 @@ public final class Guards {
     if (!EXTENDABLE.matcher(last.type()).matches()) {
       throw new Unsupported(
           "%s has type %s, which Lumeo cannot extend; use lvextend"
-              .formatted(name, Words.printable(last.type())));
+              .formatted(name, HumanFormat.sanitize(last.type())));
     }
   }
 
@@ -534,16 +534,16 @@ public final class Guards {
       throw new Refused(
           "the pool metadata size must be between %s and %s, not %s"
               .formatted(
-                  Words.bytes(SMALLEST_METADATA_BYTES),
-                  Words.bytes(LARGEST_METADATA_BYTES),
-                  Words.bytes(bytes)));
+                  HumanFormat.bytes(SMALLEST_METADATA_BYTES),
+                  HumanFormat.bytes(LARGEST_METADATA_BYTES),
+                  HumanFormat.bytes(bytes)));
     }
   }
 
   static void chunkSize(long bytes) throws Refused {
     if (bytes < 64 << 10 || bytes > 1 << 30 || bytes % (64 << 10) != 0) {
       throw new Refused(
-          "the chunk size must be a multiple of 64 KiB up to 1 GiB, not %s".formatted(Words.bytes(bytes)));
+          "the chunk size must be a multiple of 64 KiB up to 1 GiB, not %s".formatted(HumanFormat.bytes(bytes)));
     }
   }
 

@@ -1,7 +1,7 @@
 package io.lumeo.lvm.plan;
 
 import io.lumeo.commands.FileSystemFreeze;
-import io.lumeo.common.text.Words;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.lvm.LvmCommand;
 import io.lumeo.lvm.execution.BackupName;
 import io.lumeo.lvm.report.VolumeRow;
@@ -152,7 +152,7 @@ public final class LvmPlanBuilder extends PlanBuilder<Step, LvmPlanBuilder> {
     return touching(volume)
         .backUp()
         .step(VolumePlans.removing(volume))
-        .expect("%s (%s) is removed", volume.fullName(), Words.bytes(volume.sizeBytes()))
+        .expect("%s (%s) is removed", volume.fullName(), HumanFormat.bytes(volume.sizeBytes()))
         .note(
             volume.isThin()
                 ? "a removed thin volume cannot be recovered"
@@ -180,8 +180,8 @@ public final class LvmPlanBuilder extends PlanBuilder<Step, LvmPlanBuilder> {
       arguments.add(arguments.indexOf("-s"), "-An");
     }
     mounts.forEach(
-        mount -> note("%s is frozen while the snapshot is taken", Words.printable(mount)));
-    step(creation.running(FileSystemFreeze.around(mounts, arguments)));
+        mount -> note("%s is frozen while the snapshot is taken", HumanFormat.sanitize(mount)));
+    step(creation.running(FileSystemFreeze.wrap(mounts, arguments)));
     return defersBackup
         ? step(
             Step.harmless(

@@ -1,6 +1,6 @@
 package io.lumeo.lvm.plan;
 
-import io.lumeo.common.text.Words;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.lvm.LvmCommand;
 import io.lumeo.lvm.report.LvmWarning;
 import io.lumeo.lvm.report.VolumeRow;
@@ -71,7 +71,7 @@ record MaintenancePlans(PlanContext context, LvmPlanBuilder builder) {
                   "resize physical volume " + device.path(), LvmCommand.of("pvresize", device.path()), larger))
           .expect(
               "%s: up to %s more on %s",
-              context.groupName(), Words.bytes(device.unusedBytes()), device.path());
+              context.groupName(), HumanFormat.bytes(device.unusedBytes()), device.path());
     }
     return builder.build();
   }

@@ -1,6 +1,6 @@
 package io.lumeo.lvm.plan;
 
-import io.lumeo.common.text.Words;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.storage.StorageFailure.Refused;
 import java.util.regex.Pattern;
 
@@ -23,7 +23,7 @@ public final class Names {
     if (tag.length() > LONGEST_TAG || !TAG.matcher(tag).matches()) {
       throw new Refused(
           "invalid tag '%s': expected at most %d letters, digits or _+.-/=!:#&"
-              .formatted(Words.printable(tag), LONGEST_TAG));
+              .formatted(HumanFormat.sanitize(tag), LONGEST_TAG));
     }
   }
 
@@ -37,27 +37,27 @@ public final class Names {
     if (!FORM.matcher(name).matches() || name.equals(".") || name.equals("..")) {
       throw new Refused(
           "invalid volume name '%s': expected letters, digits or +_.- with no leading -"
-              .formatted(Words.printable(name)));
+              .formatted(HumanFormat.sanitize(name)));
     }
     for (var beginning : LvmNameRules.RESERVED_BEGINNINGS) {
       if (name.startsWith(beginning)) {
         throw new Refused(
             "invalid volume name '%s': LVM reserves names that begin with %s"
-                .formatted(Words.printable(name), beginning));
+                .formatted(HumanFormat.sanitize(name), beginning));
       }
     }
     for (var part : LvmNameRules.RESERVED_PARTS) {
       if (name.contains(part)) {
         throw new Refused(
             "invalid volume name '%s': LVM reserves names that contain %s"
-                .formatted(Words.printable(name), part));
+                .formatted(HumanFormat.sanitize(name), part));
       }
     }
     int length = LvmNameRules.deviceName(group, name).length();
     if (length > longest) {
       throw new Refused(
           "volume name '%s' is too long: its device name would have %d characters, maximum %d"
-              .formatted(Words.printable(name), length, longest));
+              .formatted(HumanFormat.sanitize(name), length, longest));
     }
   }
 
@@ -67,7 +67,7 @@ public final class Names {
   public static void checkDevice(String path) throws Refused {
     if (!DEVICE.matcher(path).matches() || path.contains("/../") || path.contains("//")) {
       throw new Refused(
-          "invalid device path '%s': expected /dev/…".formatted(Words.printable(path)));
+          "invalid device path '%s': expected /dev/…".formatted(HumanFormat.sanitize(path)));
     }
   }
 
@@ -81,7 +81,7 @@ public final class Names {
         || path.contains("/../")) {
       throw new Refused(
           "invalid key file '%s': expected an absolute path of letters, digits or _+.-/=!:#&"
-              .formatted(Words.printable(path)));
+              .formatted(HumanFormat.sanitize(path)));
     }
   }
 
@@ -91,7 +91,7 @@ public final class Names {
   public static void checkFile(String name) throws Refused {
     if (!FORM.matcher(name).matches() || name.startsWith(".")) {
       throw new Refused(
-          "invalid file name '%s'".formatted(Words.printable(name)));
+          "invalid file name '%s'".formatted(HumanFormat.sanitize(name)));
     }
   }
 }

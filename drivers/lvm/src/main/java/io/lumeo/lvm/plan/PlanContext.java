@@ -1,6 +1,6 @@
 package io.lumeo.lvm.plan;
 
-import io.lumeo.common.text.Words;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.lvm.DriverRules;
 import io.lumeo.lvm.inventory.HostState;
 import io.lumeo.lvm.report.DeviceRow;
@@ -37,7 +37,7 @@ public record PlanContext(
 
   /// Formats a number of extents as a size.
   String size(long extents) {
-    return Words.bytes(extents * extentBytes());
+    return HumanFormat.bytes(extents * extentBytes());
   }
 
   /// Returns a volume of the volume group.
@@ -52,7 +52,7 @@ public record PlanContext(
 
   public static NotFound noVolume(String uuid) {
     return new NotFound(
-        "volume %s no longer exists; rescan the host".formatted(Words.printable(uuid)));
+        "volume %s no longer exists; rescan the host".formatted(HumanFormat.sanitize(uuid)));
   }
 
   /// Returns the probed content of a volume.

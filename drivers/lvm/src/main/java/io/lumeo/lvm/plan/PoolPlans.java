@@ -1,6 +1,6 @@
 package io.lumeo.lvm.plan;
 
-import io.lumeo.common.text.Words;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.lvm.LvmCommand;
 import io.lumeo.lvm.inventory.UsageMapping;
 import io.lumeo.lvm.plan.Condition.Kind;
@@ -72,7 +72,7 @@ record PoolPlans(PlanContext context, LvmPlanBuilder builder) {
             context.in(change.name()),
             context.size(data),
             context.size(metadata),
-            Words.bytes(chunk))
+            HumanFormat.bytes(chunk))
         .expect(
             "%s: %d extents taken, %d of them for the metadata spare",
             context.groupName(), data + metadata + spare, spare)
@@ -189,7 +189,7 @@ record PoolPlans(PlanContext context, LvmPlanBuilder builder) {
         .step(GrowthPlans.extension(context, title, pool, extents))
         .expect(
             "%s: data %s → %s",
-            pool.fullName(), Words.bytes(pool.sizeBytes()), context.size(extents))
+            pool.fullName(), HumanFormat.bytes(pool.sizeBytes()), context.size(extents))
         .expect("%s: %d extents taken", context.groupName(), demand.taken())
         .note("the pool cannot be shrunk afterwards")
         .build();
@@ -263,7 +263,7 @@ record PoolPlans(PlanContext context, LvmPlanBuilder builder) {
                 new Condition.MetadataSized(pool.uuid(), pool.fullName(), size)))
         .expect(
             "%s: metadata %s → %s",
-            pool.fullName(), Words.bytes(pool.metadataBytes()), context.size(extents))
+            pool.fullName(), HumanFormat.bytes(pool.metadataBytes()), context.size(extents))
         .expect(
             "%s: up to %d extents taken, %d of them for the metadata spare",
             context.groupName(), demand.taken() + spare, spare)
@@ -351,7 +351,7 @@ record PoolPlans(PlanContext context, LvmPlanBuilder builder) {
     if (!DISCARDS.contains(change.mode())) {
       throw new Refused(
           "invalid discard mode '%s': expected ignore, nopassdown or passdown"
-              .formatted(Words.printable(change.mode())));
+              .formatted(HumanFormat.sanitize(change.mode())));
     }
     builder.touching(pool);
     var now = pool.discards();
@@ -441,7 +441,7 @@ record PoolPlans(PlanContext context, LvmPlanBuilder builder) {
     if (rule.maximumBytes() != null) {
       builder.note(
           "LVM cannot enforce a maximum size for %s; the limit of %s is only monitored",
-          pool.fullName(), Words.bytes(rule.maximumBytes()));
+          pool.fullName(), HumanFormat.bytes(rule.maximumBytes()));
     }
     return builder
         .expect(

@@ -1,6 +1,6 @@
 package io.lumeo.lvm.report;
 
-import io.lumeo.commands.Command;
+import io.lumeo.commands.HostCommand;
 import io.lumeo.lvm.HostCommands;
 import io.lumeo.storage.StorageFailure;
 import java.time.Duration;
@@ -23,16 +23,16 @@ public record DeviceMapperUuid(String volume, String layer) {
   private static final Duration DEADLINE = Duration.ofSeconds(20);
 
   /// The command that lists these fields and the uuid of each device.
-  public static Command listing(String fields) {
-    return Command.of(
+  public static HostCommand listing(String fields) {
+    return HostCommand.of(
             "dmsetup", "info", "-c", "--noheadings", "--separator", "\t", "-o", fields + ",uuid")
-        .within(DEADLINE);
+        .withTimeout(DEADLINE);
   }
 
   /// Runs a [#listing] and returns LVM's devices, keyed by their other fields joined with colons.
   ///
   /// @throws StorageFailure if `dmsetup` fails
-  public static Map<String, DeviceMapperUuid> list(HostCommands host, Command listing)
+  public static Map<String, DeviceMapperUuid> list(HostCommands host, HostCommand listing)
       throws StorageFailure {
     var devices = new HashMap<String, DeviceMapperUuid>();
     for (var line : host.expectSuccess(listing).lines().toList()) {

@@ -1,6 +1,6 @@
 package io.lumeo.lvm.report;
 
-import io.lumeo.common.text.Units;
+import io.lumeo.common.text.UnitFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -81,7 +81,7 @@ public final class StatusParser {
   }
 
   private static TargetStatus thin(String mapped) {
-    return new TargetStatus.Thin(Long.parseLong(mapped) * Units.SECTOR_BYTES);
+    return new TargetStatus.Thin(Long.parseLong(mapped) * UnitFormat.SECTOR_BYTES);
   }
 
   /// `<used>/<total> <metadata>`, or words: `Invalid`, `Overflow`, `Merge failed`, `Unknown`.
@@ -91,9 +91,9 @@ public final class StatusParser {
     }
     var store = Fraction.parse(tokens.getFirst());
     return new TargetStatus.Snapshot(
-        store.used() * Units.SECTOR_BYTES,
-        store.total() * Units.SECTOR_BYTES,
-        Long.parseLong(tokens.get(1)) * Units.SECTOR_BYTES);
+        store.used() * UnitFormat.SECTOR_BYTES,
+        store.total() * UnitFormat.SECTOR_BYTES,
+        Long.parseLong(tokens.get(1)) * UnitFormat.SECTOR_BYTES);
   }
 
   /// `112/1024`.

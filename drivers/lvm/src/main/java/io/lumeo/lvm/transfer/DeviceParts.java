@@ -1,8 +1,8 @@
 package io.lumeo.lvm.transfer;
 
-import io.lumeo.commands.Command;
+import io.lumeo.commands.HostCommand;
 import io.lumeo.common.DeferredInterrupt;
-import io.lumeo.common.text.Units;
+import io.lumeo.common.text.UnitFormat;
 import io.lumeo.lvm.HostCommands;
 import io.lumeo.lvm.plan.Step;
 import io.lumeo.storage.StorageFailure;
@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
 /// It is padded with zero targets, which take no space. Otherwise udev could confuse it with the
 /// volume's file system and mount it by uuid.
 final class DeviceParts implements VolumeParts {
-  private static final int SECTORS_BEFORE = RunDigest.BEFORE_BYTES / Units.SECTOR_BYTES;
-  private static final int SECTORS_BEHIND = RunDigest.BEHIND_BYTES / Units.SECTOR_BYTES;
+  private static final int SECTORS_BEFORE = RunDigest.BEFORE_BYTES / UnitFormat.SECTOR_BYTES;
+  private static final int SECTORS_BEHIND = RunDigest.BEHIND_BYTES / UnitFormat.SECTOR_BYTES;
   private static final String AT_ONCE = "bs=1048576";
 
   private final HostCommands host;
@@ -54,9 +54,9 @@ final class DeviceParts implements VolumeParts {
       throws StorageFailure {
     var create =
         writable
-            ? Command.of("dmsetup", "create", name)
-            : Command.of("dmsetup", "create", name, "--readonly");
-    host.expectSuccess(create.reading(table(volume, parts)));
+            ? HostCommand.of("dmsetup", "create", name)
+            : HostCommand.of("dmsetup", "create", name, "--readonly");
+    host.expectSuccess(create.withInput(table(volume, parts)));
   }
 
   /// The device-mapper table: start, length and target of each extent, in sectors.
@@ -65,13 +65,13 @@ final class DeviceParts implements VolumeParts {
     long at = SECTORS_BEFORE;
     for (var part : parts) {
       // Rounding would transfer the wrong bytes, yet the checksums at both ends could still match.
-      if (part.offset() % Units.SECTOR_BYTES != 0 || part.lengthBytes() % Units.SECTOR_BYTES != 0) {
+      if (part.offset() % UnitFormat.SECTOR_BYTES != 0 || part.lengthBytes() % UnitFormat.SECTOR_BYTES != 0) {
         throw new IllegalArgumentException(part + " is not sector-aligned");
       }
-      long sectors = part.lengthBytes() / Units.SECTOR_BYTES;
+      long sectors = part.lengthBytes() / UnitFormat.SECTOR_BYTES;
       table.append(
           "%s %s linear %s %s\n"
-              .formatted(at, sectors, volume, part.offset() / Units.SECTOR_BYTES));
+              .formatted(at, sectors, volume, part.offset() / UnitFormat.SECTOR_BYTES));
       at += sectors;
     }
     return table.append(at).append(' ').append(SECTORS_BEHIND).append(" zero\n").toString();
@@ -92,7 +92,7 @@ final class DeviceParts implements VolumeParts {
     if (reading == null || reading.position() != position) {
       endStreams();
       var read =
-          Command.of(
+          HostCommand.of(
                   "dd",
                   "if=" + device(),
                   AT_ONCE,
@@ -100,7 +100,7 @@ final class DeviceParts implements VolumeParts {
                   "count=" + (sizeBytes - position),
                   "iflag=skip_bytes,count_bytes,fullblock",
                   "status=none")
-              .within(Step.LONG);
+              .withTimeout(Step.LONG);
       reading = DeviceStream.reading(host, read, position);
     }
     return reading.take(lengthBytes);
@@ -112,7 +112,7 @@ final class DeviceParts implements VolumeParts {
     if (writing == null || writing.position() != position) {
       endStreams();
       var write =
-          Command.of(
+          HostCommand.of(
                   "dd",
                   "of=" + device(),
                   AT_ONCE,
@@ -121,7 +121,7 @@ final class DeviceParts implements VolumeParts {
                   "oflag=seek_bytes",
                   "conv=notrunc,nocreat,fsync",
                   "status=none")
-              .within(Step.LONG);
+              .withTimeout(Step.LONG);
       writing = DeviceStream.writing(host, write, position);
     }
     writing.give(bytes);
@@ -145,18 +145,18 @@ final class DeviceParts implements VolumeParts {
   @Override
   public void empty() throws StorageFailure {
     endStreams();
-    host.run(Command.of("blkdiscard", device()).within(Step.LONG));
+    host.run(HostCommand.of("blkdiscard", device()).withTimeout(Step.LONG));
     var isEmpty =
-        Command.of(
+        HostCommand.of(
                 "cmp",
                 "--quiet",
                 "--bytes=" + (sizeBytes + RunDigest.BEFORE_BYTES),
                 device(),
                 "/dev/zero")
-            .within(Step.LONG);
+            .withTimeout(Step.LONG);
     if (!host.run(isEmpty).succeeded()) {
       host.expectSuccess(
-          Command.of(
+          HostCommand.of(
                   "dd",
                   "if=/dev/zero",
                   "of=" + device(),
@@ -167,14 +167,14 @@ final class DeviceParts implements VolumeParts {
                   "oflag=seek_bytes",
                   "conv=notrunc,nocreat,fsync",
                   "status=none")
-              .within(Step.LONG));
+              .withTimeout(Step.LONG));
     }
   }
 
   @Override
   public byte[] digest() throws StorageFailure {
     endStreams();
-    var sum = host.expectSuccess(Command.of("sha256sum", device()).within(Step.LONG));
+    var sum = host.expectSuccess(HostCommand.of("sha256sum", device()).withTimeout(Step.LONG));
     return HexFormat.of().parseHex(sum.split(" ", 2)[0]);
   }
 
@@ -189,9 +189,9 @@ final class DeviceParts implements VolumeParts {
 
   /// Removes the device if it exists. Retries while it is briefly open, as by udev.
   static void remove(HostCommands host, String name) throws StorageFailure {
-    var command = Command.of("dmsetup", "remove", "--retry", name);
+    var command = HostCommand.of("dmsetup", "remove", "--retry", name);
     var removed = host.run(command);
-    if (!removed.succeeded() && host.run(Command.of("dmsetup", "info", name)).succeeded()) {
+    if (!removed.succeeded() && host.run(HostCommand.of("dmsetup", "info", name)).succeeded()) {
       throw host.failed(command, removed);
     }
   }

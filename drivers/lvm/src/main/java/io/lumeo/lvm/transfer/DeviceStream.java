@@ -1,6 +1,6 @@
 package io.lumeo.lvm.transfer;
 
-import io.lumeo.commands.Command;
+import io.lumeo.commands.HostCommand;
 import io.lumeo.lvm.HostCommands;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.Cancelled;
@@ -30,17 +30,17 @@ final class DeviceStream {
   /// Starts a command to read from.
   ///
   /// @param position the device offset at which its output begins
-  static DeviceStream reading(HostCommands host, Command command, long position)
+  static DeviceStream reading(HostCommands host, HostCommand command, long position)
       throws StorageFailure {
     var pipe = pipe();
-    return begin(host, pipe, command.to(pipe.sink()), pipe.sink(), position);
+    return begin(host, pipe, command.withSink(pipe.sink()), pipe.sink(), position);
   }
 
   /// Starts a command to write to.
-  static DeviceStream writing(HostCommands host, Command command, long position)
+  static DeviceStream writing(HostCommands host, HostCommand command, long position)
       throws StorageFailure {
     var pipe = pipe();
-    return begin(host, pipe, command.from(pipe.source()), pipe.source(), position);
+    return begin(host, pipe, command.withSource(pipe.source()), pipe.source(), position);
   }
 
   private static Pipe pipe() throws CommandFailed {
@@ -53,7 +53,7 @@ final class DeviceStream {
 
   /// @param end the command's end of the pipe, closed when it exits
   private static DeviceStream begin(
-      HostCommands host, Pipe pipe, Command command, Channel end, long position) {
+      HostCommands host, Pipe pipe, HostCommand command, Channel end, long position) {
     var task =
         new FutureTask<>(() -> {
           try (end) {

@@ -1,6 +1,6 @@
 package io.lumeo.lvm.transfer;
 
-import io.lumeo.commands.Command;
+import io.lumeo.commands.HostCommand;
 import io.lumeo.common.DeferredInterrupt;
 import io.lumeo.lvm.HostCommands;
 import io.lumeo.lvm.inventory.HostState;
@@ -116,8 +116,8 @@ public record MetadataSnapshots(HostCommands host, Path marks, ChangeLocks locks
     }
   }
 
-  private static Command message(String device, String words) {
-    return Command.of("dmsetup", "message", device + "-tpool", "0", words).within(AT_ONCE);
+  private static HostCommand message(String device, String words) {
+    return HostCommand.of("dmsetup", "message", device + "-tpool", "0", words).withTimeout(AT_ONCE);
   }
 
   /// Also runs on an interrupted thread, or the snapshot would leak.

@@ -1,8 +1,8 @@
 package io.lumeo.lvm.transfer;
 
-import io.lumeo.commands.Command;
+import io.lumeo.commands.HostCommand;
 import io.lumeo.common.DeferredInterrupt;
-import io.lumeo.common.text.Units;
+import io.lumeo.common.text.UnitFormat;
 import io.lumeo.lvm.HostCommands;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.content.Extent;
@@ -80,10 +80,10 @@ public record OpenParts(HostCommands host, Path marks, ChangeLocks locks, Activa
       DeviceParts.create(host, name, device, parts, false);
     } catch (StorageFailure.CommandFailed direct) {
       try (var _ = DeferredInterrupt.begin()) {
-        var sectorBytes = host.expectSuccess(Command.of("blockdev", "--getss", device)).strip();
+        var sectorBytes = host.expectSuccess(HostCommand.of("blockdev", "--getss", device)).strip();
         var loop =
             host.expectSuccess(
-                    Command.of(
+                    HostCommand.of(
                         "losetup",
                         "--find",
                         "--show",
@@ -95,7 +95,7 @@ public record OpenParts(HostCommands host, Path marks, ChangeLocks locks, Activa
                 .strip();
         // The kernel defers the detachment until the mapping is removed.
         try (DeviceParts.Cleanup _ =
-            () -> host.expectSuccess(Command.of("losetup", "--detach", loop))) {
+            () -> host.expectSuccess(HostCommand.of("losetup", "--detach", loop))) {
           DeviceParts.create(host, name, loop, parts, false);
         }
       } catch (StorageFailure.CommandFailed throughLoop) {
@@ -115,8 +115,8 @@ public record OpenParts(HostCommands host, Path marks, ChangeLocks locks, Activa
         DeviceParts.Cleanup _ = () -> release(name)) {
       mark(name, Optional.empty());
       host.expectSuccess(
-          Command.of("dmsetup", "create", name, "--readonly")
-              .reading("0 " + sizeBytes / Units.SECTOR_BYTES + " linear " + device + " 0\n"));
+          HostCommand.of("dmsetup", "create", name, "--readonly")
+              .withInput("0 " + sizeBytes / UnitFormat.SECTOR_BYTES + " linear " + device + " 0\n"));
       return reading.from("/dev/mapper/" + name);
     }
   }

@@ -1,7 +1,7 @@
 package io.lumeo.lvm.transfer;
 
-import io.lumeo.commands.Command;
-import io.lumeo.common.Progress;
+import io.lumeo.commands.HostCommand;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.lvm.HostCommands;
 import io.lumeo.lvm.inventory.HostState;
 import io.lumeo.lvm.report.VolumeRow;
@@ -79,7 +79,7 @@ public record SnapshotSpaceReader(HostCommands host, MetadataSnapshots metadataS
   /// once; volumes of inactive pools are omitted.
   ///
   /// @throws StorageFailure if the metadata cannot be read or the operation is cancelled
-  public Map<String, Long> exclusiveBytes(HostState state, Set<String> uuids, Progress progress)
+  public Map<String, Long> exclusiveBytes(HostState state, Set<String> uuids, ProgressMonitor progress)
       throws StorageFailure {
     var bytes = new HashMap<String, Long>();
     for (var group : state.report().groups()) {
@@ -147,8 +147,8 @@ public record SnapshotSpaceReader(HostCommands host, MetadataSnapshots metadataS
   private Map<Long, Long> unique(String metadata) throws StorageFailure {
     var listed =
         host.expectSuccess(
-            Command.of("thin_ls", "-m", "--no-headers", "-o", "DEV,EXCLUSIVE_BYTES", metadata)
-                .within(DEADLINE));
+            HostCommand.of("thin_ls", "-m", "--no-headers", "-o", "DEV,EXCLUSIVE_BYTES", metadata)
+                .withTimeout(DEADLINE));
     var unique = new HashMap<Long, Long>();
     for (var line : listed.lines().toList()) {
       var words = SPACES.split(line.strip(), -1);
@@ -174,8 +174,8 @@ public record SnapshotSpaceReader(HostCommands host, MetadataSnapshots metadataS
       throws StorageFailure {
     var command =
         ThinDelta.command(metadata, first, second)
-            .within(DELTA_DEADLINE)
-            .keeping(DELTA_LIMIT_BYTES);
+            .withTimeout(DELTA_DEADLINE)
+            .withOutputLimit(DELTA_LIMIT_BYTES);
     try {
       var result = host.run(command);
       return result.succeeded() && !result.truncated()

@@ -1,6 +1,6 @@
 package io.lumeo.lvm.transfer;
 
-import io.lumeo.commands.Command;
+import io.lumeo.commands.HostCommand;
 import io.lumeo.lvm.HostCommands;
 import io.lumeo.lvm.inventory.KernelStatus;
 import io.lumeo.lvm.plan.Guards;
@@ -50,7 +50,7 @@ public record ThinDelta(
           pool,
           metadata ->
               host.expectSuccess(
-                  command(metadata, id(first), id(second)).within(Step.SHORT).to(parser)));
+                  command(metadata, id(first), id(second)).withTimeout(Step.SHORT).withSink(parser)));
     }
     var delta = parser.delta();
     return new Delta(
@@ -77,14 +77,14 @@ public record ThinDelta(
         pool,
         metadata ->
             host.expectSuccess(
-                Command.of(
+                HostCommand.of(
                         "thin_dump",
                         "--metadata-snap",
                         "--dev-id",
                         Long.toString(id(volume)),
                         metadata)
-                    .within(Step.LONG)
-                    .to(parser)));
+                    .withTimeout(Step.LONG)
+                    .withSink(parser)));
     return Extent.tidy(parser.inherited(), volume.sizeBytes());
   }
 
@@ -97,8 +97,8 @@ public record ThinDelta(
   }
 
   /// @param metadata the device of a pool's frozen metadata
-  static Command command(String metadata, long first, long second) {
-    return Command.of(
+  static HostCommand command(String metadata, long first, long second) {
+    return HostCommand.of(
         "thin_delta",
         "-m",
         "--thin1",
@@ -118,15 +118,15 @@ public record ThinDelta(
         Math.min(pool.metadataBytes(), Guards.LARGEST_METADATA_BYTES),
         metadata ->
             host.expectSuccess(
-                Command.of(
+                HostCommand.of(
                         "thin_delta",
                         "--thin1",
                         Long.toString(first),
                         "--thin2",
                         Long.toString(second),
                         metadata)
-                    .within(Step.SHORT)
-                    .to(parser)));
+                    .withTimeout(Step.SHORT)
+                    .withSink(parser)));
     var after = new KernelStatus(host).read(context.host().report()).get(pool.uuid());
     if (!Objects.equals(after, context.host().status().get(pool.uuid()))) {
       throw new StorageFailure.Moved(

@@ -1,6 +1,6 @@
 package io.lumeo.lvm.transfer;
 
-import io.lumeo.common.text.Units;
+import io.lumeo.common.text.UnitFormat;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.content.Delta;
 import io.lumeo.storage.content.Extent;
@@ -49,7 +49,7 @@ final class ThinDeltaParser extends XmlTagChannel {
     var size = BLOCK_SIZE.matcher(one);
     var run = RUN.matcher(one);
     if (size.lookingAt()) {
-      blockBytes = Long.parseLong(size.group(1)) * Units.SECTOR_BYTES;
+      blockBytes = Long.parseLong(size.group(1)) * UnitFormat.SECTOR_BYTES;
     } else if (one.equals("</superblock>")) {
       whole = blockBytes > 0;
     } else if (blockBytes > 0 && run.lookingAt()) {

@@ -1,6 +1,6 @@
 package io.lumeo.lvm.transfer;
 
-import io.lumeo.common.text.Units;
+import io.lumeo.common.text.UnitFormat;
 import io.lumeo.storage.content.Extent;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,7 +22,7 @@ final class ThinDumpParser extends XmlTagChannel {
   @Override
   void read(String tag) {
     if (tag.startsWith("<superblock ")) {
-      blockBytes = attribute(tag, "data_block_size") * Units.SECTOR_BYTES;
+      blockBytes = attribute(tag, "data_block_size") * UnitFormat.SECTOR_BYTES;
     } else if (tag.startsWith("<device ")) {
       creationTime = attribute(tag, "creation_time");
     } else if (tag.startsWith("<single_mapping ") && attribute(tag, "time") < creationTime) {

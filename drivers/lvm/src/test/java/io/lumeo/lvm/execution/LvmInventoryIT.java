@@ -3,8 +3,8 @@ package io.lumeo.lvm.execution;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.lumeo.commands.Command;
-import io.lumeo.commands.Commands;
+import io.lumeo.commands.HostCommand;
+import io.lumeo.commands.CommandRunner;
 import io.lumeo.lvm.DriverRules;
 import io.lumeo.lvm.ExampleHost;
 import io.lumeo.lvm.LvmCommand;
@@ -56,7 +56,7 @@ class LvmInventoryIT {
     readAndCheck(guest.commands(LvmTools.ofDebian13()), "debian13.transcript");
   }
 
-  private static void readAndCheck(Commands host, String recording) throws Exception {
+  private static void readAndCheck(CommandRunner host, String recording) throws Exception {
     var transcript = new Transcript();
     var commands = transcript.recording(host);
     var reader = new LvmReader(commands, InstantSource.fixed(Instant.EPOCH));
@@ -100,11 +100,11 @@ class LvmInventoryIT {
     }
   }
 
-  private static void expectComplaint(Commands host, LvmError complaint, String... command)
+  private static void expectComplaint(CommandRunner host, LvmError complaint, String... command)
       throws Exception {
     var line = LvmCommand.of(command[0], List.of(command).subList(1, command.length));
-    var result = host.run(Command.of(line));
-    assertThat(result.exit()).as(result.toString()).isEqualTo(5);
+    var result = host.run(HostCommand.of(line));
+    assertThat(result.exitCode()).as(result.toString()).isEqualTo(5);
     assertThat(LvmError.of(result.stderr())).as(result.stderr()).isEqualTo(complaint);
   }
 

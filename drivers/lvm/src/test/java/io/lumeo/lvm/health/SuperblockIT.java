@@ -2,9 +2,9 @@ package io.lumeo.lvm.health;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.commands.Command;
-import io.lumeo.commands.LocalCommands;
-import io.lumeo.commands.helper.Allowlist;
+import io.lumeo.commands.HostCommand;
+import io.lumeo.commands.LocalCommandRunner;
+import io.lumeo.commands.helper.CommandAllowlist;
 import io.lumeo.lvm.HostCommands;
 import io.lumeo.lvm.health.FileSystemSpan.Query;
 import io.lumeo.testing.ScriptedCommands;
@@ -20,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// Superblocks as the file systems' own tools write them.
 class SuperblockIT {
   @TempDir Path directory;
-  private final HostCommands host = new HostCommands(LocalCommands.direct());
+  private final HostCommands host = new HostCommands(LocalCommandRunner.direct());
 
   @Test
   void itSaysHowFarAFileSystemReaches() throws Exception {
@@ -43,7 +43,7 @@ class SuperblockIT {
     }
     var all = new ArrayList<>(List.of(command));
     all.add(file.toString());
-    host.expectSuccess(Command.of(all));
+    host.expectSuccess(HostCommand.of(all));
     return file.toString();
   }
 
@@ -60,6 +60,6 @@ class SuperblockIT {
         .hasSize(20)
         .allSatisfy((question, span) -> assertThat(span).isEqualTo(8L << 20));
     assertThat(heads.ran()).hasSize(1);
-    assertThat(Allowlist.allows(Superblock.command(List.of("/dev/vg/a", "/dev/vg/b")))).isTrue();
+    assertThat(CommandAllowlist.allows(Superblock.command(List.of("/dev/vg/a", "/dev/vg/b")))).isTrue();
   }
 }

@@ -2,9 +2,9 @@ package io.lumeo.lvm.inventory;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.commands.Command;
+import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.CommandResult;
-import io.lumeo.commands.Commands;
+import io.lumeo.commands.CommandRunner;
 import io.lumeo.lvm.HostCommands;
 import io.lumeo.storage.StorageFailure;
 import java.time.Duration;
@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 
 /// Tests that only successful results obtained after the last invalidation are cached.
 class CommandCacheTest {
-  private static final Command QUESTION = Command.of("lvm", "lvmconfig");
+  private static final HostCommand QUESTION = HostCommand.of("lvm", "lvmconfig");
 
   private Instant now = Instant.parse("2026-03-01T12:00:00Z");
   private int asked;
@@ -23,14 +23,14 @@ class CommandCacheTest {
   private final CommandCache answers =
       new CommandCache(
           new HostCommands(
-              new Commands() {
+              new CommandRunner() {
                 @Override
                 public String host() {
                   return "here";
                 }
 
                 @Override
-                public CommandResult run(Command command) {
+                public CommandResult run(HostCommand command) {
                   asked++;
                   meanwhile.run();
                   return new CommandResult(exit, "answer " + asked, "", Duration.ZERO, false);

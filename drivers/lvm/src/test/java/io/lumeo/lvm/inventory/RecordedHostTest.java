@@ -154,7 +154,7 @@ class RecordedHostTest {
   }
 
   private static CommandResult says(String stdout, CommandResult old) {
-    return new CommandResult(old.exit(), stdout, old.stderr(), old.duration(), false);
+    return new CommandResult(old.exitCode(), stdout, old.stderr(), old.duration(), false);
   }
 
   private static HostState read(Transcript transcript) throws StorageFailure {

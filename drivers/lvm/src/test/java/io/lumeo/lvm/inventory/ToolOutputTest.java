@@ -6,10 +6,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.entry;
 
-import io.lumeo.commands.Command;
-import io.lumeo.commands.CommandFailure;
+import io.lumeo.commands.HostCommand;
+import io.lumeo.commands.HostCommandException;
 import io.lumeo.commands.CommandResult;
-import io.lumeo.common.json.InvalidJson;
+import io.lumeo.common.json.InvalidJsonException;
 import io.lumeo.lvm.HostCommands;
 import io.lumeo.lvm.health.FileSystemSpan;
 import io.lumeo.lvm.health.FileSystemSpan.Query;
@@ -38,7 +38,7 @@ import org.junit.jupiter.api.Test;
 class ToolOutputTest {
 
   @Test
-  void mountsAreFoundByNumberAndByPath() throws InvalidJson {
+  void mountsAreFoundByNumberAndByPath() throws InvalidJsonException {
     var table =
         MountTable.parse(
             """
@@ -64,7 +64,7 @@ class ToolOutputTest {
 
   /// XFS is grown by mount point, which must not be shadowed by another mount.
   @Test
-  void aPlaceThatWasMountedOverLeadsElsewhere() throws InvalidJson {
+  void aPlaceThatWasMountedOverLeadsElsewhere() throws InvalidJsonException {
     var table =
         MountTable.parse(
             """
@@ -135,7 +135,7 @@ class ToolOutputTest {
   void aZfsPoolIsLookedForWhereThereIsNothingElse() throws StorageFailure {
     var types = Map.of("/dev/a", "ext4", "/dev/b", "zfs_member", "/dev/c", "xfs");
     var devices = List.of("/dev/a", "/dev/b", "/dev/c", "/dev/two", "/dev/empty", "/dev/bad");
-    var asked = new ArrayList<Command>();
+    var asked = new ArrayList<HostCommand>();
     var warnings = new ArrayList<String>();
     var host =
         host(command -> {
@@ -157,7 +157,7 @@ class ToolOutputTest {
   }
 
   /// Simulates blkid on several devices: it stops at the first without a result.
-  private static CommandResult blkid(Command command, Map<String, String> types) {
+  private static CommandResult blkid(HostCommand command, Map<String, String> types) {
     var arguments = command.arguments();
     if (command.program().equals("find")) {
       return blkidOfEach(arguments.subList(1, arguments.indexOf("-maxdepth")), types);
@@ -214,7 +214,7 @@ class ToolOutputTest {
     assertThat(span(host(_ -> success("?")), "xfs", "/dev/a")).isEmpty();
     var without =
         host(command -> {
-          throw new CommandFailure.NotStarted(command + " is not there");
+          throw new HostCommandException.NotStarted(command + " is not there");
         });
     assertThat(span(without, "ext4", "/dev/a")).isEmpty();
   }
@@ -261,7 +261,7 @@ class ToolOutputTest {
     var withoutFind =
         host(command -> {
           if (command.program().equals("find")) {
-            throw new CommandFailure.NotStarted("find is not there");
+            throw new HostCommandException.NotStarted("find is not there");
           }
           return success(dump("", 20));
         });
@@ -355,10 +355,10 @@ class ToolOutputTest {
         List.of(new LvmReport.Group(group, List.of(), pools)), List.of(), List.of());
   }
 
-  private static CommandResult settings(Command command, List<String> asked) throws CommandFailure {
+  private static CommandResult settings(HostCommand command, List<String> asked) throws HostCommandException {
     asked.add(command.program());
     if (command.program().equals("pgrep")) {
-      throw new CommandFailure.NotStarted("no pgrep");
+      throw new HostCommandException.NotStarted("no pgrep");
     }
     if (command.program().equals("pidof")) {
       return success("12");
@@ -395,23 +395,23 @@ class ToolOutputTest {
 
   @Test
   void failuresOfCommandsAreThoseOfStorage() {
-    assertThatThrownBy(() -> host(_ -> failure(5, "a\nlast")).expectSuccess(Command.of("lvs")))
+    assertThatThrownBy(() -> host(_ -> failure(5, "a\nlast")).expectSuccess(HostCommand.of("lvs")))
         .isInstanceOf(StorageFailure.CommandFailed.class)
         .hasMessage("lvs on scripted exited with status 5: last");
-    assertThatThrownBy(() -> throwing(new CommandFailure.TimedOut("late")).run(Command.of("lvs")))
+    assertThatThrownBy(() -> throwing(new HostCommandException.TimedOut("late")).run(HostCommand.of("lvs")))
         .isInstanceOf(StorageFailure.TimedOut.class);
-    assertThatThrownBy(() -> throwing(new CommandFailure.Stuck("stuck")).run(Command.of("lvs")))
+    assertThatThrownBy(() -> throwing(new HostCommandException.Stuck("stuck")).run(HostCommand.of("lvs")))
         .isInstanceOf(StorageFailure.TimedOut.class)
         .hasMessage("stuck");
     assertThatThrownBy(
-            () -> throwing(new CommandFailure.Unreachable("away")).run(Command.of("lvs")))
+            () -> throwing(new HostCommandException.Unreachable("away")).run(HostCommand.of("lvs")))
         .isInstanceOf(StorageFailure.Unreachable.class);
     assertThatThrownBy(() ->
             host(
                     _ -> {
                       throw new InterruptedException();
                     })
-                .run(Command.of("lvs")))
+                .run(HostCommand.of("lvs")))
         .isInstanceOf(StorageFailure.Cancelled.class);
     assertThat(Thread.interrupted()).as("the interruption is kept").isTrue();
   }
@@ -419,11 +419,11 @@ class ToolOutputTest {
   @Test
   void anAnswerThatIsCutIsNone() {
     var cut = host(_ -> new CommandResult(0, "x", "", Duration.ZERO, true));
-    assertThatThrownBy(() -> cut.expectSuccess(Command.of("dmsetup", "status")))
+    assertThatThrownBy(() -> cut.expectSuccess(HostCommand.of("dmsetup", "status")))
         .hasMessageContaining("more than");
   }
 
-  private static HostCommands throwing(CommandFailure failure) {
+  private static HostCommands throwing(HostCommandException failure) {
     return host(_ -> {
       throw failure;
     });

@@ -3,8 +3,8 @@ package io.lumeo.lvm.plan;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.lumeo.commands.Commands;
-import io.lumeo.common.Progress;
+import io.lumeo.commands.CommandRunner;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.lvm.DriverRules;
 import io.lumeo.lvm.LvmCommand;
 import io.lumeo.lvm.LvmSystem;
@@ -80,7 +80,7 @@ class PlansTest {
   }
 
   private Outcome apply(Change change) throws StorageFailure {
-    return system.apply(system.plan(change), Progress.none());
+    return system.apply(system.plan(change), ProgressMonitor.none());
   }
 
   @Test
@@ -129,7 +129,7 @@ class PlansTest {
   private List<String> programsOf(Change change) throws StorageFailure {
     host.programs.clear();
     system.outline();
-    system.apply(system.planFromLastLook(change), Progress.none());
+    system.apply(system.planFromLastLook(change), ProgressMonitor.none());
     return host.programs;
   }
 
@@ -159,7 +159,7 @@ class PlansTest {
     host.programs.clear();
     var plan = system.planFromLastLook(snapshot(data, "second"));
     assertThat(host.programs).isEmpty();
-    assertThat(system.apply(plan, Progress.none()).result()).isEqualTo(Result.DONE);
+    assertThat(system.apply(plan, ProgressMonitor.none()).result()).isEqualTo(Result.DONE);
   }
 
   @Test
@@ -168,7 +168,7 @@ class PlansTest {
     system.outline();
     host.sequence++;
     var plan = system.planFromLastLook(snapshot(data, "night"));
-    assertThatThrownBy(() -> system.apply(plan, Progress.none()))
+    assertThatThrownBy(() -> system.apply(plan, ProgressMonitor.none()))
         .isInstanceOf(StorageFailure.Moved.class);
     assertThat(host.find("night")).isEmpty();
   }
@@ -180,7 +180,7 @@ class PlansTest {
     system.outline();
     host.lose(night);
     var plan = system.planFromLastLook(new Change.Rename(data.uuid, "night"));
-    assertThat(system.apply(plan, Progress.none()).result()).isEqualTo(Result.DONE);
+    assertThat(system.apply(plan, ProgressMonitor.none()).result()).isEqualTo(Result.DONE);
   }
 
   /// A user extends a volume with `lvextend`, then has Lumeo grow its file system.
@@ -190,7 +190,7 @@ class PlansTest {
     system.outline();
     data.extents = 60;
     var plan = system.planFromLastLook(new Change.GrowFileSystem(data.uuid));
-    assertThat(system.apply(plan, Progress.none()).result()).isEqualTo(Result.DONE);
+    assertThat(system.apply(plan, ProgressMonitor.none()).result()).isEqualTo(Result.DONE);
     assertThat(data.contentBytes).isEqualTo(60 * SimulatedHost.EXTENT);
   }
 
@@ -235,7 +235,7 @@ class PlansTest {
             "/var/lib/lumeo/vgcfg/vg.00000007.rename.%s.vg".formatted(plan.id()),
             "vg");
     assertThat(plan.sequence()).isEqualTo(7);
-    var outcome = system.apply(plan, Progress.none());
+    var outcome = system.apply(plan, ProgressMonitor.none());
     assertThat(outcome.backup()).isEqualTo(plan.steps().get(1).arguments().get(5));
     assertThat(host.files).containsKey(outcome.backup());
   }
@@ -251,7 +251,7 @@ class PlansTest {
         .containsExactly(
             "lvcreate -s -l 11 -pr -n s --addtag a=b --addtag lumeo.managed --addtag lumeo.origin=%s --addtag lumeo.run=ID --addtag lumeo.sequence=7 vg/data"
                 .formatted(data.uuid));
-    var outcome = system.apply(plan, Progress.none());
+    var outcome = system.apply(plan, ProgressMonitor.none());
     assertThat(outcome.result()).isEqualTo(Result.DONE);
     assertThat(outcome.effects()).contains("vg: 11 extents (44 MiB) less free than before");
     assertThat(outcome.volumes()).containsExactly(host.named("s").uuid);
@@ -285,7 +285,7 @@ class PlansTest {
     var active = system.plan(new Change.CreateClone(home.uuid, "c", true, NONE));
     assertThat(commands(active).getFirst())
         .startsWith("lvcreate -s -ky -K -n c --addtag lumeo.clone --addtag lumeo.managed");
-    system.apply(inactive, Progress.none());
+    system.apply(inactive, ProgressMonitor.none());
     assertThat(apply(new Change.Activate(host.named("s").uuid, true)).result())
         .isEqualTo(Result.DONE);
     assertThat(host.named("s").active).isTrue();
@@ -384,7 +384,7 @@ class PlansTest {
                 + " vg /dev/sdb",
             "lvconvert -y --type thin-pool -c 65536b --poolmetadata vg/lumeo-meta-BRIEF vg/p",
             "lvchange --addtag lumeo.managed --addtag lumeo.run=ID vg/p");
-    assertThat(system.apply(parts, Progress.none()).result()).isEqualTo(Result.DONE);
+    assertThat(system.apply(parts, ProgressMonitor.none()).result()).isEqualTo(Result.DONE);
     assertThat(host.named("p").kind).isEqualTo("thin-pool");
     assertThat(host.named("p").tags).contains(OwnTags.MANAGED);
   }
@@ -421,7 +421,7 @@ class PlansTest {
     var metadata = system.plan(new Change.ExtendPoolMetadata(pool.uuid, 33 * MIB));
     assertThat(commands(metadata)).containsExactly("lvextend --poolmetadatasize 37748736b vg/pool");
     assertThat(metadata.expected()).anyMatch(line -> line.contains("for the metadata spare"));
-    assertThat(system.apply(metadata, Progress.none()).result()).isEqualTo(Result.DONE);
+    assertThat(system.apply(metadata, ProgressMonitor.none()).result()).isEqualTo(Result.DONE);
     assertThat(apply(new Change.ExtendPoolMetadata(pool.uuid, 33 * MIB)).result())
         .isEqualTo(Result.UNCHANGED);
     assertThat(apply(new Change.ExtendPoolData(pool.uuid, 800 * MIB)).result())
@@ -451,7 +451,7 @@ class PlansTest {
             "lvchange --metadataprofile lumeo-70-20 vg/pool",
             "lvchange --monitor y vg/pool");
     assertThat(on.notes()).anyMatch(note -> note.startsWith("LVM cannot enforce a maximum"));
-    var outcome = system.apply(on, Progress.none());
+    var outcome = system.apply(on, ProgressMonitor.none());
     assertThat(outcome.result()).isEqualTo(Result.DONE);
     assertThat(outcome.effects()).noneMatch(effect -> effect.contains("autoextend"));
     assertThat(host.files.get("/etc/lvm/profile/lumeo-70-20.profile"))
@@ -479,7 +479,7 @@ class PlansTest {
             "lvchange -an vg/pool_tmeta",
             "lvconvert --repair vg/pool",
             "lvchange --addtag lumeo.repaired --addtag lumeo.run=ID vg/pool_meta0");
-    assertThat(system.apply(plan, Progress.none()).result()).isEqualTo(Result.DONE);
+    assertThat(system.apply(plan, ProgressMonitor.none()).result()).isEqualTo(Result.DONE);
     assertThat(host.named("pool_meta0").tags).contains(OwnTags.REPAIRED);
     assertThatThrownBy(() -> system.plan(new Change.RepairPoolMetadata(pool.uuid)))
         .isInstanceOf(StorageFailure.Refused.class);
@@ -504,7 +504,7 @@ class PlansTest {
             "lvrename vg lumeo-rollback-BRIEF home",
             "lvchange -kn vg/home",
             "lvchange -ay -K vg/home");
-    assertThat(system.apply(plan, Progress.none()).result()).isEqualTo(Result.DONE);
+    assertThat(system.apply(plan, ProgressMonitor.none()).result()).isEqualTo(Result.DONE);
     assertThat(host.named("snap").tags).contains("lumeo.policy=p");
     var after = system.outline();
     assertThat(after.nameOf(home.uuid)).contains("vg/home");
@@ -520,7 +520,7 @@ class PlansTest {
     var snap = host.classic("snap", "data", 11);
     var plan = system.plan(new Change.RollBack(data.uuid, snap.uuid, false, "before"));
     assertThat(commands(plan).getFirst()).startsWith("lvcreate -s -l 11 -n before");
-    var outcome = system.apply(plan, Progress.none());
+    var outcome = system.apply(plan, ProgressMonitor.none());
     assertThat(outcome.result()).isEqualTo(Result.DELAYED);
     assertThat(outcome.pending())
         .containsExactly(
@@ -533,7 +533,7 @@ class PlansTest {
     var completion = system.plan(new Change.Activate(data.uuid, true));
     assertThat(commands(completion))
         .containsExactly("lvchange --refresh vg/data", "lvpoll --polloperation merge -i 1 vg/data");
-    assertThat(system.apply(completion, Progress.none()).result()).isEqualTo(Result.DONE);
+    assertThat(system.apply(completion, ProgressMonitor.none()).result()).isEqualTo(Result.DONE);
     assertThat(host.find("snap")).isEmpty();
   }
 
@@ -562,7 +562,7 @@ class PlansTest {
             "lvchange --addtag lumeo.trash-until=1772370000 --addtag lumeo.trash=old vg/old",
             "lvrename vg old lumeo-trash-BRIEF-old",
             "lvchange -an vg/lumeo-trash-BRIEF-old");
-    system.apply(plan, Progress.none());
+    system.apply(plan, ProgressMonitor.none());
     assertThat(old.active).isFalse();
     assertThat(apply(new Change.Trash(old.uuid, Duration.ofHours(1))).result())
         .isEqualTo(Result.UNCHANGED);
@@ -579,7 +579,7 @@ class PlansTest {
     var purge = system.plan(new Change.Purge(old.uuid));
     assertThat(commands(purge)).containsExactly("lvremove -y vg/" + old.name);
     assertThat(purge.preconditions()).anyMatch(line -> line.contains(OwnTags.MANAGED));
-    assertThat(system.apply(purge, Progress.none()).result()).isEqualTo(Result.DONE);
+    assertThat(system.apply(purge, ProgressMonitor.none()).result()).isEqualTo(Result.DONE);
     assertThat(host.volumes).doesNotContainKey(old.uuid);
   }
 
@@ -598,7 +598,7 @@ class PlansTest {
             DriverRules.defaults(),
             InstantSource.fixed(NOW),
             new Random(1));
-    assertThatThrownBy(() -> other.apply(plan, Progress.none()))
+    assertThatThrownBy(() -> other.apply(plan, ProgressMonitor.none()))
         .isInstanceOf(StorageFailure.Refused.class)
         .hasMessageContaining("precondition no longer holds");
     assertThat(host.volumes).containsKey(old.uuid);
@@ -612,7 +612,7 @@ class PlansTest {
     var plan = system.plan(new Change.Purge(old.uuid));
     host.files.clear();
     var racing = new RunsBefore(host, "vgcfgbackup", () -> old.tags.add("lumeo.hold=ann"));
-    assertThatThrownBy(() -> another(racing).apply(plan, Progress.none()))
+    assertThatThrownBy(() -> another(racing).apply(plan, ProgressMonitor.none()))
         .isInstanceOf(StorageFailure.Refused.class)
         .hasMessageContaining("and no others");
     assertThat(host.volumes).containsKey(old.uuid);
@@ -629,11 +629,11 @@ class PlansTest {
             new RunsBefore(host, "lvrename", () -> looks.set(3)),
             "fullreport",
             () -> old.open = looks.getAndDecrement() > 0);
-    assertThat(another(looking).apply(plan, Progress.none()).result()).isEqualTo(Result.DONE);
+    assertThat(another(looking).apply(plan, ProgressMonitor.none()).result()).isEqualTo(Result.DONE);
     assertThat(old.active).isFalse();
   }
 
-  private LvmSystem another(Commands commands) {
+  private LvmSystem another(CommandRunner commands) {
     return new LvmSystem(
         "host",
         commands,
@@ -679,7 +679,7 @@ class PlansTest {
     assertThat(commands(tags)).containsExactly("lvchange --deltag old --addtag new vg/data");
     assertThat(tags.steps().getLast().undo())
         .endsWith("--deltag", "new", "--addtag", "old", "vg/data");
-    system.apply(tags, Progress.none());
+    system.apply(tags, ProgressMonitor.none());
     assertThat(data.tags).containsExactly("both", "new");
     assertThat(apply(new Change.SetTags(data.uuid, new TreeSet<>(Set.of("new")), NONE)).result())
         .isEqualTo(Result.UNCHANGED);
@@ -706,7 +706,7 @@ class PlansTest {
     var data = host.thick("data", 10);
     var plan = system.plan(new Change.Rename(data.uuid, "other"));
     host.sequence++;
-    assertThatThrownBy(() -> system.apply(plan, Progress.none()))
+    assertThatThrownBy(() -> system.apply(plan, ProgressMonitor.none()))
         .isInstanceOf(StorageFailure.Moved.class)
         .hasMessageContaining("sequence 8");
     host.sequence--;
@@ -721,7 +721,7 @@ class PlansTest {
             List.of(new Plan.Step("", List.of("rm", "-rf", "/"), List.of())),
             List.of(),
             List.of());
-    assertThatThrownBy(() -> system.apply(forged, Progress.none()))
+    assertThatThrownBy(() -> system.apply(forged, ProgressMonitor.none()))
         .isInstanceOf(StorageFailure.Moved.class);
     assertThat(host.programs).doesNotContain("rm");
     var elsewhere =
@@ -735,7 +735,7 @@ class PlansTest {
             plan.steps(),
             List.of(),
             List.of());
-    assertThatThrownBy(() -> system.apply(elsewhere, Progress.none()))
+    assertThatThrownBy(() -> system.apply(elsewhere, ProgressMonitor.none()))
         .isInstanceOf(StorageFailure.NotFound.class);
   }
 
@@ -755,7 +755,7 @@ class PlansTest {
         .isInstanceOf(StorageFailure.Cancelled.class)
         .hasMessageContaining("cannot be rolled back");
     assertThat(system.unfinished()).hasSize(1);
-    assertThat(system.finish(system.unfinished().getFirst(), Progress.none()).result())
+    assertThat(system.finish(system.unfinished().getFirst(), ProgressMonitor.none()).result())
         .isEqualTo(Result.DONE);
     assertThat(data.contentBytes).isEqualTo(80 * MIB);
   }
@@ -767,7 +767,7 @@ class PlansTest {
     breakBefore("old, lumeo-trash-", new Change.Trash(old.uuid, Duration.ofHours(1)));
     assertThat(old.tags).hasSize(3);
 
-    var outcome = system.undo(system.unfinished().getFirst(), Progress.none());
+    var outcome = system.undo(system.unfinished().getFirst(), ProgressMonitor.none());
 
     assertThat(outcome.result()).isEqualTo(Result.UNDONE);
     assertThat(outcome.effects()).containsExactly("the plan was rolled back");
@@ -788,7 +788,7 @@ class PlansTest {
         inUse ? "--merge" : "-y", new Change.RollBack(home.uuid, monday.uuid, true, "safety"));
     assertThat(host.find("safety")).isPresent();
 
-    var outcome = system.finish(system.unfinished().getFirst(), Progress.none());
+    var outcome = system.finish(system.unfinished().getFirst(), ProgressMonitor.none());
 
     assertThat(outcome.result()).isEqualTo(Result.UNDONE);
     assertThat(host.named("monday").uuid).isEqualTo(monday.uuid);
@@ -808,7 +808,7 @@ class PlansTest {
     assertThatThrownBy(() -> apply(again)).hasMessageContaining("interrupted rollback");
     assertThat(host.named("home")).isSameAs(home);
 
-    system.undo(system.unfinished().getFirst(), Progress.none());
+    system.undo(system.unfinished().getFirst(), ProgressMonitor.none());
     apply(again);
     assertThat(host.named("home")).isNotSameAs(home);
   }
@@ -822,7 +822,7 @@ class PlansTest {
     host.volumes.remove(home.uuid); // lvremove has outlived the process
     List.copyOf(host.volumes.values()).getLast().called("home");
 
-    var outcome = system.finish(system.unfinished().getFirst(), Progress.none());
+    var outcome = system.finish(system.unfinished().getFirst(), ProgressMonitor.none());
 
     assertThat(host.find("safety")).isPresent();
     assertThat(outcome.result()).isEqualTo(Result.DONE);
@@ -835,11 +835,11 @@ class PlansTest {
     breakBefore("resize2fs", extend(data, 80));
     var half = system.unfinished().getFirst();
 
-    assertThatThrownBy(() -> system.undo(half, Progress.none()))
+    assertThatThrownBy(() -> system.undo(half, ProgressMonitor.none()))
         .isInstanceOf(StorageFailure.Refused.class)
         .hasMessageContaining("nothing undoes 'extend vg/data to 80 MiB'; finish it");
-    assertThat(system.finish(half, Progress.none()).result()).isEqualTo(Result.DONE);
-    assertThatThrownBy(() -> system.undo(half, Progress.none()))
+    assertThat(system.finish(half, ProgressMonitor.none()).result()).isEqualTo(Result.DONE);
+    assertThatThrownBy(() -> system.undo(half, ProgressMonitor.none()))
         .isInstanceOf(StorageFailure.Refused.class)
         .hasMessageContaining("nothing to roll back");
   }
@@ -852,7 +852,7 @@ class PlansTest {
       }
     });
     var plan = system.plan(change);
-    assertThatThrownBy(() -> system.apply(plan, Progress.none()))
+    assertThatThrownBy(() -> system.apply(plan, ProgressMonitor.none()))
         .isInstanceOf(SimulatedHost.Killed.class);
     host.beforeEachChange(arguments -> {});
   }
@@ -863,7 +863,7 @@ class PlansTest {
     var plan = system.plan(new Change.Rename(data.uuid, "other"));
     var others =
         new ChangeLocks(directory.resolve("locks/host")).take(SimulatedHost.GROUP_UUID, "vg");
-    var waiting = new FutureTask<>(() -> system.apply(plan, Progress.none()));
+    var waiting = new FutureTask<>(() -> system.apply(plan, ProgressMonitor.none()));
     var waiter = Thread.ofVirtual().start(waiting);
     while (waiter.isAlive() && waiter.getState() != Thread.State.TIMED_WAITING) {
       Thread.onSpinWait();
@@ -878,13 +878,13 @@ class PlansTest {
     var data = host.thick("data", 10);
     var plan = system.plan(new Change.Rename(data.uuid, "other"));
     host.inject(SimulatedHost.Trouble.HANGS_IN_THE_KERNEL, 4);
-    assertThatThrownBy(() -> system.apply(plan, Progress.none()))
+    assertThatThrownBy(() -> system.apply(plan, ProgressMonitor.none()))
         .isInstanceOf(StorageFailure.TimedOut.class);
-    assertThatThrownBy(() -> system.apply(plan, Progress.none()))
+    assertThatThrownBy(() -> system.apply(plan, ProgressMonitor.none()))
         .isInstanceOf(StorageFailure.Unreachable.class)
         .hasMessageContaining("hung in the kernel");
     system.inventory();
-    assertThat(system.apply(plan, Progress.none()).result()).isEqualTo(Result.DONE);
+    assertThat(system.apply(plan, ProgressMonitor.none()).result()).isEqualTo(Result.DONE);
   }
 
   @Test
@@ -901,7 +901,7 @@ class PlansTest {
   }
 
   /// Stops a plan before the step whose title begins so.
-  private static final class StopsBefore implements Progress {
+  private static final class StopsBefore implements ProgressMonitor {
     private final String title;
     private boolean cancelled;
 

@@ -4,11 +4,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.lumeo.commands.Command;
-import io.lumeo.commands.CommandFailure;
+import io.lumeo.commands.HostCommand;
+import io.lumeo.commands.HostCommandException;
 import io.lumeo.commands.CommandResult;
-import io.lumeo.commands.Commands;
-import io.lumeo.common.Progress;
+import io.lumeo.commands.CommandRunner;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.lvm.DriverRules;
 import io.lumeo.lvm.HostCommands;
 import io.lumeo.lvm.LvmSystem;
@@ -79,7 +79,7 @@ class CarriedPartsTest {
   }
 
   /// The simulated host with what its volumes hold, and the devices that are made of them.
-  private final class DeviceMapper implements Commands {
+  private final class DeviceMapper implements CommandRunner {
     private final Map<String, byte[]> contents = new HashMap<>();
     private final Map<String, List<String>> tables = new HashMap<>();
     private boolean discards = true;
@@ -92,7 +92,7 @@ class CarriedPartsTest {
     }
 
     @Override
-    public CommandResult run(Command command) throws CommandFailure, InterruptedException {
+    public CommandResult run(HostCommand command) throws HostCommandException, InterruptedException {
       var a = command.arguments();
       return switch (a.getFirst()) {
         case "dmsetup" ->
@@ -125,7 +125,7 @@ class CarriedPartsTest {
       return new CommandResult(0, text, "", Duration.ZERO, false);
     }
 
-    private CommandResult device(Command command) {
+    private CommandResult device(HostCommand command) {
       var a = command.arguments();
       if (a.get(1).equals("create")) {
         tables.put(a.get(2), UTF_8.decode(command.input().duplicate()).toString().lines().toList());
@@ -147,7 +147,7 @@ class CarriedPartsTest {
       return (Integer.parseInt(last[0]) + Integer.parseInt(last[1])) * SECTOR;
     }
 
-    private CommandResult copy(Command command) {
+    private CommandResult copy(HostCommand command) {
       var options = new HashMap<String, String>();
       for (var word : command.arguments().subList(1, command.arguments().size())) {
         options.put(word.substring(0, word.indexOf('=')), word.substring(word.indexOf('=') + 1));
@@ -163,7 +163,7 @@ class CarriedPartsTest {
       return ok("");
     }
 
-    private static void hand(Command command, byte[] bytes) {
+    private static void hand(HostCommand command, byte[] bytes) {
       try {
         command.streams().sink().write(ByteBuffer.wrap(bytes));
       } catch (IOException nobodyReadsOn) {
@@ -171,7 +171,7 @@ class CarriedPartsTest {
       }
     }
 
-    private static byte[] taken(Command command) {
+    private static byte[] taken(HostCommand command) {
       try (var all = Channels.newInputStream(command.streams().source())) {
         return all.readAllBytes();
       } catch (IOException e) {
@@ -246,14 +246,14 @@ class CarriedPartsTest {
     var change =
         new Change.BeginCopy(
             pool.uuid, name, 8 << 20, base, "far-" + name, "far-home", NOW, new TreeSet<>());
-    return lvm.apply(lvm.plan(change), Progress.none()).volumes().stream()
+    return lvm.apply(lvm.plan(change), ProgressMonitor.none()).volumes().stream()
         .filter(uuid -> !uuid.equals(base))
         .findFirst()
         .orElseThrow();
   }
 
   private void complete(String uuid) throws StorageFailure {
-    lvm.apply(lvm.plan(new Change.CompleteCopy(uuid)), Progress.none());
+    lvm.apply(lvm.plan(new Change.CompleteCopy(uuid)), ProgressMonitor.none());
   }
 
   private Volume volume(String uuid) throws StorageFailure {
@@ -336,7 +336,7 @@ class CarriedPartsTest {
         .isInstanceOf(Refused.class)
         .hasMessageContaining("incomplete copy");
     // An abandoned partial copy can be removed immediately.
-    lvm.apply(lvm.plan(new Change.Purge(second)), Progress.none());
+    lvm.apply(lvm.plan(new Change.Purge(second)), ProgressMonitor.none());
     assertThat(host.find("second")).isEmpty();
   }
 

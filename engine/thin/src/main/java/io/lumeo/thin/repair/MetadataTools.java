@@ -18,7 +18,7 @@ public final class MetadataTools {
   /// @throws StorageException.Busy if the pool is open
   /// @throws IOException if the metadata cannot be read or the check is canceled
   public static CheckReport check(PoolFiles files, Progress progress) throws IOException {
-    try (var device = files.open(files.metadata(), FileDevice.Access.READ_ONLY)) {
+    try (var device = files.open(files.metadata(), FileDevice.AccessMode.READ_ONLY)) {
       device.lockExclusively();
       return new MetadataCheck(device, progress).run();
     }
@@ -37,7 +37,7 @@ public final class MetadataTools {
   /// @throws StorageException.Busy if the pool is open
   /// @throws IOException if an I/O error occurs or the check is canceled
   public static CheckReport clearNeedsCheck(PoolFiles files, Progress progress) throws IOException {
-    try (var device = files.open(files.metadata(), FileDevice.Access.READ_WRITE)) {
+    try (var device = files.open(files.metadata(), FileDevice.AccessMode.READ_WRITE)) {
       device.lockExclusively();
       var found = new MetadataCheck(device, progress).run();
       if (!found.problems().isEmpty() || (!found.needsCheck() && found.staleHints() == 0)) {
@@ -52,7 +52,7 @@ public final class MetadataTools {
   ///
   /// @throws StorageException.Damaged at the first damage; the XML is then left unterminated
   public static void dump(PoolFiles files, OutputStream out, Progress progress) throws IOException {
-    try (var device = files.open(files.metadata(), FileDevice.Access.READ_ONLY)) {
+    try (var device = files.open(files.metadata(), FileDevice.AccessMode.READ_ONLY)) {
       device.lockExclusively();
       new MetadataDump(device, out, progress).run();
     }

@@ -71,9 +71,9 @@ public final class Recovery implements Closeable {
   /// @throws StorageException.Damaged if no root is found
   public RecoveryReport repair(long root, long dataBlockBytes, Progress progress)
       throws IOException {
-    var source = lock(files.metadata(), FileDevice.Access.READ_ONLY);
+    var source = lock(files.metadata(), FileDevice.AccessMode.READ_ONLY);
     var kept = placeToKeep(".damaged");
-    var data = lock(files.data(), FileDevice.Access.READ_ONLY);
+    var data = lock(files.data(), FileDevice.AccessMode.READ_ONLY);
     var catalog = hold(Catalog.open(files.catalog()));
     var repair = new MetadataRepair(source, catalog, data, dataBlockBytes, progress);
     var candidates = repair.findDevices(root);
@@ -97,9 +97,9 @@ public final class Recovery implements Closeable {
                       + " as --dir"));
     }
     boolean hasOld = exists(files.metadata());
-    long oldBytes = hasOld ? lock(files.metadata(), FileDevice.Access.READ_ONLY).sizeBytes() : 0;
+    long oldBytes = hasOld ? lock(files.metadata(), FileDevice.AccessMode.READ_ONLY).sizeBytes() : 0;
     var kept = hasOld ? placeToKeep(".replaced") : null;
-    long dataBytes = lock(files.data(), FileDevice.Access.READ_ONLY).sizeBytes();
+    long dataBytes = lock(files.data(), FileDevice.AccessMode.READ_ONLY).sizeBytes();
     var catalog = hold(Catalog.open(files.catalog()));
     var scanner = new DumpScanner(hold(Files.newInputStream(dump)), Files.size(dump), progress);
     var restore = new MetadataRestore(scanner, dataBytes);
@@ -223,7 +223,7 @@ public final class Recovery implements Closeable {
   }
 
   private FileDevice lockBlank(Path path) throws IOException {
-    var device = lock(path, FileDevice.Access.READ_WRITE);
+    var device = lock(path, FileDevice.AccessMode.READ_WRITE);
     if (PoolMetadata.isFormatted(device)) {
       throw new StorageException.AlreadyExists(
           "%s is not empty; specify another target, or zero its first 4 KiB".formatted(path));
@@ -242,8 +242,8 @@ public final class Recovery implements Closeable {
   }
 
   private FileDevice draft(Path path, long sizeBytes) throws IOException {
-    try (var directory = TrustedDirectory.around(path)) {
-      directory.requireOwn(); // files are created, linked and renamed there by path
+    try (var directory = TrustedDirectory.openParentOf(path)) {
+      directory.requireOwnedByCaller(); // files are created, linked and renamed there by path
     }
     Files.deleteIfExists(path); // left by a killed recovery
     var draft = hold(FileDevice.create(path, sizeBytes));
@@ -307,7 +307,7 @@ public final class Recovery implements Closeable {
     }
   }
 
-  private FileDevice lock(Path path, FileDevice.Access access) throws IOException {
+  private FileDevice lock(Path path, FileDevice.AccessMode access) throws IOException {
     var device = hold(path.equals(into) ? FileDevice.open(path, access) : files.open(path, access));
     device.lockExclusively();
     return device;

@@ -187,7 +187,7 @@ public final class Catalog implements Closeable {
   }
 
   private byte[] readFile() throws IOException {
-    try (var dir = TrustedDirectory.around(file)) {
+    try (var dir = TrustedDirectory.openParentOf(file)) {
       foreignOwner = dir.foreignOwner();
       return dir.read(fileName(), MAX_BYTES);
     } catch (NoSuchFileException _) {
@@ -511,7 +511,7 @@ public final class Catalog implements Closeable {
   /// Durably replaces the bytes after the journal.
   private void replaceTail(byte[] bytes) throws IOException {
     toItsEnd(() -> {
-      try (var dir = TrustedDirectory.around(file);
+      try (var dir = TrustedDirectory.openParentOf(file);
           var to = dir.openFile(fileName(), StandardOpenOption.WRITE)) {
         to.truncate(end);
         writeFully(to, bytes, end);
@@ -573,7 +573,7 @@ public final class Catalog implements Closeable {
   private void append(byte[] bytes) throws IOException {
     var to = channel;
     if (to == null) {
-      try (var dir = TrustedDirectory.around(file)) {
+      try (var dir = TrustedDirectory.openParentOf(file)) {
         dir.delete(temporaryName());
         to = dir.openFile(fileName(), StandardOpenOption.WRITE);
       }
@@ -669,7 +669,7 @@ public final class Catalog implements Closeable {
 
   /// Returns the new file, open for writing.
   private FileChannel replaceFile(byte[] bytes) throws IOException {
-    try (var dir = TrustedDirectory.around(file)) {
+    try (var dir = TrustedDirectory.openParentOf(file)) {
       var fresh = dir.create(temporaryName(), TrustedDirectory.READABLE);
       try {
         writeFully(fresh, bytes, 0);

@@ -17,7 +17,7 @@ final class ExternalOrigins implements Closeable {
 
   /// Fails if there is no such file or device, or it cannot be read.
   static void check(String path) throws IOException {
-    FileDevice.open(pathOf(path), FileDevice.Access.READ_ONLY).close();
+    FileDevice.open(pathOf(path), FileDevice.AccessMode.READ_ONLY).close();
   }
 
   private static Path pathOf(String text) throws StorageException {
@@ -42,7 +42,7 @@ final class ExternalOrigins implements Closeable {
     if (known != null) {
       return known;
     }
-    var device = FileDevice.open(Path.of(path), FileDevice.Access.READ_ONLY);
+    var device = FileDevice.open(Path.of(path), FileDevice.AccessMode.READ_ONLY);
     opened.put(path, device);
     return device;
   }

@@ -45,11 +45,11 @@ public record PoolFiles(Path metadata, Path data, Path catalog) {
   ///
   /// @throws StorageException.NotFound if the file does not exist
   /// @throws StorageException.Denied if it is not trusted
-  public FileDevice open(Path file, FileDevice.Access access) throws IOException {
+  public FileDevice open(Path file, FileDevice.AccessMode access) throws IOException {
     if (!equals(in(metadata.resolveSibling("")))) {
       return FileDevice.open(file, access);
     }
-    try (var dir = TrustedDirectory.around(file)) {
+    try (var dir = TrustedDirectory.openParentOf(file)) {
       return dir.openDevice(String.valueOf(file.getFileName()), access);
     } catch (NoSuchFileException _) {
       if (file.equals(metadata) && hasLostMetadata()) {
@@ -62,7 +62,7 @@ public record PoolFiles(Path metadata, Path data, Path catalog) {
       throw new StorageException.NotFound(
           "cannot open %s: no such file; check the path".formatted(file));
     } catch (AccessDeniedException _) {
-      throw StorageException.Denied.to(file);
+      throw StorageException.Denied.forPath(file);
     }
   }
 

@@ -85,7 +85,7 @@ public final class PoolMaker {
   private static FileDevice openOrMake(
       PoolFiles files, Path path, long sizeBytes, String what, List<Path> made) throws IOException {
     if (Files.exists(path)) {
-      return files.open(path, FileDevice.Access.READ_WRITE);
+      return files.open(path, FileDevice.AccessMode.READ_WRITE);
     }
     if (sizeBytes <= 0) {
       throw new StorageException.InvalidArgument(

@@ -170,7 +170,7 @@ public final class Volumes implements Closeable {
       PoolFiles files, @Nullable PoolOptions options, PoolClock clock, Progress leftovers)
       throws IOException {
     boolean readOnly = options != null && options.readOnly();
-    var access = readOnly ? FileDevice.Access.READ_ONLY : FileDevice.Access.READ_WRITE;
+    var access = readOnly ? FileDevice.AccessMode.READ_ONLY : FileDevice.AccessMode.READ_WRITE;
     var opened = new ArrayList<Closeable>();
     try {
       var metadata = keep(opened, files.open(files.metadata(), access));

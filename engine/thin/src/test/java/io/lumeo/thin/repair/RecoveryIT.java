@@ -278,7 +278,7 @@ class RecoveryIT {
   /// Returns the root that a repair of [#image] would select.
   private Candidate bestWithoutSuperblock() throws IOException {
     try (var device = new MemoryDevice(image.blocks() * MetadataImage.BLOCK);
-        var data = FileDevice.open(files.data(), FileDevice.Access.READ_ONLY);
+        var data = FileDevice.open(files.data(), FileDevice.AccessMode.READ_ONLY);
         var catalog = Catalog.open(files.catalog())) {
       for (long block = 1; block < image.blocks(); block++) {
         device.write(block * MetadataImage.BLOCK, image.block(block));
@@ -531,7 +531,7 @@ class RecoveryIT {
   }
 
   private static void grow(Path file, long sizeBytes) throws IOException {
-    try (var device = FileDevice.open(file, FileDevice.Access.READ_WRITE)) {
+    try (var device = FileDevice.open(file, FileDevice.AccessMode.READ_WRITE)) {
       device.extend(sizeBytes);
     }
   }

@@ -58,7 +58,7 @@ class LargeDeletionIT {
   private static Volumes open(PoolFiles files) throws IOException {
     return Volumes.open(
         files,
-        FileDevice.open(files.metadata(), FileDevice.Access.READ_WRITE),
+        FileDevice.open(files.metadata(), FileDevice.AccessMode.READ_WRITE),
         new ForgetfulDevice(BLOCKS * BLOCK),
         null,
         new SimulatedPoolClock());

@@ -318,7 +318,7 @@ class VolumesBadInputTest {
   void aPoolThatNeedsACheckKeepsItsCatalog() throws IOException {
     changeMetadata(MetadataImage.FLAGS, 1);
     var old = directory.resolve("old");
-    try (var metadata = FileDevice.open(files.metadata(), FileDevice.Access.READ_ONLY)) {
+    try (var metadata = FileDevice.open(files.metadata(), FileDevice.AccessMode.READ_ONLY)) {
       assertThat(metadata.sizeBytes()).isEqualTo(MIB);
     }
     // As if the last commit had been lost: the metadata of an empty pool.

@@ -128,8 +128,8 @@ class VolumesTest {
 
   private void kernel(Kernel kernel) throws IOException {
     volumes.close();
-    try (var metadata = FileDevice.open(files.metadata(), FileDevice.Access.READ_WRITE);
-        var data = FileDevice.open(files.data(), FileDevice.Access.READ_WRITE);
+    try (var metadata = FileDevice.open(files.metadata(), FileDevice.AccessMode.READ_WRITE);
+        var data = FileDevice.open(files.data(), FileDevice.AccessMode.READ_WRITE);
         var pool = Pool.open(metadata, data, PoolOptions.DEFAULT, clock)) {
       kernel.use(pool);
     }

@@ -2,7 +2,7 @@ package io.lumeo.agent.change;
 
 import io.lumeo.audit.AuditEntry;
 import io.lumeo.common.json.Json;
-import io.lumeo.common.json.Records;
+import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.naming.OwnTags;
 import io.lumeo.storage.plan.Change;
@@ -33,8 +33,8 @@ record ChangeFields(Change change, Optional<Inventory> seen) {
     }
     var before = text(target(targets.getFirst(), seen.get()));
     before.putAll(line.before());
-    var after = text(Records.fields((Record) change));
-    after.remove(Records.TYPE);
+    var after = text(JsonRecordMapper.fields((Record) change));
+    after.remove(JsonRecordMapper.TYPE);
     after.putAll(line.after());
     return wider.changed(before, after);
   }
@@ -62,7 +62,7 @@ record ChangeFields(Change change, Optional<Inventory> seen) {
     var texts = new TreeMap<String, String>();
     fields.forEach((name, value) -> {
       if (value != null) {
-        var text = value instanceof String plain ? plain : Json.text(value);
+        var text = value instanceof String plain ? plain : Json.writeString(value);
         texts.put(name, text.length() <= LONGEST ? text : text.substring(0, LONGEST) + "…");
       }
     });

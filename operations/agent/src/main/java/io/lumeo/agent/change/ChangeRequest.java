@@ -1,6 +1,6 @@
 package io.lumeo.agent.change;
 
-import io.lumeo.common.Progress;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageSystem;
@@ -15,7 +15,7 @@ public final class ChangeRequest {
   final Author author;
   final @Nullable Change change;
   final @Nullable Wish wish;
-  Progress progress = Progress.none();
+  ProgressMonitor progress = ProgressMonitor.none();
   private @Nullable Long sequence;
   @Nullable String verb;
   private @Nullable Confirmation confirmation;
@@ -60,7 +60,7 @@ public final class ChangeRequest {
   }
 
   /// Reports progress to `listener`, which may also cancel.
-  public ChangeRequest reportingTo(Progress listener) {
+  public ChangeRequest reportingTo(ProgressMonitor listener) {
     progress = listener;
     return this;
   }

@@ -4,8 +4,8 @@ import io.lumeo.agent.InstrumentedCommands;
 import io.lumeo.agent.process.TimeSource;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.audit.Executed;
-import io.lumeo.common.Progress;
-import io.lumeo.common.json.Records;
+import io.lumeo.common.ProgressMonitor;
+import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageSystem;
@@ -217,7 +217,7 @@ public final class ChangeService {
   ///
   /// @throws IOException if it cannot be recorded; if before the change, nothing was done
   public ActionResult attempt(
-      StorageSystem system, Intent intent, Change change, String reason, Progress progress)
+      StorageSystem system, Intent intent, Change change, String reason, ProgressMonitor progress)
       throws IOException {
     for (var attempt = 1; ; attempt++) {
       Plan plan;
@@ -302,7 +302,7 @@ public final class ChangeService {
   /// Finishes an interrupted plan. Not for a dry run.
   ///
   /// @throws StorageFailure if the plan cannot be finished or recorded
-  public Outcome finish(StorageSystem system, Author author, UnfinishedPlan half, Progress progress)
+  public Outcome finish(StorageSystem system, Author author, UnfinishedPlan half, ProgressMonitor progress)
       throws StorageFailure {
     return settle(system, author, "plan.finish", half.plan(), () -> system.finish(half, progress));
   }
@@ -310,7 +310,7 @@ public final class ChangeService {
   /// Undoes an interrupted plan. Not for a dry run.
   ///
   /// @throws StorageFailure if the plan cannot be rolled back or recorded
-  public Outcome undo(StorageSystem system, Author author, UnfinishedPlan half, Progress progress)
+  public Outcome undo(StorageSystem system, Author author, UnfinishedPlan half, ProgressMonitor progress)
       throws StorageFailure {
     return settle(system, author, "plan.undo", half.plan(), () -> system.undo(half, progress));
   }
@@ -355,7 +355,7 @@ public final class ChangeService {
   }
 
   private static Plan warned(Plan plan, String reason) {
-    return Records.with(
+    return JsonRecordMapper.with(
         plan, "warnings", Stream.concat(plan.warnings().stream(), Stream.of(reason)).toList());
   }
 

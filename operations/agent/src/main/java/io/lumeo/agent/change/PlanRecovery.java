@@ -3,7 +3,7 @@ package io.lumeo.agent.change;
 import io.lumeo.agent.AgentState;
 import io.lumeo.agent.HostSetup;
 import io.lumeo.audit.AuditResult;
-import io.lumeo.common.Progress;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
@@ -127,7 +127,7 @@ public final class PlanRecovery {
     var intent = new Intent("agent", "local", "plan.finish", host.name(), List.of(plan.pool()));
     var open = openOf(plan, intent);
     var execution =
-        state.changes().execute(system, plan, false, () -> system.finish(half, Progress.none()));
+        state.changes().execute(system, plan, false, () -> system.finish(half, ProgressMonitor.none()));
     var words = execution.result().words();
     var isDone = execution.thrown() == null;
     state.changes().announce(plan, !isDone);

@@ -3,7 +3,7 @@ package io.lumeo.agent.forecast;
 import io.lumeo.alerts.AlertText;
 import io.lumeo.alerts.Notice;
 import io.lumeo.alerts.metrics.Observations;
-import io.lumeo.common.text.Words;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.Usage;
@@ -88,7 +88,7 @@ public final class Extensions {
   private void add(String what, SortedMap<String, String> labels, long fromBytes, long toBytes) {
     var title =
         "%s on %s was extended from %s to %s"
-            .formatted(what, now.system(), Words.bytes(fromBytes), Words.bytes(toBytes));
+            .formatted(what, now.system(), HumanFormat.bytes(fromBytes), HumanFormat.bytes(toBytes));
     var text =
         new AlertText(
             title, "No action is required unless it grows faster than expected.", List.of());

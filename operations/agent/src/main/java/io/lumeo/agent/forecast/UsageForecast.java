@@ -115,7 +115,7 @@ public record UsageForecast(
 
   private static Level level(Rule rule, Rule.Step step, FullDate date, Outlook used) {
     var share = rule.usedShare(step);
-    return new Level(step.severity().word(), share, used.reaches(share * date.limitBytes()));
+    return new Level(step.severity().label(), share, used.reaches(share * date.limitBytes()));
   }
 
   /// Describes the forecast's method, data and error.

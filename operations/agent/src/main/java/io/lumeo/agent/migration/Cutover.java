@@ -4,7 +4,7 @@ import io.lumeo.agent.runs.CopyTarget;
 import io.lumeo.agent.runs.Hooks;
 import io.lumeo.agent.runs.ResolvedPolicy;
 import io.lumeo.agent.runs.VolumeSelection;
-import io.lumeo.common.Progress;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.configuration.settings.Hook;
 import io.lumeo.configuration.settings.PolicySettings;
 import io.lumeo.configuration.settings.Selector;
@@ -38,7 +38,7 @@ public final class Cutover {
 
   private final MigrationRun run;
   private final Migration migration;
-  private final Progress progress;
+  private final ProgressMonitor progress;
   private final Consumer<Stage> stages;
   private long carriedBytes;
 
@@ -77,7 +77,7 @@ public final class Cutover {
       Inventory there) {}
 
   /// @param stages receives each stage as it starts
-  public Cutover(MigrationRun run, Progress progress, Consumer<Stage> stages) {
+  public Cutover(MigrationRun run, ProgressMonitor progress, Consumer<Stage> stages) {
     this.run = run;
     this.migration = run.migration();
     this.progress = progress;

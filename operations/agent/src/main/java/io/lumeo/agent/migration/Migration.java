@@ -1,7 +1,7 @@
 package io.lumeo.agent.migration;
 
 import io.lumeo.agent.runs.CopyTarget;
-import io.lumeo.common.text.Words;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.settings.CopySettings;
 import io.lumeo.configuration.settings.HostSettings;
@@ -47,7 +47,7 @@ public record Migration(PolicySettings policy, MigrationSettings settings) {
         .filter(migration -> migration.id().equals(id))
         .findFirst()
         .orElseThrow(
-            () -> new NotFound("migration '%s' does not exist".formatted(Words.printable(id))));
+            () -> new NotFound("migration '%s' does not exist".formatted(HumanFormat.sanitize(id))));
   }
 
   /// Checks that a volume is not the target of an unfinished migration.

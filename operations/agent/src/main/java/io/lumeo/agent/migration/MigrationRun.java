@@ -14,7 +14,7 @@ import io.lumeo.agent.runs.ResolvedPolicy;
 import io.lumeo.agent.runs.RetentionRun;
 import io.lumeo.agent.runs.VolumeSelection;
 import io.lumeo.audit.AuditResult;
-import io.lumeo.common.Progress;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.copies.Copied;
 import io.lumeo.copies.SnapshotCopier;
 import io.lumeo.policies.RunKey;
@@ -116,7 +116,7 @@ public record MigrationRun(
   /// @return the last copy, with the total bytes transferred
   /// @throws StorageFailure if a snapshot or transfer fails
   /// @throws IOException if the audit log cannot be written
-  public Copied catchUp(Progress progress) throws StorageFailure, IOException {
+  public Copied catchUp(ProgressMonitor progress) throws StorageFailure, IOException {
     long resumed = 0;
     var here = here();
     var there = there();
@@ -139,7 +139,7 @@ public record MigrationRun(
   }
 
   /// The inventories only supply names; the copier reads its own.
-  private Copied carry(Volume snapshot, Inventory here, CopyTarget there, Progress progress)
+  private Copied carry(Volume snapshot, Inventory here, CopyTarget there, ProgressMonitor progress)
       throws StorageFailure, IOException {
     var id = migration.copies().id();
     var run = Objects.requireNonNull(SnapshotTags.run(snapshot.tags()));
@@ -319,7 +319,7 @@ public record MigrationRun(
             default -> false;
           };
       if (isOfFinish) {
-        changes.finish(host.system(), author, half, Progress.none());
+        changes.finish(host.system(), author, half, ProgressMonitor.none());
         seen = host.system().outline();
       }
     }

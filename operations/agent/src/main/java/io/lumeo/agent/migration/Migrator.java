@@ -6,7 +6,7 @@ import io.lumeo.agent.change.AdmissionCheck;
 import io.lumeo.agent.change.Author;
 import io.lumeo.agent.process.TimeSource;
 import io.lumeo.agent.runs.CopyTarget;
-import io.lumeo.common.Progress;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.ConfigurationReader;
 import io.lumeo.configuration.PolicyChange;
@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
 /// repeated and no scheduled run interferes.
 ///
 /// @param progress also cancels waiting for a lock or for the writer
-public record Migrator(Site site, Author author, TimeSource time, Progress progress) {
+public record Migrator(Site site, Author author, TimeSource time, ProgressMonitor progress) {
   /// The default snapshot schedule of a migration.
   public static final String USUAL_SCHEDULE = "*/15 * * * *";
 

@@ -1,9 +1,9 @@
 package io.lumeo.agent.process;
 
-import io.lumeo.commands.Command;
-import io.lumeo.commands.CommandFailure;
-import io.lumeo.commands.Commands;
-import io.lumeo.commands.LocalCommands;
+import io.lumeo.commands.HostCommand;
+import io.lumeo.commands.HostCommandException;
+import io.lumeo.commands.CommandRunner;
+import io.lumeo.commands.LocalCommandRunner;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,11 +19,11 @@ public final class Supervisor {
   private static final System.Logger LOG = System.getLogger(Supervisor.class.getName());
   private static final Duration DEADLINE = Duration.ofSeconds(20);
 
-  private final Commands commands;
+  private final CommandRunner commands;
   private final Optional<String> socket;
   private final Optional<Duration> patience;
 
-  private Supervisor(Commands commands, Optional<String> socket, Optional<Duration> patience) {
+  private Supervisor(CommandRunner commands, Optional<String> socket, Optional<Duration> patience) {
     this.commands = commands;
     this.socket = socket;
     this.patience = patience;
@@ -31,18 +31,18 @@ public final class Supervisor {
 
   /// The supervisor of this process, if it has one.
   public static Supervisor ofProcess() {
-    return of(name -> Optional.ofNullable(System.getenv(name)), LocalCommands.direct());
+    return of(name -> Optional.ofNullable(System.getenv(name)), LocalCommandRunner.direct());
   }
 
   /// No supervisor.
   public static Supervisor none() {
-    return of(_ -> Optional.empty(), LocalCommands.direct());
+    return of(_ -> Optional.empty(), LocalCommandRunner.direct());
   }
 
   /// The supervisor named in the environment, per sd_notify(3) and sd_watchdog_enabled(3).
   ///
   /// @param commands run programs on this host, as children of this process
-  public static Supervisor of(Function<String, Optional<String>> environment, Commands commands) {
+  public static Supervisor of(Function<String, Optional<String>> environment, CommandRunner commands) {
     var self = Long.toString(ProcessHandle.current().pid());
     var isMeant = environment.apply("WATCHDOG_PID").map(self::equals).orElse(true);
     return new Supervisor(
@@ -91,19 +91,19 @@ public final class Supervisor {
     }
     var line = new ArrayList<>(List.of("systemd-notify"));
     line.addAll(List.of(words));
-    var command = Command.of(line).within(DEADLINE).with("NOTIFY_SOCKET", socket.get());
+    var command = HostCommand.of(line).withTimeout(DEADLINE).with("NOTIFY_SOCKET", socket.get());
     try {
       var result = commands.run(command);
       if (!result.succeeded()) {
-        warn(command, result.complaint());
+        warn(command, result.errorLine());
       }
-    } catch (CommandFailure failure) {
+    } catch (HostCommandException failure) {
       warn(command, String.valueOf(failure.getMessage()));
     }
   }
 
   /// A failed notification must not stop the agent.
-  private static void warn(Command command, String why) {
+  private static void warn(HostCommand command, String why) {
     LOG.log(
         System.Logger.Level.WARNING,
         () ->

@@ -7,8 +7,8 @@ import io.lumeo.agent.change.ChangeRecorder;
 import io.lumeo.agent.change.ChangeService;
 import io.lumeo.agent.change.Intent;
 import io.lumeo.audit.AuditResult;
-import io.lumeo.common.Progress;
-import io.lumeo.common.text.Words;
+import io.lumeo.common.ProgressMonitor;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.copies.Copied;
 import io.lumeo.copies.CopyComparer;
 import io.lumeo.copies.CopyProposal;
@@ -107,7 +107,7 @@ public record CopyRun(ChangeService changes, ChangeRecorder recorder, Author aut
 
   /// Describes a proposed copy, to follow the word "would".
   public static String words(CopyProposal proposal) {
-    var bytes = Words.bytes(proposal.delta().bytes());
+    var bytes = HumanFormat.bytes(proposal.delta().bytes());
     if (proposal.there().isPresent()) {
       return "change nothing: the copy already exists";
     }
@@ -122,7 +122,7 @@ public record CopyRun(ChangeService changes, ChangeRecorder recorder, Author aut
   public static String words(Job job, Copied copied) {
     var place =
         "on %s as %s".formatted(job.to().host().name(), job.to().nameOf(job.nameOf(copied)));
-    var bytes = Words.bytes(copied.carriedBytes());
+    var bytes = HumanFormat.bytes(copied.carriedBytes());
     var outcome =
         copied.unchanged()
             ? "unchanged: already %s".formatted(place)
@@ -151,7 +151,7 @@ public record CopyRun(ChangeService changes, ChangeRecorder recorder, Author aut
   ///
   /// @throws StorageFailure if it cannot be, with what to do; the next attempt goes on from there
   /// @throws IOException if it cannot be recorded
-  public Copied copy(Job job, Progress progress) throws StorageFailure, IOException {
+  public Copied copy(Job job, ProgressMonitor progress) throws StorageFailure, IOException {
     return recorded(
         job.from(),
         job.request().snapshot(),
@@ -171,7 +171,7 @@ public record CopyRun(ChangeService changes, ChangeRecorder recorder, Author aut
   /// @throws StorageFailure.Damaged if a copy differs
   /// @throws StorageFailure.NotFound if there is nothing to compare
   /// @throws IOException if it cannot be recorded
-  public String compare(HostSetup from, Volume named, String name, CopyTarget to, Progress progress)
+  public String compare(HostSetup from, Volume named, String name, CopyTarget to, ProgressMonitor progress)
       throws StorageFailure, IOException {
     checkWithinReach(from);
     checkWithinReach(to.host());

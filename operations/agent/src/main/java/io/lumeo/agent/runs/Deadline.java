@@ -1,12 +1,12 @@
 package io.lumeo.agent.runs;
 
 import io.lumeo.agent.process.TimeSource;
-import io.lumeo.common.Progress;
+import io.lumeo.common.ProgressMonitor;
 import java.time.Duration;
 import java.util.function.BooleanSupplier;
 
 /// Cancels an operation on timeout or shutdown.
-final class Deadline implements Progress {
+final class Deadline implements ProgressMonitor {
   private static final Duration LEAST = Duration.ofSeconds(1);
 
   private final TimeSource time;
@@ -27,7 +27,7 @@ final class Deadline implements Progress {
 
   /// A command started just before the deadline still gets some time.
   @Override
-  public Duration atMost(Duration longest) {
+  public Duration timeLimit(Duration longest) {
     var left = Duration.ofNanos(endNanos - time.nanos());
     var given = left.compareTo(LEAST) < 0 ? LEAST : left;
     return given.compareTo(longest) < 0 ? given : longest;

@@ -2,8 +2,8 @@ package io.lumeo.agent.runs;
 
 import static io.lumeo.problem.ProblemCode.EXTENSION_FAILED;
 import static io.lumeo.problem.ProblemCode.GROUP_CANNOT_EXTEND;
-import static io.lumeo.problem.ProblemCode.POOL_NOT_WATCHED;
-import static io.lumeo.problem.ProblemCode.SELF_EXTENSION_BEYOND_LIMIT;
+import static io.lumeo.problem.ProblemCode.POOL_NOT_MONITORED;
+import static io.lumeo.problem.ProblemCode.AUTO_EXTEND_BEYOND_LIMIT;
 
 import io.lumeo.agent.RunContext;
 import io.lumeo.agent.change.ActionResult;
@@ -47,7 +47,7 @@ public final class GrowthRun {
 
   /// The problem kinds of growth.
   private static final Set<ProblemCode> CODES =
-      Set.of(EXTENSION_FAILED, GROUP_CANNOT_EXTEND, POOL_NOT_WATCHED, SELF_EXTENSION_BEYOND_LIMIT);
+      Set.of(EXTENSION_FAILED, GROUP_CANNOT_EXTEND, POOL_NOT_MONITORED, AUTO_EXTEND_BEYOND_LIMIT);
 
   private final RunContext context;
   private final Backoff backoff;
@@ -163,8 +163,8 @@ public final class GrowthRun {
   private void carryOut(GrowthItem item, GrowthDecision decision) throws IOException {
     switch (decision) {
       case GrowthDecision.Nothing _ -> {
-        context.resolve(POOL_NOT_WATCHED, item.name());
-        context.resolve(SELF_EXTENSION_BEYOND_LIMIT, item.name());
+        context.resolve(POOL_NOT_MONITORED, item.name());
+        context.resolve(AUTO_EXTEND_BEYOND_LIMIT, item.name());
         backoff.succeeded(item.name());
         recorded.reset(item.name());
         context.report(GROUP_CANNOT_EXTEND, item.name(), whyNoRoom(item));
@@ -277,8 +277,8 @@ public final class GrowthRun {
     if (told.wasAcquiredAt(item.uuid(), now)) {
       return; // what is known of its pool is from before it was told
     }
-    context.report(POOL_NOT_WATCHED, item.name(), why(delegated, delegated.warnings()));
-    context.report(SELF_EXTENSION_BEYOND_LIMIT, item.name(), why(delegated, delegated.beyond()));
+    context.report(POOL_NOT_MONITORED, item.name(), why(delegated, delegated.warnings()));
+    context.report(AUTO_EXTEND_BEYOND_LIMIT, item.name(), why(delegated, delegated.beyond()));
     var wrong =
         why(
             delegated,
@@ -297,10 +297,10 @@ public final class GrowthRun {
             .formatted(rule.stepPercent(), rule.thresholdPercent());
     var result = attempt(item, DELEGATE, new Change.SetSelfExtension(item.uuid(), rule), reason);
     if (result.isGood()) {
-      context.resolve(POOL_NOT_WATCHED, item.name());
+      context.resolve(POOL_NOT_MONITORED, item.name());
     } else {
       told.reset(item.uuid()); // it is told again after the backoff
-      context.report(POOL_NOT_WATCHED, item.name(), why(delegated, List.of(result.words())));
+      context.report(POOL_NOT_MONITORED, item.name(), why(delegated, List.of(result.words())));
     }
   }
 

@@ -7,8 +7,8 @@ import io.lumeo.agent.change.PendingChange;
 import io.lumeo.audit.AuditEntry;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.audit.Executed;
-import io.lumeo.commands.Command;
-import io.lumeo.commands.CommandFailure;
+import io.lumeo.commands.HostCommand;
+import io.lumeo.commands.HostCommandException;
 import io.lumeo.configuration.settings.Hook;
 import io.lumeo.storage.plan.Outcome;
 import java.io.IOException;
@@ -77,8 +77,8 @@ public record Hooks(RunContext context, ResolvedPolicy policy, Instant scheduled
   private ActionResult run(Hook hook, Intent intent, @Nullable PendingChange pending)
       throws IOException, InterruptedException {
     var command =
-        Command.of(hook.command())
-            .within(hook.deadline())
+        HostCommand.of(hook.command())
+            .withTimeout(hook.deadline())
             .with("LUMEO_POLICY", policy.id())
             .with("LUMEO_HOST", context.name())
             .with("LUMEO_SCHEDULED", scheduledAt.toString());
@@ -87,15 +87,15 @@ public record Hooks(RunContext context, ResolvedPolicy policy, Instant scheduled
     ActionResult result;
     try {
       var answer = context.host().commands().run(command);
-      executed = new Executed(command.arguments(), answer.exit(), answer.duration());
+      executed = new Executed(command.arguments(), answer.exitCode(), answer.duration());
       result =
           answer.succeeded()
               ? new ActionResult.Done(Outcome.Result.DONE, "%s ran".formatted(program))
               : new ActionResult.Failed(
                   "hook %s exited with status %d: %s"
-                      .formatted(program, answer.exit(), answer.complaint()),
+                      .formatted(program, answer.exitCode(), answer.errorLine()),
                   false);
-    } catch (CommandFailure failure) {
+    } catch (HostCommandException failure) {
       result = new ActionResult.Failed("hook: " + failure.getMessage(), false);
     } catch (InterruptedException stopped) {
       var words = "hook %s was interrupted".formatted(program);

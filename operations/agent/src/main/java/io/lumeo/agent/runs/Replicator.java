@@ -9,7 +9,7 @@ import io.lumeo.agent.change.PlanRecovery;
 import io.lumeo.agent.migration.Migration;
 import io.lumeo.agent.migration.MigrationLocks;
 import io.lumeo.agent.process.Heartbeat;
-import io.lumeo.common.Progress;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.settings.CopySettings;
 import io.lumeo.configuration.settings.HostSettings;
@@ -161,7 +161,7 @@ public final class Replicator {
     context
         .state()
         .changes()
-        .attempt(from.system(), intent, new Change.Purge(half.uuid()), words, Progress.none());
+        .attempt(from.system(), intent, new Change.Purge(half.uuid()), words, ProgressMonitor.none());
   }
 
   // --- what is missing
@@ -248,7 +248,7 @@ public final class Replicator {
               .state()
               .changes()
               .attempt(
-                  target.system(), intent, new Change.Delete(copy.uuid()), reason, Progress.none());
+                  target.system(), intent, new Change.Delete(copy.uuid()), reason, ProgressMonitor.none());
         }
       }
     }
@@ -362,7 +362,7 @@ public final class Replicator {
     }
 
     /// Receives the progress of a copy.
-    private final class CopyProgress implements Progress {
+    private final class CopyProgress implements ProgressMonitor {
       @Override
       public void report(String what, long done, long total) {
         Heartbeat.progress();

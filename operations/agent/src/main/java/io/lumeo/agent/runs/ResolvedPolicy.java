@@ -1,7 +1,7 @@
 package io.lumeo.agent.runs;
 
 import io.lumeo.agent.migration.Migration;
-import io.lumeo.common.json.Records;
+import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.configuration.settings.PolicySettings;
 import io.lumeo.policies.RetentionPolicy;
 import io.lumeo.policies.SnapshotFacts;
@@ -50,7 +50,7 @@ public record ResolvedPolicy(PolicySettings settings, Timetable timetable) {
 
   /// Whether it selects a volume now, and would not under another name.
   public boolean losesByRename(String host, Inventory before, Volume volume, String newName) {
-    var renamed = Records.with(volume, "name", newName);
+    var renamed = JsonRecordMapper.with(volume, "name", newName);
     return volumes(host, before).contains(volume)
         && !volumes(host, before.withVolume(renamed)).contains(renamed);
   }

@@ -5,7 +5,7 @@ import io.lumeo.agent.RunContext;
 import io.lumeo.agent.change.ActionResult;
 import io.lumeo.agent.change.Intent;
 import io.lumeo.agent.migration.MigrationLocks;
-import io.lumeo.common.Progress;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.policies.Retention;
 import io.lumeo.policies.RetentionPlan;
 import io.lumeo.policies.SnapshotFacts;
@@ -166,7 +166,7 @@ public final class RetentionRun {
         context
             .state()
             .changes()
-            .attempt(host.system(), intent, release(snapshot), warning, Progress.none());
+            .attempt(host.system(), intent, release(snapshot), warning, ProgressMonitor.none());
     if (!result.isGood() || context.isDry()) {
       return result;
     }

@@ -4,7 +4,7 @@ import io.lumeo.agent.RunContext;
 import io.lumeo.agent.RunRecord;
 import io.lumeo.agent.Task;
 import io.lumeo.agent.change.ActionResult;
-import io.lumeo.common.Progress;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.configuration.settings.CopySettings;
 import io.lumeo.copies.SnapshotCopier;
 import io.lumeo.policies.SnapshotTags;
@@ -31,7 +31,7 @@ record ScheduledComparison(RunContext context, ResolvedPolicy policy, CopySettin
   ///
   /// @return when the next one is due, or now if this one ran: diverged copies must be replaced
   /// @throws IOException if it cannot be recorded
-  Instant runIfDue(CopyRun copies, Inventory here, CopyTarget there, Progress progress)
+  Instant runIfDue(CopyRun copies, Inventory here, CopyTarget there, ProgressMonitor progress)
       throws IOException {
     var timetable = settings.comparison().orElse(null);
     if (timetable == null) {

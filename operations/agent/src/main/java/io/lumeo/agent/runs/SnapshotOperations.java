@@ -6,7 +6,7 @@ import io.lumeo.agent.change.ChangeRecorder;
 import io.lumeo.agent.change.ChangeService;
 import io.lumeo.agent.change.Intent;
 import io.lumeo.audit.AuditResult;
-import io.lumeo.common.Progress;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.Volume;
@@ -42,7 +42,7 @@ public record SnapshotOperations(
       Volume snapshot,
       boolean keepSnapshot,
       Instant now,
-      Progress progress)
+      ProgressMonitor progress)
       throws IOException {
     return changes.attempt(
         host.system(),
@@ -56,7 +56,7 @@ public record SnapshotOperations(
   /// Makes a new volume of a snapshot.
   ///
   /// @throws IOException if it cannot be recorded
-  public ActionResult toNewVolume(HostSetup host, Volume snapshot, String name, Progress progress)
+  public ActionResult toNewVolume(HostSetup host, Volume snapshot, String name, ProgressMonitor progress)
       throws IOException {
     var change = new Change.CreateClone(snapshot.uuid(), name, true, new TreeSet<>());
     var reason = "%s as a new volume %s".formatted(snapshot.name(), name);
@@ -71,7 +71,7 @@ public record SnapshotOperations(
   /// @throws StorageFailure if the snapshot cannot be looked into
   /// @throws IOException if it cannot be recorded; before it, nothing is copied then
   public Inspection files(
-      HostSetup host, Volume snapshot, List<String> files, Path directory, Progress progress)
+      HostSetup host, Volume snapshot, List<String> files, Path directory, ProgressMonitor progress)
       throws StorageFailure, IOException {
     var request =
         new InspectionRequest(snapshot.uuid(), false, List.of(), Map.of(), files, directory);
@@ -84,7 +84,7 @@ public record SnapshotOperations(
   /// @throws StorageFailure if the snapshot cannot be read
   /// @throws IOException if the audit log cannot be written
   public Inspection download(
-      HostSetup host, Volume snapshot, String file, Path target, Progress progress)
+      HostSetup host, Volume snapshot, String file, Path target, ProgressMonitor progress)
       throws StorageFailure, IOException {
     var request =
         new InspectionRequest(
@@ -94,7 +94,7 @@ public record SnapshotOperations(
   }
 
   private Inspection copyOut(
-      HostSetup host, InspectionRequest request, String what, Progress progress)
+      HostSetup host, InspectionRequest request, String what, ProgressMonitor progress)
       throws StorageFailure, IOException {
     var intent = intent(host, "snapshot.copy-out", List.of(request.snapshot()));
     if (changes.isDry()) {
@@ -144,7 +144,7 @@ public record SnapshotOperations(
     }
     var change = new Change.SetTags(snapshot.uuid(), new TreeSet<>(add), new TreeSet<>(remove));
     var reason = "%s by %s".formatted(snapshot.name(), name);
-    return changes.attempt(host.system(), intent, change, reason, Progress.none());
+    return changes.attempt(host.system(), intent, change, reason, ProgressMonitor.none());
   }
 
   private Intent intent(HostSetup host, String verb, List<String> targets) {

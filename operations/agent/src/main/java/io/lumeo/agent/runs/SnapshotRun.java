@@ -4,7 +4,7 @@ import io.lumeo.agent.RunContext;
 import io.lumeo.agent.change.ActionResult;
 import io.lumeo.agent.change.Intent;
 import io.lumeo.common.DeferredInterrupt;
-import io.lumeo.common.json.Records;
+import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.policies.RunKey;
 import io.lumeo.policies.SnapshotTags;
 import io.lumeo.storage.Capability;
@@ -189,7 +189,7 @@ final class SnapshotRun {
   private void makeAtOnce() throws IOException {
     var first = wanted.getFirst();
     var uuids = wanted.stream().map(one -> one.volume.uuid()).toList();
-    var intent = Records.with(intent("snapshot.create", first.volume), "targets", uuids);
+    var intent = JsonRecordMapper.with(intent("snapshot.create", first.volume), "targets", uuids);
     var change =
         new Change.CreateSnapshots(wanted.stream().map(one -> inGroup(one.change)).toList());
     report.add(

@@ -1,8 +1,8 @@
 package io.lumeo.agent.runs;
 
 import io.lumeo.agent.HostSetup;
-import io.lumeo.commands.Command;
-import io.lumeo.commands.CommandFailure;
+import io.lumeo.commands.HostCommand;
+import io.lumeo.commands.HostCommandException;
 import io.lumeo.policies.GrowthDecision;
 import io.lumeo.policies.GrowthFacts;
 import io.lumeo.storage.Inventory;
@@ -120,12 +120,12 @@ final class SpareDevices {
 
   private Optional<Long> sizeBytes(String path) throws InterruptedException {
     try {
-      var answer = host.commands().run(Command.of("blockdev", "--getsize64", path));
+      var answer = host.commands().run(HostCommand.of("blockdev", "--getsize64", path));
       var size = answer.stdout().strip();
       return answer.succeeded() && size.matches("[0-9]{1,18}")
           ? Optional.of(Long.valueOf(size))
           : Optional.empty();
-    } catch (CommandFailure notThere) {
+    } catch (HostCommandException notThere) {
       // An unreadable spare does not count; the missing space is reported instead.
       return Optional.empty();
     }

@@ -3,10 +3,10 @@ package io.lumeo.agent.runs;
 import io.lumeo.agent.RunContext;
 import io.lumeo.agent.change.ActionResult;
 import io.lumeo.audit.AuditResult;
-import io.lumeo.commands.Command;
-import io.lumeo.commands.CommandFailure;
-import io.lumeo.common.Progress;
-import io.lumeo.common.text.Words;
+import io.lumeo.commands.HostCommand;
+import io.lumeo.commands.HostCommandException;
+import io.lumeo.common.ProgressMonitor;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.configuration.settings.VerificationSettings;
 import io.lumeo.policies.SnapshotFacts;
 import io.lumeo.storage.Inventory;
@@ -38,10 +38,10 @@ public final class VerificationRun {
       Pattern.compile("/(?:.+/)?" + DIRECTORY + "[A-Za-z0-9]{10}");
 
   private final RunContext context;
-  private final Progress progress;
+  private final ProgressMonitor progress;
 
   /// @param progress may cancel it
-  public VerificationRun(RunContext context, Progress progress) {
+  public VerificationRun(RunContext context, ProgressMonitor progress) {
     this.context = context;
     this.progress = progress;
   }
@@ -263,12 +263,12 @@ public final class VerificationRun {
 
   /// Reads a file of the snapshot through a temporary directory on the host.
   private String copiedOut(String uuid, Path file) throws StorageFailure, InterruptedException {
-    var directory = answer(Command.of("mktemp", "-d", "-t", DIRECTORY + "XXXXXXXXXX")).strip();
+    var directory = answer(HostCommand.of("mktemp", "-d", "-t", DIRECTORY + "XXXXXXXXXX")).strip();
     if (!OWN_DIRECTORY.matcher(directory).matches()) {
       // It is removed afterwards, so it must be the one that was asked for.
       throw new StorageFailure.CommandFailed(
           "unexpected output from mktemp on %s: %s"
-              .formatted(context.name(), Words.printable(directory)));
+              .formatted(context.name(), HumanFormat.sanitize(directory)));
     }
     try {
       var inspection =
@@ -290,21 +290,21 @@ public final class VerificationRun {
         throw new IllegalArgumentException(
             "it could not be copied out: " + words(inspection.findings()));
       }
-      return answer(Command.of("cat", "--", inspection.copied().getFirst()));
+      return answer(HostCommand.of("cat", "--", inspection.copied().getFirst()));
     } finally {
-      answer(Command.of("rm", "-rf", "--", directory));
+      answer(HostCommand.of("rm", "-rf", "--", directory));
     }
   }
 
-  private String answer(Command command) throws StorageFailure, InterruptedException {
+  private String answer(HostCommand command) throws StorageFailure, InterruptedException {
     try {
       var result = context.host().commands().run(command);
       if (!result.succeeded()) {
         throw new StorageFailure.CommandFailed(
-            "%s failed on %s: %s".formatted(command, context.name(), result.complaint()));
+            "%s failed on %s: %s".formatted(command, context.name(), result.errorLine()));
       }
       return result.stdout();
-    } catch (CommandFailure failure) {
+    } catch (HostCommandException failure) {
       throw new StorageFailure.CommandFailed(String.valueOf(failure.getMessage()), failure);
     }
   }

@@ -181,6 +181,6 @@ final class AlertRound implements PeriodicJob {
         || alerting.isStateBehind()
         || hosts.stream()
             .flatMap(host -> state.problems().of(host).stream())
-            .anyMatch(problem -> problem.code() == ProblemCode.RECORD_BROKEN);
+            .anyMatch(problem -> problem.code() == ProblemCode.AUDIT_LOG_BROKEN);
   }
 }

@@ -1,7 +1,7 @@
 package io.lumeo.agent.watch;
 
 import io.lumeo.agent.HostSetup;
-import io.lumeo.commands.Command;
+import io.lumeo.commands.HostCommand;
 import io.lumeo.forecasts.DiskCounters;
 import io.lumeo.storage.StorageFailure;
 import java.time.Instant;
@@ -22,7 +22,7 @@ public interface DiskCounterSource {
   /// The commands that reading them runs on the host.
   ///
   /// @param anew whether the host was read again since
-  default List<Command> questions(HostSetup host, boolean anew) {
+  default List<HostCommand> questions(HostSetup host, boolean anew) {
     return List.of();
   }
 }

@@ -246,14 +246,14 @@ final class HostObservations {
               with(host, "target", problem.subject()),
               problem);
         }
-        case POOL_NOT_WATCHED ->
+        case POOL_NOT_MONITORED ->
             pool.ifPresent(it ->
                 flag(
                     Metric.THIN_POOL_AUTOEXTEND_MISCONFIGURED,
                     it.uuid(),
                     labels(inventory, it),
                     problem));
-        case SELF_EXTENSION_BEYOND_LIMIT ->
+        case AUTO_EXTEND_BEYOND_LIMIT ->
             pool.ifPresent(it ->
                 flag(
                     Metric.THIN_POOL_EXTENSION_OVER_LIMIT,

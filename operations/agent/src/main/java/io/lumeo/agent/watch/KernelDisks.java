@@ -2,9 +2,9 @@ package io.lumeo.agent.watch;
 
 import io.lumeo.agent.BlockDevices;
 import io.lumeo.agent.HostSetup;
-import io.lumeo.commands.Command;
-import io.lumeo.commands.CommandFailure;
-import io.lumeo.commands.Commands;
+import io.lumeo.commands.HostCommand;
+import io.lumeo.commands.HostCommandException;
+import io.lumeo.commands.CommandRunner;
 import io.lumeo.forecasts.DiskCounters;
 import io.lumeo.forecasts.DiskCounters.Named;
 import io.lumeo.storage.StorageFailure;
@@ -22,8 +22,8 @@ import java.util.stream.Collectors;
 ///
 /// Thread-safe.
 final class KernelDisks implements DiskCounterSource {
-  private static final Command STATISTICS =
-      Command.of("cat", "/proc/diskstats").within(Duration.ofSeconds(20));
+  private static final HostCommand STATISTICS =
+      HostCommand.of("cat", "/proc/diskstats").withTimeout(Duration.ofSeconds(20));
 
   private final Map<String, Devices> known = new ConcurrentHashMap<>();
 
@@ -38,7 +38,7 @@ final class KernelDisks implements DiskCounterSource {
   }
 
   @Override
-  public List<Command> questions(HostSetup host, boolean anew) {
+  public List<HostCommand> questions(HostSetup host, boolean anew) {
     return host.blockDevices()
         .map(devices -> anew ? List.of(STATISTICS, devices.command()) : List.of(STATISTICS))
         .orElse(List.of());
@@ -65,16 +65,16 @@ final class KernelDisks implements DiskCounterSource {
     return counters;
   }
 
-  private static List<Named> statistics(Commands commands) throws StorageFailure {
+  private static List<Named> statistics(CommandRunner commands) throws StorageFailure {
     try {
       var result = commands.run(STATISTICS);
       if (!result.succeeded()) {
         throw new StorageFailure.CommandFailed(
             "%s on %s exited with status %d: %s"
-                .formatted(STATISTICS, commands.host(), result.exit(), result.complaint()));
+                .formatted(STATISTICS, commands.host(), result.exitCode(), result.errorLine()));
       }
       return result.stdout().lines().map(DiskCounters::parseDiskstats).toList();
-    } catch (CommandFailure e) {
+    } catch (HostCommandException e) {
       throw new StorageFailure.CommandFailed(String.valueOf(e.getMessage()), e);
     } catch (IllegalArgumentException e) {
       throw new StorageFailure.CommandFailed(

@@ -20,7 +20,7 @@ import io.lumeo.alerts.channel.Channel;
 import io.lumeo.alerts.channel.ChannelContext;
 import io.lumeo.alerts.channel.Delivery;
 import io.lumeo.audit.AuditIndex;
-import io.lumeo.commands.Commands;
+import io.lumeo.commands.CommandRunner;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.Secrets;
 import io.lumeo.configuration.settings.ReportSettings;
@@ -197,7 +197,7 @@ public record OnDemandMonitoring(
   ///
   /// @param programs runs the programs of command channels
   public static Delivery test(
-      Channel channel, Secrets secrets, Commands programs, InstantSource clock) {
+      Channel channel, Secrets secrets, CommandRunner programs, InstantSource clock) {
     return channel.test(new ChannelContext(secrets::read, new Programs(programs), clock));
   }
 }

@@ -1,16 +1,16 @@
 package io.lumeo.agent.watch;
 
 import io.lumeo.alerts.channel.ProgramRunner;
-import io.lumeo.commands.Command;
-import io.lumeo.commands.CommandFailure;
-import io.lumeo.commands.Commands;
+import io.lumeo.commands.HostCommand;
+import io.lumeo.commands.HostCommandException;
+import io.lumeo.commands.CommandRunner;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 
 /// Runs the programs of command channels through the usual command runner.
-record Programs(Commands commands) implements ProgramRunner {
+record Programs(CommandRunner commands) implements ProgramRunner {
   private static final int OUTPUT_LIMIT_BYTES = 64 << 10;
 
   @Override
@@ -18,12 +18,12 @@ record Programs(Commands commands) implements ProgramRunner {
     try {
       var result =
           commands.run(
-              Command.of(arguments)
-                  .within(deadline)
-                  .keeping(OUTPUT_LIMIT_BYTES)
-                  .reading(new String(input, StandardCharsets.UTF_8)));
-      return new Ending(result.exit(), result.stderr());
-    } catch (CommandFailure e) {
+              HostCommand.of(arguments)
+                  .withTimeout(deadline)
+                  .withOutputLimit(OUTPUT_LIMIT_BYTES)
+                  .withInput(new String(input, StandardCharsets.UTF_8)));
+      return new Ending(result.exitCode(), result.stderr());
+    } catch (HostCommandException e) {
       throw new IOException(e.getMessage(), e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

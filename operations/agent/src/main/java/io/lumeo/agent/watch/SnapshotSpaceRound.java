@@ -3,7 +3,7 @@ package io.lumeo.agent.watch;
 import io.lumeo.agent.PeriodicJob;
 import io.lumeo.agent.PollResult;
 import io.lumeo.agent.SpaceCounts;
-import io.lumeo.common.Progress;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.Volume;
@@ -80,7 +80,7 @@ public final class SnapshotSpaceRound implements PeriodicJob, AutoCloseable {
             .filter(volume -> volume.pool().equals(pool.uuid()) && !volume.isSnapshot())
             .map(Volume::uuid)
             .collect(Collectors.toSet());
-    return host.host().system().exclusiveBytes(volumes, Progress.none());
+    return host.host().system().exclusiveBytes(volumes, ProgressMonitor.none());
   }
 
   /// Cancels a running measurement, which first releases the pool's metadata.

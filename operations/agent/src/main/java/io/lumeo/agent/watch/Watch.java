@@ -24,8 +24,8 @@ import io.lumeo.alerts.metrics.MetricsPage;
 import io.lumeo.audit.AuditEntry;
 import io.lumeo.audit.AuditLog;
 import io.lumeo.audit.AuditResult;
-import io.lumeo.commands.Commands;
-import io.lumeo.commands.LocalCommands;
+import io.lumeo.commands.CommandRunner;
+import io.lumeo.commands.LocalCommandRunner;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.settings.ReportSettings;
 import io.lumeo.forecasts.Samples;
@@ -74,7 +74,7 @@ public final class Watch implements Monitoring {
   /// @param programs runs the programs of command channels
   /// @param zone whose hours people work by
   /// @param version of this program
-  record Environment(DiskCounterSource disks, Commands programs, ZoneId zone, String version) {}
+  record Environment(DiskCounterSource disks, CommandRunner programs, ZoneId zone, String version) {}
 
   Watch(AgentState state, Environment environment) throws IOException {
     var database = state.database();
@@ -140,7 +140,7 @@ public final class Watch implements Monitoring {
     return new Watch(
         state,
         new Environment(
-            new KernelDisks(), LocalCommands.direct(), ZoneId.systemDefault(), version));
+            new KernelDisks(), LocalCommandRunner.direct(), ZoneId.systemDefault(), version));
   }
 
   /// Records abandoned deliveries in the audit log, since nothing else reports them.

@@ -10,8 +10,8 @@ import io.lumeo.agent.process.ProcessIdentity;
 import io.lumeo.audit.AuditLog;
 import io.lumeo.audit.AuditRecord;
 import io.lumeo.audit.AuditResult;
-import io.lumeo.commands.Command;
-import io.lumeo.common.Progress;
+import io.lumeo.commands.HostCommand;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageSystem;
@@ -75,7 +75,7 @@ class ChangeServiceTest {
   }
 
   private ActionResult attempt(StorageSystem on, Change change) throws IOException {
-    return place.changes().attempt(on, intent(), change, "as scheduled", Progress.none());
+    return place.changes().attempt(on, intent(), change, "as scheduled", ProgressMonitor.none());
   }
 
   private List<String> lines() {
@@ -132,11 +132,11 @@ class ChangeServiceTest {
   void aDryRunSaysWhatWouldBeDoneAndChangesNothing() throws IOException {
     var dry = place.changes().dryRun(true);
 
-    var would = dry.attempt(system, intent(), snapshot("one"), "as scheduled", Progress.none());
+    var would = dry.attempt(system, intent(), snapshot("one"), "as scheduled", ProgressMonitor.none());
     var refused = dry.refuse(intent(), "no");
     var impossible =
         dry.attempt(
-            system, intent(), new Change.Trash(home, Duration.ZERO), "try", Progress.none());
+            system, intent(), new Change.Trash(home, Duration.ZERO), "try", ProgressMonitor.none());
 
     assertThat(dry.isDry()).isTrue();
     assertThat(would.words()).isEqualTo("would take the thin snapshot one");
@@ -215,7 +215,7 @@ class ChangeServiceTest {
     changes.change(system, ANNA, snapshot("one"));
     changes
         .recordedIn(place.recorder())
-        .attempt(system, intent(), snapshot("two"), "as scheduled", Progress.none());
+        .attempt(system, intent(), snapshot("two"), "as scheduled", ProgressMonitor.none());
     changes.change(system, ANNA, new Change.GrowFileSystem(home));
     changes.dryRun(true).change(new ChangeRequest(system, ANNA, snapshot("three")));
 
@@ -399,7 +399,7 @@ class ChangeServiceTest {
     var data = system.inventory().volume("vg0/data").orElseThrow().uuid();
     var plan = system.plan(new Change.ExtendVolume(data, 20 * GIB, Change.WithFileSystem.GROW));
     system.unreliable(new Random(1), 1, EnumSet.of(Mishap.HALF));
-    assertThatThrownBy(() -> system.apply(plan, Progress.none()))
+    assertThatThrownBy(() -> system.apply(plan, ProgressMonitor.none()))
         .isInstanceOf(StorageFailure.Partial.class);
     system.reliable();
 
@@ -472,7 +472,7 @@ class ChangeServiceTest {
             arguments -> {
               begun.add((Plan) arguments[0]);
               seen.await();
-              return system.apply((Plan) arguments[0], Progress.none());
+              return system.apply((Plan) arguments[0], ProgressMonitor.none());
             });
     var working =
         Thread.ofVirtual()
@@ -565,12 +565,12 @@ class ChangeServiceTest {
                 new Class<?>[] {StorageSystem.class},
                 (_, method, arguments) -> {
                   if (method.getName().equals("apply")) {
-                    commands.run(Command.of("lvm", "fullreport"));
-                    commands.run(Command.of(((Plan) arguments[0]).steps().getFirst().arguments()));
+                    commands.run(HostCommand.of("lvm", "fullreport"));
+                    commands.run(HostCommand.of(((Plan) arguments[0]).steps().getFirst().arguments()));
                   }
                   return method.invoke(system, arguments);
                 });
-    commands.run(Command.of("memory", "nobody listens"));
+    commands.run(HostCommand.of("memory", "nobody listens"));
     attempt(running, snapshot("one"));
 
     assertThat(place.records("snapshot.create").getFirst().entry().executed())

@@ -11,7 +11,7 @@ import io.lumeo.agent.change.ChangeService;
 import io.lumeo.agent.runs.Replicator;
 import io.lumeo.agent.runs.ResolvedPolicy;
 import io.lumeo.audit.AuditResult;
-import io.lumeo.common.Progress;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.settings.Hook;
 import io.lumeo.copies.CopyRequest;
@@ -136,7 +136,7 @@ class MigrationTest {
       }
 
       @Override
-      public Outcome apply(Plan plan, Progress progress) throws StorageFailure {
+      public Outcome apply(Plan plan, ProgressMonitor progress) throws StorageFailure {
         asked.merge(name() + " change", 1, Integer::sum);
         place.time.pass(Duration.ofSeconds(1));
         if (untilEvent-- == 0) {
@@ -170,7 +170,7 @@ class MigrationTest {
   }
 
   private Cutover.Finished finish() throws Exception {
-    return new Cutover(run(), Progress.none(), _ -> {}).finish(Optional.empty(), Duration.ZERO);
+    return new Cutover(run(), ProgressMonitor.none(), _ -> {}).finish(Optional.empty(), Duration.ZERO);
   }
 
   private static List<String> names(MemorySystem system) {
@@ -216,11 +216,11 @@ class MigrationTest {
     assertThat(names(far)).isEmpty();
     stopExit = 3;
     assertThatThrownBy(
-            () -> new Cutover(run(), Progress.none(), _ -> {}).finish(stop, Duration.ZERO))
+            () -> new Cutover(run(), ProgressMonitor.none(), _ -> {}).finish(stop, Duration.ZERO))
         .hasMessageContaining("exited with status 3");
     stopExit = 0;
     near.overwrite(home, new Extent(2 * MIB, 4 * MIB));
-    var finished = new Cutover(run(), Progress.none(), _ -> {}).finish(stop, Duration.ZERO);
+    var finished = new Cutover(run(), ProgressMonitor.none(), _ -> {}).finish(stop, Duration.ZERO);
 
     assertMoved(finished);
     assertThat(finished.carriedBytes()).isEqualTo(MIB);
@@ -232,7 +232,7 @@ class MigrationTest {
   /// The writer waits for all of it, and on Ceph each is several processes.
   @Test
   void aFinishAsksLittleOfEitherSystem() throws Exception {
-    var _ = run().catchUp(Progress.none());
+    var _ = run().catchUp(ProgressMonitor.none());
     asked.clear();
 
     assertMoved(finish());
@@ -266,7 +266,7 @@ class MigrationTest {
               new Change.Trash(arrived.get(), Duration.ZERO),
               new Change.Purge(arrived.get()));
       for (var fate : fates) {
-        far.apply(far.plan(fate), Progress.none());
+        far.apply(far.plan(fate), ProgressMonitor.none());
         var before = List.of(near.applied(), far.applied());
 
         assertThatThrownBy(this::finish).hasMessageContaining("is not transferred again");
@@ -301,7 +301,7 @@ class MigrationTest {
     assertThat(isKilledAt(2)).isTrue();
     var stop = Optional.of(new Hook(List.of("/bin/stop"), Duration.ofMinutes(1)));
 
-    assertMoved(new Cutover(run(), Progress.none(), _ -> {}).finish(stop, Duration.ZERO));
+    assertMoved(new Cutover(run(), ProgressMonitor.none(), _ -> {}).finish(stop, Duration.ZERO));
     assertThat(stops).isZero();
   }
 
@@ -420,7 +420,7 @@ class MigrationTest {
 
   @Test
   void aRenamedVolumeIsStillCopiedAndNotFinished() throws StorageFailure {
-    near.apply(near.plan(new Change.Rename(home, "other")), Progress.none());
+    near.apply(near.plan(new Change.Rename(home, "other")), ProgressMonitor.none());
     near.thinVolume("thin", "home", GIB);
 
     assertThat(ResolvedPolicy.of(migration().policy()).volumes("host", near.contents()))
@@ -444,7 +444,7 @@ class MigrationTest {
           throw new Killed();
         };
     untilEvent = 3; // the snapshot, the copy's beginning and the hold have passed
-    assertThatThrownBy(() -> run().catchUp(Progress.none())).isInstanceOf(Killed.class);
+    assertThatThrownBy(() -> run().catchUp(ProgressMonitor.none())).isInstanceOf(Killed.class);
     var half = far.contents().volumes().getFirst().uuid();
     for (int hour = 0; hour < 3; hour++) {
       place.time.pass(Duration.ofHours(1));
@@ -471,7 +471,7 @@ class MigrationTest {
     far.unreliable(new Random(1), 1, Set.of(MemorySystem.Mishap.IS_NOT_REACHED));
     assertThatThrownBy(() -> run().cancel()).hasMessageContaining("may be in use there");
 
-    near.apply(near.plan(new Change.Rename(home, "home")), Progress.none());
+    near.apply(near.plan(new Change.Rename(home, "home")), ProgressMonitor.none());
 
     assertThat(run().cancel()).singleElement().asString().contains("prune-snapshots far:move-");
     assertThat(names(near)).containsExactly("home");
@@ -487,16 +487,16 @@ class MigrationTest {
     var request = new CopyRequest(snapshot.uuid(), pool, "back", new TreeSet<>(), "back");
     var copier =
         new SnapshotCopier(
-            eventful(far), near, (on, change) -> on.apply(on.plan(change), Progress.none()));
+            eventful(far), near, (on, change) -> on.apply(on.plan(change), ProgressMonitor.none()));
     event =
         () -> {
           throw new Killed();
         };
     untilEvent = 0;
-    assertThatThrownBy(() -> copier.copy(request, Progress.none())).isInstanceOf(Killed.class);
+    assertThatThrownBy(() -> copier.copy(request, ProgressMonitor.none())).isInstanceOf(Killed.class);
     var half = near.contents().volume("vg0/back").orElseThrow().uuid();
 
-    var copied = copier.copy(request, Progress.none());
+    var copied = copier.copy(request, ProgressMonitor.none());
 
     assertThat(copied.volume()).isEqualTo(half);
     assertThat(copied.carriedBytes()).isEqualTo(MIB);

@@ -15,7 +15,7 @@ import io.lumeo.agent.runs.Replicator;
 import io.lumeo.agent.runs.ResolvedPolicy;
 import io.lumeo.agent.runs.RunNow;
 import io.lumeo.agent.runs.SnapshotScheduler;
-import io.lumeo.common.Progress;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.PolicyEditor;
 import io.lumeo.configuration.settings.HostSettings;
@@ -230,7 +230,7 @@ class MigratorTest implements Migrator.Site {
     near.setOpen(home, true);
     whileWaiting =
         () -> {
-          var cutover = new Cutover(run, Progress.none(), _ -> {});
+          var cutover = new Cutover(run, ProgressMonitor.none(), _ -> {});
           assertThatThrownBy(() -> cutover.finish(Optional.empty(), Duration.ofHours(1)))
               .isInstanceOf(StorageFailure.Cancelled.class);
           ofFinish.close();
@@ -252,10 +252,10 @@ class MigratorTest implements Migrator.Site {
     var source =
         far.apply(
             far.plan(new Change.CreateVolume(pool, "looked-into", GIB, new TreeSet<>())),
-            Progress.none());
+            ProgressMonitor.none());
     var inspection =
         new Change.CreateClone(source.volumes().getFirst(), "lumeo-verify-1", true, tags);
-    var clone = far.apply(far.plan(inspection), Progress.none()).volumes().getFirst();
+    var clone = far.apply(far.plan(inspection), ProgressMonitor.none()).volumes().getFirst();
     var own = unfinished(new Change.Purge("half a copy"), pool);
     var ended = new ArrayList<UnfinishedPlan>();
     var system =
@@ -266,7 +266,7 @@ class MigratorTest implements Migrator.Site {
           }
 
           @Override
-          public Outcome finish(UnfinishedPlan half, Progress progress) {
+          public Outcome finish(UnfinishedPlan half, ProgressMonitor progress) {
             ended.add(half);
             return Outcome.ended(half.plan().id());
           }
@@ -307,7 +307,7 @@ class MigratorTest implements Migrator.Site {
   }
 
   private Migrator migrator() {
-    return new Migrator(this, Author.byHand("uid:0", "anna", "local"), place.time, Progress.none());
+    return new Migrator(this, Author.byHand("uid:0", "anna", "local"), place.time, ProgressMonitor.none());
   }
 
   private Sides start(Optional<String> address) throws Exception {
@@ -375,7 +375,7 @@ class MigratorTest implements Migrator.Site {
     var system =
         new ForwardingSystem(host.name().equals("host") ? near : far) {
           @Override
-          public Outcome apply(Plan plan, Progress progress) throws StorageFailure {
+          public Outcome apply(Plan plan, ProgressMonitor progress) throws StorageFailure {
             beforeEachChange.force();
             return super.apply(plan, progress);
           }

@@ -2,11 +2,11 @@ package io.lumeo.agent.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.commands.Command;
-import io.lumeo.commands.CommandFailure;
+import io.lumeo.commands.HostCommand;
+import io.lumeo.commands.HostCommandException;
 import io.lumeo.commands.CommandResult;
-import io.lumeo.commands.Commands;
-import io.lumeo.commands.LocalCommands;
+import io.lumeo.commands.CommandRunner;
+import io.lumeo.commands.LocalCommandRunner;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -19,16 +19,16 @@ class StandbyTest {
   void systemdHearsThatItIsReadyAndThenThatItLives() throws InterruptedException {
     var heard = new LinkedBlockingQueue<List<String>>();
     var systemd =
-        new Commands() {
+        new CommandRunner() {
           @Override
           public String host() {
             return "here";
           }
 
           @Override
-          public CommandResult run(Command command) throws CommandFailure, InterruptedException {
+          public CommandResult run(HostCommand command) throws HostCommandException, InterruptedException {
             heard.add(command.arguments());
-            return LocalCommands.direct().run(Command.of("true"));
+            return LocalCommandRunner.direct().run(HostCommand.of("true"));
           }
         };
     var environment = Map.of("NOTIFY_SOCKET", "/run/notify", "WATCHDOG_USEC", "20000");

@@ -2,7 +2,7 @@ package io.lumeo.agent.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.commands.Command;
+import io.lumeo.commands.HostCommand;
 import io.lumeo.testing.ScriptedCommands;
 import java.time.Duration;
 import java.util.List;
@@ -23,7 +23,7 @@ class SupervisorTest {
   }
 
   private List<String> told() {
-    return commands.ran().stream().map(Command::toString).toList();
+    return commands.ran().stream().map(HostCommand::toString).toList();
   }
 
   @Test

@@ -8,7 +8,7 @@ import io.lumeo.agent.HostSetup;
 import io.lumeo.agent.Workplace;
 import io.lumeo.agent.change.Author;
 import io.lumeo.audit.AuditResult;
-import io.lumeo.common.Progress;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.copies.Copied;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.Volume;
@@ -58,7 +58,7 @@ class CopyRunTest {
 
   private Volume snapshot(String name) throws StorageFailure {
     var taken = new Change.CreateSnapshot(home, name, null, false, true, new TreeSet<>());
-    alpha.apply(alpha.plan(taken), Progress.none());
+    alpha.apply(alpha.plan(taken), ProgressMonitor.none());
     return alpha.contents().volume("vg0/" + name).orElseThrow();
   }
 
@@ -84,7 +84,7 @@ class CopyRunTest {
   }
 
   private Copied copy(Volume snapshot) throws StorageFailure, IOException {
-    return run().copy(job(snapshot), Progress.none());
+    return run().copy(job(snapshot), ProgressMonitor.none());
   }
 
   @Test
@@ -133,7 +133,7 @@ class CopyRunTest {
     var applied = backup.applied().size();
     var job = job(monday);
     assertThat(CopyRun.words(run().rehearse(job))).contains("the copy already exists");
-    var again = run().copy(job, Progress.none());
+    var again = run().copy(job, ProgressMonitor.none());
     assertThat(again.volume()).isEqualTo(first.volume());
     assertThat(CopyRun.words(job, again))
         .isEqualTo("unchanged: already on backup as vg1/home@alpha.monday");
@@ -146,7 +146,7 @@ class CopyRunTest {
     copy(monday);
     var copy = backup.contents().volume("vg1/alpha.monday").orElseThrow();
     var home = job(Workplace.host(backup), copy, Workplace.host(alpha));
-    assertThat(run().copy(home, Progress.none()).volume()).isEqualTo(monday.uuid());
+    assertThat(run().copy(home, ProgressMonitor.none()).volume()).isEqualTo(monday.uuid());
     assertThat(copy.tags()).contains("lumeo.from=alpha:vg0/home");
   }
 
@@ -154,7 +154,7 @@ class CopyRunTest {
   void whatWasStoppedGoesOn() throws StorageFailure, IOException {
     var monday = snapshot("monday");
     var stopped =
-        new Progress() {
+        new ProgressMonitor() {
           private boolean isHalf;
 
           @Override
@@ -182,7 +182,7 @@ class CopyRunTest {
     alpha.overwrite(home, new Extent(0, 21 * MIB));
     var large = job(snapshot("large"));
     assertThatThrownBy(() -> run().rehearse(large)).hasMessageContaining("1 MiB more is needed");
-    assertThatThrownBy(() -> run().copy(large, Progress.none()))
+    assertThatThrownBy(() -> run().copy(large, ProgressMonitor.none()))
         .isInstanceOf(StorageFailure.OutOfSpace.class);
     var monday = snapshot("monday");
     assertThatThrownBy(() -> job(Workplace.host(alpha), monday, Workplace.host(alpha)))
@@ -194,7 +194,7 @@ class CopyRunTest {
     assertThatThrownBy(() -> run().rehearse(throughHelper))
         .hasMessageContaining("cannot read the volumes of backup")
         .hasMessageContaining("run it as root, or connect by ssh");
-    assertThatThrownBy(() -> run().copy(throughHelper, Progress.none()))
+    assertThatThrownBy(() -> run().copy(throughHelper, ProgressMonitor.none()))
         .isInstanceOf(StorageFailure.Refused.class);
     assertThat(place.results("snapshot.copy"))
         .containsExactly(AuditResult.REFUSED, AuditResult.REFUSED);

@@ -9,7 +9,7 @@ import io.lumeo.agent.ProblemStore;
 import io.lumeo.agent.RunContext;
 import io.lumeo.agent.Workplace;
 import io.lumeo.audit.AuditResult;
-import io.lumeo.common.Progress;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.configuration.settings.GrowthSettings;
 import io.lumeo.policies.Amount;
 import io.lumeo.policies.GrowthDecision;
@@ -464,7 +464,7 @@ class GrowthRunTest {
     grow(DELEGATED);
     place.time.pass(Duration.ofMinutes(1));
     grow(DELEGATED);
-    assertThat(problems()).containsOnly(ProblemCode.POOL_NOT_WATCHED);
+    assertThat(problems()).containsOnly(ProblemCode.POOL_NOT_MONITORED);
     assertThat(system.applied()).hasSize(1);
     assertThat(place.results("grow.pool-data")).containsExactly(AuditResult.REFUSED);
 
@@ -483,7 +483,7 @@ class GrowthRunTest {
     var inventory = system.inventory();
     system.unreliable(new Random(1), 1, EnumSet.of(Mishap.FAILS));
     growth.run(inventory);
-    assertThat(problems()).containsOnly(ProblemCode.POOL_NOT_WATCHED);
+    assertThat(problems()).containsOnly(ProblemCode.POOL_NOT_MONITORED);
     assertThat(place.results("grow.delegate")).containsExactly(AuditResult.FAILED);
 
     system.reliable();
@@ -505,7 +505,7 @@ class GrowthRunTest {
     assertThat(system.applied()).isEmpty();
     assertThat(place.problems().of("host"))
         .anySatisfy(problem -> {
-          assertThat(problem.code()).isEqualTo(ProblemCode.SELF_EXTENSION_BEYOND_LIMIT);
+          assertThat(problem.code()).isEqualTo(ProblemCode.AUTO_EXTEND_BEYOND_LIMIT);
           assertThat(problem.subject()).isEqualTo("vg0/thin data");
           assertThat(problem.detail()).contains("above its maximum of 11 GiB");
         });
@@ -553,7 +553,7 @@ class GrowthRunTest {
     var raw = system.thickVolume("vg0", "raw", 10 * GIB);
     system.apply(
         system.plan(new Change.ExtendVolume(raw, 20 * GIB, Change.WithFileSystem.LEAVE)),
-        Progress.none());
+        ProgressMonitor.none());
 
     grow(HOME);
 
@@ -568,7 +568,7 @@ class GrowthRunTest {
     var raw = system.thickVolume("vg0", "raw", 10 * GIB);
     system.apply(
         system.plan(new Change.ExtendVolume(raw, 20 * GIB, Change.WithFileSystem.LEAVE)),
-        Progress.none());
+        ProgressMonitor.none());
     place.configure("growth:\n" + HOME);
     var inventory = system.inventory();
 
@@ -600,7 +600,7 @@ class GrowthRunTest {
         system.plan(
             new Change.CreateSnapshot(
                 raw, "raw-snap", new Change.StoreSize.Bytes(GIB), true, true, new TreeSet<>())),
-        Progress.none());
+        ProgressMonitor.none());
     return raw;
   }
 

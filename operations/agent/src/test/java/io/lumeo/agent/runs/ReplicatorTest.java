@@ -7,7 +7,7 @@ import io.lumeo.agent.Task;
 import io.lumeo.agent.Workplace;
 import io.lumeo.agent.change.PlanRecovery;
 import io.lumeo.audit.AuditResult;
-import io.lumeo.common.Progress;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
@@ -179,7 +179,7 @@ class ReplicatorTest {
         .asString()
         .contains("differ from their source", damaged.name());
 
-    backup.apply(backup.plan(new Change.Delete(damaged.uuid())), Progress.none());
+    backup.apply(backup.plan(new Change.Delete(damaged.uuid())), ProgressMonitor.none());
     copy();
     assertThat(place.problems().all()).isEmpty();
   }

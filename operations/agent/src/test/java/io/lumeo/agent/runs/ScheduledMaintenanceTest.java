@@ -13,7 +13,7 @@ import io.lumeo.agent.Workplace;
 import io.lumeo.agent.change.ActionResult;
 import io.lumeo.agent.change.TrimGain;
 import io.lumeo.audit.AuditResult;
-import io.lumeo.common.Progress;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.content.Inspection;
@@ -199,7 +199,7 @@ class ScheduledMaintenanceTest {
   void rawDataIsDamageOnlyIfAnEarlierSnapshotHasASignature(
       boolean wasRaw, boolean timesOut, RunRecord.Result result, String detail) throws Exception {
     var earlier = new Change.CreateSnapshot(home, "earlier", null, false, true, new TreeSet<>());
-    system.apply(system.plan(earlier), Progress.none());
+    system.apply(system.plan(earlier), ProgressMonitor.none());
     var configuration = verified("");
     untilVerification(configuration);
     VolumeSelection.snapshotVolumes(system.inventory())
@@ -354,7 +354,7 @@ class ScheduledMaintenanceTest {
     var configuration = verified("");
     untilVerification(configuration);
     var snapshot = VolumeSelection.snapshotVolumes(system.inventory()).findFirst().orElseThrow();
-    var run = new VerificationRun(context(), Progress.none());
+    var run = new VerificationRun(context(), ProgressMonitor.none());
     for (var mishap : List.of(Mishap.ANSWERS_GARBAGE, Mishap.IS_NOT_REACHED)) {
       system.unreliable(new Random(1), 1, EnumSet.of(mishap));
       var result =

@@ -13,10 +13,10 @@ import io.lumeo.agent.Workplace;
 import io.lumeo.agent.change.ActionResult;
 import io.lumeo.agent.change.AdmissionCheck;
 import io.lumeo.audit.AuditResult;
-import io.lumeo.commands.Command;
-import io.lumeo.commands.CommandFailure;
-import io.lumeo.common.Progress;
-import io.lumeo.common.json.Records;
+import io.lumeo.commands.HostCommand;
+import io.lumeo.commands.HostCommandException;
+import io.lumeo.common.ProgressMonitor;
+import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.policies.GrowthTarget;
 import io.lumeo.policies.RunKey;
 import io.lumeo.policies.SnapshotTags;
@@ -182,7 +182,7 @@ class SnapshotSchedulerTest {
     var terms = nightly();
     runNightly(protection, terms, 3);
     var uuids = snapshots().stream().map(Volume::uuid).toList();
-    system.apply(system.plan(new Change.Rename(uuids.getFirst(), "wanted")), Progress.none());
+    system.apply(system.plan(new Change.Rename(uuids.getFirst(), "wanted")), ProgressMonitor.none());
     system.setReadOnly(uuids.getLast(), false);
 
     for (var day = 4; day <= 9; day++) {
@@ -326,7 +326,7 @@ class SnapshotSchedulerTest {
     assertThat(names()).as("what is wanted stays").hasSize(3);
 
     var removed = snapshots().getFirst().uuid();
-    system.apply(system.plan(new Change.Trash(removed, Duration.ofDays(7))), Progress.none());
+    system.apply(system.plan(new Change.Trash(removed, Duration.ofDays(7))), ProgressMonitor.none());
     protection.round(terms);
     assertThat(place.results("trash.purge")).as("who removed it was told of a week").hasSize(2);
   }
@@ -337,15 +337,15 @@ class SnapshotSchedulerTest {
     for (var name : List.of("expired", "wanted")) {
       var tags = new TreeSet<>(Set.of("lumeo.policy=nightly"));
       var taken = new Change.CreateSnapshot(home, name, null, false, true, tags);
-      system.apply(system.plan(taken), Progress.none());
+      system.apply(system.plan(taken), ProgressMonitor.none());
       var uuid = system.contents().volume("vg0/" + name).orElseThrow().uuid();
       var trash = new Change.Trash(uuid, Duration.ofMinutes(uuids.size()));
-      system.apply(system.plan(trash), Progress.none());
+      system.apply(system.plan(trash), ProgressMonitor.none());
       uuids.add(uuid);
     }
     system.write(mail, 48 * GIB);
     var before = system.inventory();
-    system.apply(system.plan(new Change.RestoreFromTrash(uuids.getLast())), Progress.none());
+    system.apply(system.plan(new Change.RestoreFromTrash(uuids.getLast())), ProgressMonitor.none());
 
     new TrashRun(place.on(host())).run(before, place.time.instant());
 
@@ -536,13 +536,13 @@ class SnapshotSchedulerTest {
 
   @Test
   void aHookIsToldWhatItIsFor() throws Exception {
-    var heard = new ArrayList<Command>();
+    var heard = new ArrayList<HostCommand>();
     var host =
         Workplace.host(
             system,
             ScriptedCommands.answering(command -> {
               heard.add(command);
-              throw new CommandFailure.TimedOut("it took too long");
+              throw new HostCommandException.TimedOut("it took too long");
             }));
     var terms =
         policies(
@@ -563,7 +563,7 @@ class SnapshotSchedulerTest {
         .singleElement()
         .satisfies(command -> {
           assertThat(command.arguments()).containsExactly("/bin/one", "main");
-          assertThat(command.deadline()).isEqualTo(Duration.ofSeconds(20));
+          assertThat(command.timeout()).isEqualTo(Duration.ofSeconds(20));
           assertThat(command.environment())
               .containsEntry("LUMEO_POLICY", "hooked")
               .containsEntry("LUMEO_HOST", "host")
@@ -597,7 +597,7 @@ class SnapshotSchedulerTest {
     var taken =
         new Change.CreateSnapshot(
             second, "mail-pair-20260303T010000Z", null, false, true, new TreeSet<>());
-    system.apply(system.plan(taken), Progress.none());
+    system.apply(system.plan(taken), ProgressMonitor.none());
     at("2026-03-03T01:00:00Z");
     protection().round(together());
     assertThat(names())
@@ -615,18 +615,18 @@ class SnapshotSchedulerTest {
           public Inventory outline() throws StorageFailure {
             var seen = system.inventory();
             var can = Set.of(Capability.THIN_SNAPSHOT, Capability.SNAPSHOTS_AT_ONCE);
-            var pools = seen.pools().stream().map(it -> Records.with(it, "capabilities", can));
-            return Records.with(seen, "pools", pools.toList());
+            var pools = seen.pools().stream().map(it -> JsonRecordMapper.with(it, "capabilities", can));
+            return JsonRecordMapper.with(seen, "pools", pools.toList());
           }
 
           @Override
           public Plan planFromLastLook(Change change) throws StorageFailure {
             var first = ((Change.CreateSnapshots) change).snapshots().getFirst();
-            return Records.with(system.plan(first), "change", change);
+            return JsonRecordMapper.with(system.plan(first), "change", change);
           }
 
           @Override
-          public Outcome apply(Plan plan, Progress progress) throws StorageFailure {
+          public Outcome apply(Plan plan, ProgressMonitor progress) throws StorageFailure {
             applied.add(plan.change());
             var outcomes = new ArrayList<Outcome>();
             for (var one : ((Change.CreateSnapshots) plan.change()).snapshots()) {
@@ -656,7 +656,7 @@ class SnapshotSchedulerTest {
     place.runs().begin(Task.snapshot("pair"), "host", scheduled, scheduled, scheduled);
     run(false, terms.getFirst(), new RunKey("pair", scheduled), Set.of(home));
     var trash = new Change.Trash(snapshots().getFirst().uuid(), Duration.ZERO);
-    system.apply(system.plan(trash), Progress.none());
+    system.apply(system.plan(trash), ProgressMonitor.none());
     place.restart();
     protection().round(terms);
 
@@ -674,7 +674,7 @@ class SnapshotSchedulerTest {
     run(false, terms.getFirst(), new RunKey("pair", scheduled), Set.of(home, mail));
     system.apply(
         system.plan(new Change.Trash(snapshots().getLast().uuid(), Duration.ZERO)),
-        Progress.none());
+        ProgressMonitor.none());
     place.restart();
     at("2026-03-02T01:20:00Z");
     protection().round(terms);
@@ -704,7 +704,7 @@ class SnapshotSchedulerTest {
     var now = place.time.instant();
     run(false, policy, new RunKey("pair", now), Set.of(home, mail));
     var notYetMade = snapshots().getLast();
-    system.apply(system.plan(new Change.Delete(notYetMade.uuid())), Progress.none());
+    system.apply(system.plan(new Change.Delete(notYetMade.uuid())), ProgressMonitor.none());
     var half = names();
 
     var late = run(false, policy, new RunKey("pair", now), Set.of(home, mail));
@@ -746,7 +746,7 @@ class SnapshotSchedulerTest {
   @Test
   void aSnapshotIsReadOnceForAllVolumes() throws Exception {
     var take = new Change.CreateSnapshot(home, "one", null, true, false, new TreeSet<>());
-    system.apply(system.plan(take), Progress.none());
+    system.apply(system.plan(take), ProgressMonitor.none());
     var inventory = system.inventory();
     var many = new ArrayList<>(inventory.volumes());
     many.addAll(Collections.nCopies(999, snapshots().getFirst()));
@@ -1241,7 +1241,7 @@ class SnapshotSchedulerTest {
         system.plan(
             new Change.SetTags(
                 trashed.uuid(), new TreeSet<>(Set.of("lumeo.hold=me")), new TreeSet<>())),
-        Progress.none());
+        ProgressMonitor.none());
     place.time.pass(Duration.ofHours(30));
     for (var round = 0; round < 3; round++) {
       protection().round(List.of());
@@ -1378,13 +1378,13 @@ class SnapshotSchedulerTest {
 
     assertThat(
             new SnapshotOperations(warning, place.recorder(), "uid:0", "local")
-                .toNewVolume(host(), snapshot, "home-as-it-was", Progress.none())
+                .toNewVolume(host(), snapshot, "home-as-it-was", ProgressMonitor.none())
                 .isGood())
         .isTrue();
     assertThat(
             restores
                 .files(
-                    host(), snapshot, List.of("/etc/passwd"), Path.of("/tmp/out"), Progress.none())
+                    host(), snapshot, List.of("/etc/passwd"), Path.of("/tmp/out"), ProgressMonitor.none())
                 .copied())
         .containsExactly("/tmp/out/passwd");
     assertThat(
@@ -1396,7 +1396,7 @@ class SnapshotSchedulerTest {
                     snapshot,
                     true,
                     place.time.instant(),
-                    Progress.none())
+                    ProgressMonitor.none())
                 .isGood())
         .isTrue();
 
@@ -1409,12 +1409,12 @@ class SnapshotSchedulerTest {
     var dry =
         new SnapshotOperations(place.changes().dryRun(true), place.recorder(), "uid:0", "local");
     assertThat(
-            dry.files(host(), snapshot, List.of("/x"), Path.of("/tmp"), Progress.none()).copied())
+            dry.files(host(), snapshot, List.of("/x"), Path.of("/tmp"), ProgressMonitor.none()).copied())
         .isEmpty();
     var gone = system.inventory().volume("vg0/home-as-it-was").orElseThrow();
     system.unreliable(new Random(1), 1, EnumSet.of(Mishap.IS_NOT_REACHED));
     assertThatThrownBy(
-            () -> restores.files(host(), gone, List.of("/x"), Path.of("/tmp"), Progress.none()))
+            () -> restores.files(host(), gone, List.of("/x"), Path.of("/tmp"), ProgressMonitor.none()))
         .isInstanceOf(StorageFailure.Unreachable.class);
     assertThat(place.results("snapshot.copy-out"))
         .containsExactly(AuditResult.DONE, AuditResult.DRY_RUN, AuditResult.FAILED);

@@ -3,8 +3,8 @@ package io.lumeo.agent.watch;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.alerts.channel.Delivery;
-import io.lumeo.commands.Command;
-import io.lumeo.commands.CommandFailure;
+import io.lumeo.commands.HostCommand;
+import io.lumeo.commands.HostCommandException;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.Secrets;
@@ -115,8 +115,8 @@ class ConfiguredChannelsTest {
     assertThat(Thread.interrupted()).isTrue();
   }
 
-  private static CommandResult hang(Command command) throws CommandFailure {
-    throw new CommandFailure.TimedOut("it hangs");
+  private static CommandResult hang(HostCommand command) throws HostCommandException {
+    throw new HostCommandException.TimedOut("it hangs");
   }
 
   private static Configuration channel(String settings) {

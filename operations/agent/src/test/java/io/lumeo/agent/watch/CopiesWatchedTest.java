@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.lumeo.agent.Task;
 import io.lumeo.agent.Workplace;
 import io.lumeo.alerts.metrics.Observation;
-import io.lumeo.common.Progress;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.storage.Inventory;
@@ -116,11 +116,11 @@ class CopiesWatchedTest {
     var pool = backup.contents().pool("copies").orElseThrow().uuid();
     var tags = List.of("lumeo.policy=" + ID, "lumeo.scheduled=" + START.getEpochSecond());
     var begin = new Change.BeginCopy(pool, "copy", GIB, null, "s", "v", START, new TreeSet<>(tags));
-    var made = backup.apply(backup.plan(begin), Progress.none()).volumes().getFirst();
+    var made = backup.apply(backup.plan(begin), ProgressMonitor.none()).volumes().getFirst();
     assertThat(value("lumeo_policy_snapshots", labels, "backup", backup.contents()))
         .as("what has not arrived does not count")
         .isNull();
-    backup.apply(backup.plan(new Change.CompleteCopy(made)), Progress.none());
+    backup.apply(backup.plan(new Change.CompleteCopy(made)), ProgressMonitor.none());
     var there = backup.contents();
     assertThat(value("lumeo_policy_snapshots", labels, "backup", there)).isOne();
     assertThat(value("lumeo_policy_overdue", labels, "backup", there)).isZero();

@@ -60,7 +60,7 @@ class FillingVolumesTest {
     var first = Evaluator.evaluate(AlertState.empty(), seen, settings, NOW);
     var later = Evaluator.evaluate(first.state(), seen, settings, NOW.plus(Duration.ofHours(1)));
     return later.standing().stream()
-        .map(notice -> notice.alert().rule() + " " + notice.severity().word())
+        .map(notice -> notice.alert().rule() + " " + notice.severity().label())
         .toList();
   }
 

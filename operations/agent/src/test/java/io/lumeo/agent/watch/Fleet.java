@@ -4,8 +4,8 @@ import io.lumeo.agent.BlockDevices;
 import io.lumeo.agent.HostSetup;
 import io.lumeo.agent.LvmHosts;
 import io.lumeo.agent.PollResult;
-import io.lumeo.commands.Commands;
-import io.lumeo.common.Progress;
+import io.lumeo.commands.CommandRunner;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.policies.RunKey;
 import io.lumeo.policies.SnapshotTags;
@@ -238,13 +238,13 @@ public final class Fleet {
     return setup(nothing(), LvmHosts.DEVICES);
   }
 
-  HostSetup setup(Commands commands, Optional<BlockDevices> devices) {
+  HostSetup setup(CommandRunner commands, Optional<BlockDevices> devices) {
     var settings = new HostSettings(name, new HostSettings.LocalLvm(Duration.ofMinutes(2)));
     return new HostSetup(
         settings, new Unasked(name, spaces, problems, isInventoryCheap), commands, false, devices);
   }
 
-  static Commands nothing() {
+  static CommandRunner nothing() {
     return ScriptedCommands.answering(command -> ScriptedCommands.success(""));
   }
 
@@ -297,7 +297,7 @@ public final class Fleet {
     }
 
     @Override
-    public Outcome apply(Plan plan, Progress progress) {
+    public Outcome apply(Plan plan, ProgressMonitor progress) {
       throw asked();
     }
 
@@ -307,12 +307,12 @@ public final class Fleet {
     }
 
     @Override
-    public Outcome finish(UnfinishedPlan plan, Progress progress) {
+    public Outcome finish(UnfinishedPlan plan, ProgressMonitor progress) {
       throw asked();
     }
 
     @Override
-    public Inspection inspect(InspectionRequest request, Progress progress) {
+    public Inspection inspect(InspectionRequest request, ProgressMonitor progress) {
       throw asked();
     }
   }

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.agent.LvmHosts;
-import io.lumeo.commands.Command;
-import io.lumeo.commands.CommandFailure;
+import io.lumeo.commands.HostCommand;
+import io.lumeo.commands.HostCommandException;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.testing.ScriptedCommands;
@@ -27,7 +27,7 @@ class KernelDisksTest {
       """;
   private final ScriptedCommands host = ScriptedCommands.answering(this::answer);
 
-  private CommandResult answer(Command command) {
+  private CommandResult answer(HostCommand command) {
     return command.program().equals("cat")
         ? ScriptedCommands.success(statistics)
         : ScriptedCommands.success(
@@ -48,7 +48,7 @@ class KernelDisksTest {
     disks.read(setup, NOW);
     assertThat(host.ran()).isEqualTo(disks.questions(setup, true));
     disks.read(setup, NOW);
-    assertThat(host.ran()).extracting(Command::program).containsExactly("cat", "dmsetup", "cat");
+    assertThat(host.ran()).extracting(HostCommand::program).containsExactly("cat", "dmsetup", "cat");
     assertThat(host.ran()).endsWith(disks.questions(setup, false).getFirst());
     disks.read(setup, NOW.plusSeconds(60));
     assertThat(host.ran()).hasSize(5);
@@ -73,7 +73,7 @@ class KernelDisksTest {
         "is not as expected");
     assertFails(
         ScriptedCommands.answering(any -> {
-          throw new CommandFailure.TimedOut("cat hangs");
+          throw new HostCommandException.TimedOut("cat hangs");
         }),
         "cat hangs");
     assertFails(

@@ -11,7 +11,7 @@ import io.lumeo.alerts.channel.Delivery;
 import io.lumeo.audit.AuditLocation;
 import io.lumeo.audit.AuditLog;
 import io.lumeo.audit.Redaction;
-import io.lumeo.commands.Command;
+import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.Secrets;
@@ -106,7 +106,7 @@ final class Station implements AutoCloseable {
                 "1.2.3"));
   }
 
-  private CommandResult tell(Command command) {
+  private CommandResult tell(HostCommand command) {
     var input = command.input();
     if (input != null && programEnds == 0) {
       told.add(StandardCharsets.UTF_8.decode(input.duplicate()).toString());

@@ -362,8 +362,8 @@ class WatchTest {
         station(TOLD + "policies: [{id: p, volumes: [{name: a}], schedule: '@hourly'}]\n")) {
       station.hosts.add(Fleet.host("db1"));
       report(station, ProblemCode.EXTENSION_FAILED, "vg0/thin metadata");
-      report(station, ProblemCode.POOL_NOT_WATCHED, "vg0/thin");
-      report(station, ProblemCode.RECORD_BROKEN, "audit");
+      report(station, ProblemCode.POOL_NOT_MONITORED, "vg0/thin");
+      report(station, ProblemCode.AUDIT_LOG_BROKEN, "audit");
       report(station, ProblemCode.SNAPSHOT_CLEAN_UP_FAILED, ProblemStore.trashOf("p"));
       report(station, ProblemCode.SNAPSHOT_RUN_FAILED, "vg0/a");
       report(station, ProblemCode.PLAN_UNFINISHED, "plan-7");
@@ -390,7 +390,7 @@ class WatchTest {
   void aDelegatedPoolThatWillPassItsMaximumIsTold() throws IOException, InterruptedException {
     try (var station = station(TOLD)) {
       station.hosts.add(Fleet.host("db1"));
-      report(station, ProblemCode.SELF_EXTENSION_BEYOND_LIMIT, "vg0/thin data");
+      report(station, ProblemCode.AUTO_EXTEND_BEYOND_LIMIT, "vg0/thin data");
       station.poll();
       assertThat(station.told())
           .singleElement()
@@ -398,7 +398,7 @@ class WatchTest {
           .contains("LVM's next extension of thin pool vg0/thin on db1 passes the limits")
           .contains("explain-growth db1")
           .doesNotContain("dmeventd");
-      station.problems.clear("db1", ProblemCode.SELF_EXTENSION_BEYOND_LIMIT, "vg0/thin data");
+      station.problems.clear("db1", ProblemCode.AUTO_EXTEND_BEYOND_LIMIT, "vg0/thin data");
       station.polls(60);
       assertThat(station.told()).singleElement().asString().contains("resolved");
     }

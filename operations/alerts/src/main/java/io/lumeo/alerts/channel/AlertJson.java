@@ -2,9 +2,9 @@ package io.lumeo.alerts.channel;
 
 import io.lumeo.alerts.Message;
 import io.lumeo.alerts.Notice;
-import io.lumeo.common.json.InvalidJson;
+import io.lumeo.common.json.InvalidJsonException;
 import io.lumeo.common.json.Json;
-import io.lumeo.common.json.Records;
+import io.lumeo.common.json.JsonRecordMapper;
 import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -15,11 +15,11 @@ import org.jspecify.annotations.Nullable;
 public final class AlertJson {
   private AlertJson() {}
 
-  /// Reads an alert or a message that was stored with [Json#text].
+  /// Reads an alert or a message that was stored with [Json#writeString].
   ///
-  /// @throws InvalidJson if the text is malformed or does not match `type`
-  public static <T> T stored(String json, Class<T> type) throws InvalidJson {
-    return Records.fromStoredTree(
+  /// @throws InvalidJsonException if the text is malformed or does not match `type`
+  public static <T> T stored(String json, Class<T> type) throws InvalidJsonException {
+    return JsonRecordMapper.fromStoredTree(
         Json.read("the row", json.getBytes(StandardCharsets.UTF_8)), type);
   }
 

@@ -55,7 +55,7 @@ public record AlertmanagerChannel(
   private static PostableAlert alert(Notice notice, Instant at) {
     var labels = new TreeMap<>(notice.alert().labels());
     labels.put("alertname", notice.alert().rule());
-    labels.put("severity", notice.severity().word());
+    labels.put("severity", notice.severity().label());
     labels.values().removeIf(String::isEmpty); // an empty label is none, in its model
     var text = notice.text();
     var annotations = new LinkedHashMap<String, String>();

@@ -7,7 +7,7 @@ import io.lumeo.alerts.AlertState;
 import io.lumeo.alerts.Evaluator;
 import io.lumeo.alerts.Inventories;
 import io.lumeo.alerts.Seen;
-import io.lumeo.common.json.Records;
+import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.PoolTraits;
@@ -84,10 +84,10 @@ class ObservationsTest {
   void aPoolThatRepeatsAnotherIsNotWarnedOfAgain() {
     var host = Inventories.db1();
     var whole = host.pool("lumeo-uuid").orElseThrow();
-    var traits = Records.with(whole.traits(), "sharing", PoolTraits.Sharing.ALL_SPACE);
-    var part = Records.with(whole, Map.of("uuid", "part", "name", "tenant", "traits", traits));
+    var traits = JsonRecordMapper.with(whole.traits(), "sharing", PoolTraits.Sharing.ALL_SPACE);
+    var part = JsonRecordMapper.with(whole, Map.of("uuid", "part", "name", "tenant", "traits", traits));
 
-    assertThat(Observations.of(Records.with(host, "pools", List.of(whole, part)), List.of(), NOW))
+    assertThat(Observations.of(JsonRecordMapper.with(host, "pools", List.of(whole, part)), List.of(), NOW))
         .extracting(Observation::subject)
         .contains("lumeo-uuid")
         .doesNotContain("part");
@@ -192,12 +192,12 @@ class ObservationsTest {
     var host = Inventories.db1();
     var volumes = new ArrayList<>(host.volumes());
     volumes.add(
-        Records.with(
+        JsonRecordMapper.with(
             host.volume("vg0/root-snap").orElseThrow(),
             Map.of("uuid", "other", "origin", "data-uuid")));
 
     assertThat(
-            Observations.of(Records.with(host, "volumes", volumes), List.of(), Inventories.TAKEN))
+            Observations.of(JsonRecordMapper.with(host, "volumes", volumes), List.of(), Inventories.TAKEN))
         .filteredOn(one -> one.metric().equals(Metric.LV_SIZE_BYTES.id()))
         .map(one -> one.labels().get("lv"))
         .doesNotHaveDuplicates()

@@ -6,8 +6,8 @@ import io.lumeo.alerts.Quantity;
 import io.lumeo.alerts.Rule;
 import io.lumeo.alerts.Rules;
 import io.lumeo.alerts.Silence;
-import io.lumeo.common.json.Records;
-import io.lumeo.common.text.Units;
+import io.lumeo.common.json.JsonRecordMapper;
+import io.lumeo.common.text.UnitFormat;
 import io.lumeo.configuration.syntax.Listing;
 import io.lumeo.configuration.syntax.Reading;
 import io.lumeo.configuration.syntax.Scalar;
@@ -82,7 +82,7 @@ public final class AlertKeys {
     var table = values.get("rules", RuleTable.class);
     var silences = new ArrayList<Silence>();
     for (var silence : values.list("silences", Silence.class)) {
-      silences.add(Records.with(silence, "id", silence.id() + "-" + (silences.size() + 1)));
+      silences.add(JsonRecordMapper.with(silence, "id", silence.id() + "-" + (silences.size() + 1)));
     }
     return new AlertSettings(
         table.rules(),
@@ -118,7 +118,7 @@ public final class AlertKeys {
       var own = written.get();
       if (own.is("enabled", true)) {
         var levels = levels(rule);
-        levels.replaceAll((severity, _) -> own.get(severity.word(), Double.class));
+        levels.replaceAll((severity, _) -> own.get(severity.label(), Double.class));
         rules.add(
             rule.withLevels(levels).withHold(own.find("for", Duration.class).orElse(rule.hold())));
       }
@@ -137,7 +137,7 @@ public final class AlertKeys {
         new Section<Values>(name, about, values -> values)
             .defaulting("enabled", Scalars.TRUTH, "true", "whether the rule is evaluated");
     graded.ifPresent(rule -> {
-      levels(rule).forEach((severity, level) -> addLevel(section, rule, severity.word(), level));
+      levels(rule).forEach((severity, level) -> addLevel(section, rule, severity.label(), level));
       section.checked(values -> checkLevels(rule, values));
     });
     return section
@@ -190,7 +190,7 @@ public final class AlertKeys {
   private static String text(Rule rule, double level) {
     return rule.quantity() == Quantity.RATIO
         ? Math.round(level * 100) + "%"
-        : Units.text(Duration.ofMillis(Math.round(level * 1000)));
+        : UnitFormat.format(Duration.ofMillis(Math.round(level * 1000)));
   }
 
   /// Always includes a rule matcher, since a silence without matchers matches nothing.

@@ -1,6 +1,6 @@
 package io.lumeo.configuration.settings;
 
-import io.lumeo.common.json.Records;
+import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.configuration.syntax.Values;
 import io.lumeo.policies.GrowthRule;
 import java.util.List;
@@ -38,7 +38,7 @@ public record GrowthClaim(Values rule, String key, Glob host, Glob object, Growt
       rule.mistake(
           key,
           "%s %s has conflicting modes: %s here and %s at %s"
-              .formatted(key, object, Records.word(mode), Records.word(earlier.mode), there));
+              .formatted(key, object, JsonRecordMapper.enumName(mode), JsonRecordMapper.enumName(earlier.mode), there));
     } else if (host.equals(earlier.host) && object.equals(earlier.object)) {
       rule.mistake(
           key,

@@ -1,6 +1,6 @@
 package io.lumeo.configuration.settings;
 
-import io.lumeo.common.text.Units;
+import io.lumeo.common.text.UnitFormat;
 import io.lumeo.configuration.syntax.Listing;
 import io.lumeo.configuration.syntax.Scalar;
 import io.lumeo.configuration.syntax.Scalars;
@@ -47,7 +47,7 @@ public record MonitorSettings(
       values.mistake(
           values.has("maxPollInterval") ? "maxPollInterval" : "pollInterval",
           "maxPollInterval (%s) must not be shorter than pollInterval (%s)"
-              .formatted(Units.text(slowest.get()), Units.text(usual.get())));
+              .formatted(UnitFormat.format(slowest.get()), UnitFormat.format(usual.get())));
     }
   }
 }

@@ -1,6 +1,6 @@
 package io.lumeo.configuration.syntax;
 
-import io.lumeo.common.text.UrlCredentials;
+import io.lumeo.common.text.UrlCredentialMasker;
 import io.lumeo.configuration.Configuration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -25,7 +25,7 @@ public final class Mask {
   private Mask() {}
 
   public static String text(SourceText source) {
-    var masked = UrlCredentials.masked(maskKnown(source));
+    var masked = UrlCredentialMasker.mask(maskKnown(source));
     masked = NAMED.matcher(masked).replaceAll("$1" + MASKED);
     return USER_IN_ADDRESS.matcher(masked).replaceAll("$1" + MASKED + "@");
   }

@@ -1,6 +1,6 @@
 package io.lumeo.configuration.syntax;
 
-import io.lumeo.common.text.UrlCredentials;
+import io.lumeo.common.text.UrlCredentialMasker;
 
 /// A configuration error with its position.
 ///
@@ -12,7 +12,7 @@ public record Mistake(String file, int line, int column, String path, String mes
     implements Comparable<Mistake> {
 
   public Mistake {
-    message = UrlCredentials.masked(message);
+    message = UrlCredentialMasker.mask(message);
   }
 
   /// By file, then by position.

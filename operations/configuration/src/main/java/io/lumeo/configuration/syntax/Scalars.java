@@ -2,8 +2,8 @@ package io.lumeo.configuration.syntax;
 
 import io.lumeo.alerts.channel.Secret;
 import io.lumeo.alerts.channel.SecretSource;
-import io.lumeo.common.json.Records;
-import io.lumeo.common.text.Units;
+import io.lumeo.common.json.JsonRecordMapper;
+import io.lumeo.common.text.UnitFormat;
 import io.lumeo.configuration.settings.Glob;
 import io.lumeo.policies.Amount;
 import io.lumeo.policies.CronSchedule;
@@ -210,7 +210,7 @@ public final class Scalars {
   /// One of the constants of an enum, in lower case with `-`.
   public static <E extends Enum<E>> Scalar<E> oneOf(Class<E> type) {
     var constants = List.of(type.getEnumConstants());
-    var words = constants.stream().map(Records::word).toList();
+    var words = constants.stream().map(JsonRecordMapper::enumName).toList();
     var what = "one of " + String.join(", ", words);
     return Scalar.text(
         what,
@@ -225,8 +225,8 @@ public final class Scalars {
 
   /// A duration within bounds, which are given as they are written: `1s`.
   public static Scalar<Duration> duration(String minimum, String maximum) {
-    var least = Units.duration(minimum);
-    var most = Units.duration(maximum);
+    var least = UnitFormat.parseDuration(minimum);
+    var most = UnitFormat.parseDuration(maximum);
     return DURATION.where(
         value -> value.compareTo(least) >= 0 && value.compareTo(most) <= 0,
         "must be between %s and %s".formatted(minimum, maximum));
@@ -248,7 +248,7 @@ public final class Scalars {
   ///
   /// @throws WrongValue if it exceeds 100 years
   public static Duration duration(String text) throws WrongValue {
-    var total = Units.duration(text);
+    var total = UnitFormat.parseDuration(text);
     if (total.compareTo(Duration.ofDays(36_525)) > 0) {
       throw new WrongValue("is longer than a century");
     }
@@ -268,7 +268,7 @@ public final class Scalars {
       throw new WrongValue("has no unit; write B, KiB, MiB, GiB, TiB, PiB or EiB after it");
     }
     try {
-      var bytes = Units.bytes(new BigDecimal(parts.group(1)), unit);
+      var bytes = UnitFormat.toBytes(new BigDecimal(parts.group(1)), unit);
       if (bytes.isEmpty()) {
         throw new WrongValue(
             "has the unknown unit '%s'; use B, KiB, MiB, GiB, TiB, PiB or EiB"

@@ -1,6 +1,6 @@
 package io.lumeo.configuration.syntax;
 
-import io.lumeo.common.text.Suggestions;
+import io.lumeo.common.text.SpellingSuggester;
 import java.util.Collection;
 import java.util.Optional;
 
@@ -13,7 +13,7 @@ public final class Words {
 
   /// `; did you mean 'x'?`, if one of `known` is close.
   static Optional<String> meant(String word, Collection<String> known) {
-    return Suggestions.meant(word, known).map("; did you mean '%s'?"::formatted);
+    return SpellingSuggester.suggest(word, known).map("; did you mean '%s'?"::formatted);
   }
 
   /// Returns a spelling suggestion, or else the list of valid names.

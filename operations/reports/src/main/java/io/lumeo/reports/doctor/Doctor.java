@@ -6,7 +6,7 @@ import io.lumeo.alerts.Rule;
 import io.lumeo.alerts.StatusBoard;
 import io.lumeo.alerts.metrics.Observation;
 import io.lumeo.alerts.metrics.Observations;
-import io.lumeo.common.json.Records;
+import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.policies.MetadataNeed;
 import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
@@ -50,7 +50,7 @@ public final class Doctor {
   public static CheckResult withCommonChecks(CheckResult diagnosis, Advisor advisor) {
     var common = new ProblemCollector(diagnosis.inventory());
     new InventoryChecks(advisor, common).run();
-    return Records.with(
+    return JsonRecordMapper.with(
         diagnosis,
         "problems",
         Stream.concat(diagnosis.problems().stream(), common.result().problems().stream()).toList());

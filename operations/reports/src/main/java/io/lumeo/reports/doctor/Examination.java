@@ -1,6 +1,6 @@
 package io.lumeo.reports.doctor;
 
-import static io.lumeo.problem.Remedy.look;
+import static io.lumeo.problem.Remedy.inspect;
 import static io.lumeo.problem.Remedy.manual;
 
 import io.lumeo.problem.Problem;
@@ -52,7 +52,7 @@ public record Examination(
                     manual(
                         "A Lumeo growth rule covers it, but no running agent was detected."),
                     manual("Start the lumeo-agent service."),
-                    look("systemctl status lumeo-agent"))));
+                    inspect("systemctl status lumeo-agent"))));
       }
     }
     return new Examination(system, takenAt, others, gauges);

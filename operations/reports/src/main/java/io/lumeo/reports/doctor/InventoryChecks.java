@@ -2,7 +2,7 @@ package io.lumeo.reports.doctor;
 
 import static io.lumeo.problem.Remedy.manual;
 
-import io.lumeo.common.text.Words;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.policies.Admission;
 import io.lumeo.policies.SnapshotAdmission;
 import io.lumeo.problem.ProblemCode;
@@ -153,7 +153,7 @@ record InventoryChecks(Advisor advisor, ProblemCollector problems) {
           ProblemCode.EXTENSION_BLOCKED,
           origin,
           "%s is %s full and cannot be extended while it is active and has classic snapshots"
-              .formatted(name(origin), Words.percent(usage.ratio())),
+              .formatted(name(origin), HumanFormat.percent(usage.ratio())),
           remove(snapshots.stream()));
     }
   }

@@ -14,7 +14,7 @@ import static org.assertj.core.api.Assertions.tuple;
 
 import io.lumeo.alerts.Rule;
 import io.lumeo.alerts.Rules;
-import io.lumeo.common.json.Records;
+import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.Remedy;
@@ -102,7 +102,7 @@ class DoctorTest {
     assertThat(host.examine().findings())
         .filteredOn(finding -> finding.code() == code)
         .flatMap(Problem::remedies)
-        .containsOnlyOnce(Remedy.look("dmesg | grep -i -e device-mapper -e error"));
+        .containsOnlyOnce(Remedy.inspect("dmesg | grep -i -e device-mapper -e error"));
   }
 
   @Test
@@ -115,7 +115,7 @@ class DoctorTest {
           return host.examine(Rules.defaults(), shell).findings();
         })
         .flatMap(Problem::remedies)
-        .filteredOn(advice -> advice.kind() == Remedy.Kind.LOOK && !advice.action().isBuiltIn())
+        .filteredOn(advice -> advice.kind() == Remedy.Kind.READ_ONLY && !advice.action().isBuiltIn())
         .map(Remedy::text)
         .anyMatch(command -> command.startsWith("ssh db1 'pvs -o+pv_missing"))
         .allMatch(command -> command.startsWith("ssh db1 "));
@@ -123,7 +123,7 @@ class DoctorTest {
 
   @Test
   void whatIsToBeExtendedDoesNotDependOnTheNameOfThePool() {
-    var host = new SampleHost().poolData(0.75).pool(it -> Records.with(it, "name", "metadata0"));
+    var host = new SampleHost().poolData(0.75).pool(it -> JsonRecordMapper.with(it, "name", "metadata0"));
     assertThat(host.examine().findings())
         .filteredOn(finding -> finding.code() == ProblemCode.SNAPSHOTS_REFUSED)
         .flatMap(SampleHost::changes)
@@ -265,7 +265,7 @@ class DoctorTest {
             "75 % full and LVM should have extended it at 70 %",
             "extend-pool-data vg/pool 48G"),
         row(
-            ProblemCode.POOL_NOT_WATCHED,
+            ProblemCode.POOL_NOT_MONITORED,
             WARNING,
             "vg/pool",
             host -> host.poolExtendsItself(new Pool.SelfExtension(70, 20, false, null)),
@@ -633,7 +633,7 @@ class DoctorTest {
             "volume group vg has no metadata backup in /etc/lvm/backup",
             "maintain-lvm backup vg"),
         row(
-            ProblemCode.ARCHIVE_CROWDED,
+            ProblemCode.ARCHIVE_TOO_LARGE,
             INFO,
             "/etc/lvm/archive",
             host -> host.lvm.backups(true, 7, 5001),
@@ -771,7 +771,7 @@ class DoctorTest {
     assertThat(host.examine().findings())
         .extracting(Problem::code)
         .contains(ProblemCode.MONITOR_NOT_RUNNING)
-        .doesNotContain(ProblemCode.POOL_NOT_WATCHED);
+        .doesNotContain(ProblemCode.POOL_NOT_MONITORED);
   }
 
   @Test

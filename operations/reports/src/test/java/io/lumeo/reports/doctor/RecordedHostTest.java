@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
 import io.lumeo.alerts.Rules;
-import io.lumeo.commands.Command;
+import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.CommandResult;
-import io.lumeo.commands.Commands;
+import io.lumeo.commands.CommandRunner;
 import io.lumeo.lvm.DriverRules;
 import io.lumeo.lvm.LvmSystem;
 import io.lumeo.problem.Problem;
@@ -61,7 +61,7 @@ class RecordedHostTest {
   }
 
   /// Adds data missing from the recordings: a current backup of `main`, and none of `wide`.
-  private static CommandResult backups(Command command) {
+  private static CommandResult backups(HostCommand command) {
     return switch (command.program()) {
       case "lvm" ->
           ScriptedCommands.success(
@@ -92,7 +92,7 @@ class RecordedHostTest {
     return Doctor.examine(diagnosis, advisor, Rules.defaults());
   }
 
-  private LvmSystem system(Commands commands) {
+  private LvmSystem system(CommandRunner commands) {
     return new LvmSystem(
         "host",
         commands,

@@ -37,7 +37,7 @@ public record Difference(Map<String, String> before, Map<String, String> after) 
   }
 
   private static String text(Object value) {
-    var text = value instanceof String string ? string : Json.text(value);
+    var text = value instanceof String string ? string : Json.writeString(value);
     return text.length() <= LONGEST
         ? text
         : "%s… (%d characters)".formatted(text.substring(0, LONGEST), text.length());

@@ -2,7 +2,7 @@ package io.lumeo.service.backup;
 
 import io.lumeo.agent.runs.CopyRun;
 import io.lumeo.block.StorageException;
-import io.lumeo.common.text.Words;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.copies.buckets.Bucket;
 import io.lumeo.copies.buckets.BucketUrl;
 import io.lumeo.copies.buckets.SnapshotUpload;
@@ -125,8 +125,8 @@ public record BackupService(LocalContext context) {
         .formatted(
             bucket.name(),
             done.copy().manifest().name(),
-            Words.bytes(done.readBytes()),
-            Words.bytes(done.sentBytes()));
+            HumanFormat.bytes(done.readBytes()),
+            HumanFormat.bytes(done.sentBytes()));
   }
 
   private OperationResult rehearse(ResolvedSnapshot found, Bucket bucket) throws StorageFailure {
@@ -135,7 +135,7 @@ public record BackupService(LocalContext context) {
       var _ = found.host().system().plan(copies().snapshotting(found));
       return found.would("take a snapshot and copy it to " + bucket.name());
     }
-    var bytes = Words.bytes(uploadOf(found, bucket).rehearse());
+    var bytes = HumanFormat.bytes(uploadOf(found, bucket).rehearse());
     return found.would("read %s and upload the chunks that are missing from %s".formatted(bytes, bucket.name()));
   }
 
@@ -153,6 +153,6 @@ public record BackupService(LocalContext context) {
             .formatted(
                 image.group(1) == null ? "raw" : image.group(1),
                 export.command(),
-                Words.quoted(target)));
+                HumanFormat.shellQuote(target)));
   }
 }

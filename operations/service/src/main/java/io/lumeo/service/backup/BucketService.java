@@ -2,7 +2,7 @@ package io.lumeo.service.backup;
 
 import io.lumeo.agent.change.ChangeService;
 import io.lumeo.agent.change.Intent;
-import io.lumeo.common.Progress;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.copies.buckets.Bucket;
 import io.lumeo.copies.buckets.BucketContents;
@@ -159,7 +159,7 @@ public final class BucketService implements AutoCloseable {
   }
 
   private interface Freeing {
-    Bucket.Freed run(Progress progress) throws StorageFailure;
+    Bucket.Freed run(ProgressMonitor progress) throws StorageFailure;
   }
 
   private Deleted free(String verb, Map<String, String> copies, Freeing freeing)

@@ -4,7 +4,7 @@ import io.lumeo.agent.HostSetup;
 import io.lumeo.agent.runs.CopyRun;
 import io.lumeo.agent.runs.CopyTarget;
 import io.lumeo.block.StorageException;
-import io.lumeo.common.text.Words;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.problem.Remedy;
 import io.lumeo.service.OperationResult;
@@ -38,7 +38,7 @@ public record CopyDestination(String system, Optional<String> pool) {
           ("%1$s is a device, but the target must be a directory; if the device is blank,"
               + " run: mkfs.ext4 %1$s && mkdir -p /mnt/backup && mount %1$s /mnt/backup && %2$s"
               + " /mnt/backup")
-              .formatted(Words.quoted(text), command));
+              .formatted(HumanFormat.shellQuote(text), command));
     }
     if (Address.isForeignUrl(text)) {
       throw new StorageException.InvalidArgument(
@@ -59,7 +59,7 @@ public record CopyDestination(String system, Optional<String> pool) {
           ("cannot copy directly to a remote directory; specify a thin pool on that host"
               + " (%s:GROUP/POOL), or mount the directory: mkdir -p remote && sshfs %s remote &&"
               + " %s ./remote")
-              .formatted(system, Words.quoted(text), command));
+              .formatted(system, HumanFormat.shellQuote(text), command));
     }
     if (system.isEmpty() || system.startsWith("-")) {
       throw new StorageException.InvalidArgument(
@@ -103,7 +103,7 @@ public record CopyDestination(String system, Optional<String> pool) {
 
   /// Creates the pool.
   OperationResult makePool() throws IOException {
-    var size = Words.bytes(NewPool.makeIn(Address.directoryOf(system).orElseThrow()));
+    var size = HumanFormat.bytes(NewPool.makeIn(Address.directoryOf(system).orElseThrow()));
     return OperationResult.done(
         system, "", "created a pool of %s; it uses disk space only as it fills".formatted(size));
   }

@@ -2,7 +2,7 @@ package io.lumeo.service.backup;
 
 import io.lumeo.agent.runs.CopyRun;
 import io.lumeo.agent.runs.CopyTarget;
-import io.lumeo.common.text.Words;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.copies.Copied;
 import io.lumeo.copies.buckets.Bucket;
 import io.lumeo.copies.buckets.BucketUrl;
@@ -40,7 +40,7 @@ record CopyFromBucket(LocalContext context) {
           CopyDestination.parse(target, RemedyAction.COPY_SNAPSHOT.of(source), locator);
       if (destination.needsPool()) {
         if (context.dryRun()) {
-          var what = "create a pool and download " + Words.bytes(copy.manifest().dataBytes());
+          var what = "create a pool and download " + HumanFormat.bytes(copy.manifest().dataBytes());
           return List.of(OperationResult.would(destination.system(), copy.manifest().name(), what));
         }
         lines.add(destination.makePool());
@@ -80,7 +80,7 @@ record CopyFromBucket(LocalContext context) {
           host.name(),
           source,
           "download up to "
-              + Words.bytes(manifest.dataBytes())
+              + HumanFormat.bytes(manifest.dataBytes())
               + CopyRun.suffix(download.sectorSizes().warnings()));
     }
     try (var progress = context.progress(Activity.TRANSFER)) {
@@ -100,7 +100,7 @@ record CopyFromBucket(LocalContext context) {
     return copied.unchanged()
         ? "unchanged: already exists as %s".formatted(name)
         : "restored as %s: %s downloaded, all checksums match"
-                .formatted(name, Words.bytes(copied.carriedBytes()))
+                .formatted(name, HumanFormat.bytes(copied.carriedBytes()))
             + CopyRun.suffix(copied.warnings());
   }
 }

@@ -11,7 +11,7 @@ import io.lumeo.agent.migration.Migrator.Sides;
 import io.lumeo.agent.migration.Migrator.Target;
 import io.lumeo.agent.migration.MovedVolume;
 import io.lumeo.agent.runs.CopyRun;
-import io.lumeo.common.Progress;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.PolicyEditor;
 import io.lumeo.configuration.settings.Hook;
@@ -97,7 +97,7 @@ public record MigrationService(ServiceContext context, ConfigurationStore store,
   /// @throws InterruptedException if the thread is interrupted
   public Started start(Address volume, Target target, String schedule)
       throws StorageFailure, IOException, InterruptedException {
-    var migrator = migrator(Progress.none(), false);
+    var migrator = migrator(ProgressMonitor.none(), false);
     var names = context.readConfigured(volume.system());
     var proposal = migrator.propose(names, volume.path(), target, schedule, context.random());
     var migration = proposal.sides().migration();
@@ -122,7 +122,7 @@ public record MigrationService(ServiceContext context, ConfigurationStore store,
       throws StorageFailure, IOException, InterruptedException {
     var sides = sides(migration);
     if (context.dryRun()) {
-      migrator(Progress.none(), false).rehearse(sides, stop.isPresent() || timeout.isPositive());
+      migrator(ProgressMonitor.none(), false).rehearse(sides, stop.isPresent() || timeout.isPositive());
       return Optional.empty();
     }
     return Optional.of(
@@ -143,7 +143,7 @@ public record MigrationService(ServiceContext context, ConfigurationStore store,
       throws StorageFailure, IOException, InterruptedException {
     var sides = sides(migration);
     if (context.dryRun()) {
-      migrator(Progress.none(), false).checkRemovable(migration);
+      migrator(ProgressMonitor.none(), false).checkRemovable(migration);
       return new CancelledMigration(migration.id(), List.of());
     }
     context.confirm(
@@ -187,7 +187,7 @@ public record MigrationService(ServiceContext context, ConfigurationStore store,
     }
   }
 
-  private Migrator migrator(Progress progress, boolean audits) throws IOException {
+  private Migrator migrator(ProgressMonitor progress, boolean audits) throws IOException {
     return new Migrator(new Site(audits), context.author(), context.time(), progress);
   }
 

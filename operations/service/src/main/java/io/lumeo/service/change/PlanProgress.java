@@ -1,6 +1,6 @@
 package io.lumeo.service.change;
 
-import io.lumeo.common.Progress;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.RetryWindow;
 import io.lumeo.service.Activity;
 import io.lumeo.service.Requester;
@@ -10,14 +10,14 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /// The progress of a plan, which also cancels it at the requester's timeout.
-final class PlanProgress implements Progress {
+final class PlanProgress implements ProgressMonitor {
   private static final Duration RETRY_INTERVAL = Duration.ofMillis(200);
 
   private final Requester requester;
-  private final Progress listener;
+  private final ProgressMonitor listener;
   private volatile @Nullable Long startNanos;
 
-  private PlanProgress(Requester requester, Progress listener) {
+  private PlanProgress(Requester requester, ProgressMonitor listener) {
     this.requester = requester;
     this.listener = listener;
   }
@@ -34,7 +34,7 @@ final class PlanProgress implements Progress {
       try (var listener = requester.progress(Activity.STEPS)) {
         return work.run(new PlanProgress(requester, listener));
       } catch (StorageFailure.Busy busy) {
-        if (requester.busyTimeout().isZero() || requester.stop().isAsked() || !retries.goesOn()) {
+        if (requester.busyTimeout().isZero() || requester.stop().isAsked() || !retries.awaitNextAttempt()) {
           throw busy;
         }
       } catch (StorageFailure.Cancelled cancelled) {

@@ -1,7 +1,7 @@
 package io.lumeo.service.change;
 
 import io.lumeo.agent.change.ChangeResult;
-import io.lumeo.common.text.Words;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.ChangeReport;
 import io.lumeo.service.local.LocalContext;
@@ -71,7 +71,7 @@ public record PlanService(LocalContext context) {
         .orElseThrow(() ->
             new StorageFailure.NotFound(
                 "unfinished plan %s does not exist on %s"
-                    .formatted(Words.printable(id), system.name()),
+                    .formatted(HumanFormat.sanitize(id), system.name()),
                 RemedyAction.LIST_PLANS.of().withInstruction("see '{command}'")));
   }
 }

@@ -1,7 +1,7 @@
 package io.lumeo.service.client;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.common.Progress;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.pools.OpenPool;
 import io.lumeo.pools.PoolAccess;
 import io.lumeo.pools.PoolSystem;
@@ -158,17 +158,17 @@ public final class DirectoryPool extends ForwardingSystem {
   }
 
   @Override
-  public Outcome apply(Plan plan, Progress progress) throws StorageFailure {
+  public Outcome apply(Plan plan, ProgressMonitor progress) throws StorageFailure {
     return change(target -> target.apply(plan, progress));
   }
 
   @Override
-  public Outcome finish(UnfinishedPlan half, Progress progress) throws StorageFailure {
+  public Outcome finish(UnfinishedPlan half, ProgressMonitor progress) throws StorageFailure {
     return change(target -> target.finish(half, progress));
   }
 
   @Override
-  public Outcome undo(UnfinishedPlan half, Progress progress) throws StorageFailure {
+  public Outcome undo(UnfinishedPlan half, ProgressMonitor progress) throws StorageFailure {
     return change(target -> target.undo(half, progress));
   }
 

@@ -1,6 +1,6 @@
 package io.lumeo.service.client;
 
-import io.lumeo.common.json.Records;
+import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Usage;
 import io.lumeo.storage.Volume;
@@ -107,7 +107,7 @@ public record InventoryPage(Inventory system, List<Volume> templates, List<Row> 
       int template = templates.computeIfAbsent(BLANK.filling(volume), _ -> templates.size());
       rows.add(Row.of(volume, template));
     }
-    var system = Records.with(all, "volumes", List.of());
+    var system = JsonRecordMapper.with(all, "volumes", List.of());
     return new InventoryPage(system, List.copyOf(templates.keySet()), rows);
   }
 

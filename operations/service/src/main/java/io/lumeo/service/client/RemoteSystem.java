@@ -3,9 +3,9 @@ package io.lumeo.service.client;
 import static io.lumeo.service.client.ServerClient.SYSTEM;
 import static io.lumeo.service.client.ServerClient.encode;
 
-import io.lumeo.common.Progress;
-import io.lumeo.common.json.Records;
-import io.lumeo.common.text.Words;
+import io.lumeo.common.ProgressMonitor;
+import io.lumeo.common.json.JsonRecordMapper;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.pools.OpenPool;
 import io.lumeo.service.client.DriverBodies.Details;
 import io.lumeo.service.client.DriverBodies.UnfinishedPlans;
@@ -130,13 +130,13 @@ record RemoteSystem(
             .filter(volume -> volume.isSnapshot() && volume.pool().equals(pool))
             .map(Volume::uuid)
             .collect(Collectors.toSet());
-    return exclusiveBytes(snapshots, Progress.none()).entrySet().stream()
+    return exclusiveBytes(snapshots, ProgressMonitor.none()).entrySet().stream()
         .map(count -> new SnapshotSpace(count.getKey(), count.getValue(), count.getValue()))
         .toList();
   }
 
   @Override
-  public Map<String, Long> exclusiveBytes(Set<String> volumes, Progress progress)
+  public Map<String, Long> exclusiveBytes(Set<String> volumes, ProgressMonitor progress)
       throws StorageFailure {
     var bytes = new HashMap<String, Long>();
     for (var batch : volumes.stream().gather(Gatherers.windowFixed(MOST_COUNTED)).toList()) {
@@ -188,7 +188,7 @@ record RemoteSystem(
             .orElseThrow(() ->
                 new StorageFailure.NotFound(
                     "volume %s does not exist in the pool"
-                        .formatted(Words.printable(volume))));
+                        .formatted(HumanFormat.sanitize(volume))));
     BlockDeviceParts.checkAccess(found.name(), found.tags(), writable);
     var export =
         found.isIncompleteCopy()
@@ -215,11 +215,11 @@ record RemoteSystem(
   }
 
   private Plan named(Plan plan) {
-    return Records.with(plan, "system", name);
+    return JsonRecordMapper.with(plan, "system", name);
   }
 
   @Override
-  public Outcome apply(Plan plan, Progress progress) throws StorageFailure {
+  public Outcome apply(Plan plan, ProgressMonitor progress) throws StorageFailure {
     return run(plan, "apply" + Purpose.current().map(RemoteSystem::query).orElse(""), progress);
   }
 
@@ -232,7 +232,7 @@ record RemoteSystem(
   }
 
   /// Sends only the plan's ID: the server executes only plans that it created.
-  private Outcome run(Plan plan, String verb, Progress progress) throws StorageFailure {
+  private Outcome run(Plan plan, String verb, ProgressMonitor progress) throws StorageFailure {
     var what = plan.steps().stream().map(Plan.Step::title).collect(Collectors.joining(", "));
     var path = PLANS + "/" + encode(plan.id()) + "/" + verb;
     return server.work(path, null, Outcome.class, what, progress);
@@ -250,19 +250,19 @@ record RemoteSystem(
   }
 
   @Override
-  public Outcome finish(UnfinishedPlan half, Progress progress) throws StorageFailure {
+  public Outcome finish(UnfinishedPlan half, ProgressMonitor progress) throws StorageFailure {
     return CloneInspector.isLeftover(half)
         ? inspections.apply(this).removeLeftover(half)
         : run(half.plan(), "finish", progress);
   }
 
   @Override
-  public Outcome undo(UnfinishedPlan half, Progress progress) throws StorageFailure {
+  public Outcome undo(UnfinishedPlan half, ProgressMonitor progress) throws StorageFailure {
     return run(half.plan(), "undo", progress);
   }
 
   @Override
-  public Inspection inspect(InspectionRequest request, Progress progress) throws StorageFailure {
+  public Inspection inspect(InspectionRequest request, ProgressMonitor progress) throws StorageFailure {
     return inspections.apply(this).inspect(request, progress);
   }
 }

@@ -2,9 +2,9 @@ package io.lumeo.service.client;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.block.TrustedDirectory;
-import io.lumeo.common.json.InvalidJson;
+import io.lumeo.common.json.InvalidJsonException;
 import io.lumeo.common.json.Json;
-import io.lumeo.common.json.Records;
+import io.lumeo.common.json.JsonRecordMapper;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
@@ -83,9 +83,9 @@ public record RunningServer(
       var fields = fields(Json.read(dir.read(FILE, MAX_BYTES)));
       var inode = fields.remove(DIRECTORY_INODE);
       return inode == null || inode.equals(inode(directory))
-          ? Optional.of(Records.fromTree(fields, RunningServer.class))
+          ? Optional.of(JsonRecordMapper.fromTree(fields, RunningServer.class))
           : Optional.empty();
-    } catch (InvalidJson _) {
+    } catch (InvalidJsonException _) {
       return Optional.empty(); // truncated by a power failure
     }
   }
@@ -141,7 +141,7 @@ public record RunningServer(
 
   private static boolean hasListeningSocket(TrustedDirectory dir, Path directory)
       throws IOException {
-    if (!dir.has(SOCKET)) {
+    if (!dir.exists(SOCKET)) {
       return false;
     }
     try (var _ = SocketChannel.open(UnixDomainSocketAddress.of(directory.resolve(SOCKET)))) {
@@ -179,11 +179,11 @@ public record RunningServer(
   /// @throws IOException if the directory is untrusted or not writable
   public void write(Path directory) throws IOException {
     try (var dir = TrustedDirectory.open(directory)) {
-      var fields = Records.fields(this);
+      var fields = JsonRecordMapper.fields(this);
       fields.put(DIRECTORY_INODE, inode(directory));
       dir.write(
           FILE,
-          (Json.pretty(fields) + "\n").getBytes(StandardCharsets.UTF_8),
+          (Json.writePretty(fields) + "\n").getBytes(StandardCharsets.UTF_8),
           TrustedDirectory.READABLE);
     }
   }

@@ -25,7 +25,7 @@ public final class ServedFrom {
   public static void write(PoolFiles files, Path directory, RunningServer server)
       throws IOException {
     var text = server.instance() + "\n" + directory.toAbsolutePath() + "\n";
-    try (var dir = TrustedDirectory.around(files.catalog())) {
+    try (var dir = TrustedDirectory.openParentOf(files.catalog())) {
       dir.write(note(files), text.getBytes(StandardCharsets.UTF_8), TrustedDirectory.READABLE);
     }
   }
@@ -34,7 +34,7 @@ public final class ServedFrom {
   ///
   /// @throws IOException if it cannot be deleted
   public static void remove(PoolFiles files) throws IOException {
-    try (var dir = TrustedDirectory.around(files.catalog())) {
+    try (var dir = TrustedDirectory.openParentOf(files.catalog())) {
       dir.delete(note(files));
     } catch (NoSuchFileException _) {
       return; // gone with its directory
@@ -56,7 +56,7 @@ public final class ServedFrom {
   /// Ignores the marker of a killed server, since the directory may serve another pool by now, and
   /// one that a power failure left empty or zeroed.
   private static Optional<Path> noted(PoolFiles files) throws IOException {
-    try (var dir = TrustedDirectory.around(files.catalog())) {
+    try (var dir = TrustedDirectory.openParentOf(files.catalog())) {
       var lines =
           new String(dir.read(note(files), MAX_BYTES), StandardCharsets.UTF_8).lines().toList();
       if (lines.size() != 2) {

@@ -2,9 +2,9 @@ package io.lumeo.service.client;
 
 import io.lumeo.block.BlockDevice;
 import io.lumeo.block.StorageException;
-import io.lumeo.common.Progress;
-import io.lumeo.common.json.InvalidJson;
-import io.lumeo.common.json.Records;
+import io.lumeo.common.ProgressMonitor;
+import io.lumeo.common.json.InvalidJsonException;
+import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.http.ErrorResponse;
 import io.lumeo.nbd.SocketAddresses;
 import io.lumeo.nbd.client.NbdClient;
@@ -81,7 +81,7 @@ public final class ServerClient {
   static HealthView health(InetSocketAddress address, Duration limit) throws IOException {
     var response =
         new ServerRequests(address, null).send("GET", "/health", null, ReadTimeout.of(limit));
-    return Records.fromTree(response.body(), HealthView.class);
+    return JsonRecordMapper.fromTree(response.body(), HealthView.class);
   }
 
   /// The URL of a new link that signs the server's owner in to the console.
@@ -146,29 +146,29 @@ public final class ServerClient {
 
   <T> T get(String path, Class<T> type) throws StorageFailure {
     return exchange(
-        false, () -> Records.fromTree(body(http.send("GET", path, null, looking)), type));
+        false, () -> JsonRecordMapper.fromTree(body(http.send("GET", path, null, looking)), type));
   }
 
   <T> List<T> list(String path, Class<T> type) throws StorageFailure {
     return exchange(
-        false, () -> Records.listFromTree(body(http.send("GET", path, null, looking)), type));
+        false, () -> JsonRecordMapper.listFromTree(body(http.send("GET", path, null, looking)), type));
   }
 
   /// Posts a short request.
   <T> T ask(String path, @Nullable Object body, Class<T> type) throws StorageFailure {
     return exchange(
-        false, () -> Records.fromTree(body(http.send("POST", path, body, looking)), type));
+        false, () -> JsonRecordMapper.fromTree(body(http.send("POST", path, body, looking)), type));
   }
 
   /// Posts a long-running request. If `progress` cancels it, the server stops at its next safe
   /// point.
-  <T> T work(String path, @Nullable Object body, Class<T> type, String what, Progress progress)
+  <T> T work(String path, @Nullable Object body, Class<T> type, String what, ProgressMonitor progress)
       throws StorageFailure {
     if (progress.isCancelled()) {
       throw new StorageFailure.Cancelled("stopped before it could " + what);
     }
     return exchange(
-        true, () -> Records.fromTree(body(http.watch(path, body, what, progress, working)), type));
+        true, () -> JsonRecordMapper.fromTree(body(http.watch(path, body, what, progress, working)), type));
   }
 
   static String encode(String name) {
@@ -176,9 +176,9 @@ public final class ServerClient {
   }
 
   private static @Nullable Object body(ServerRequests.Response response)
-      throws StorageFailure, InvalidJson {
+      throws StorageFailure, InvalidJsonException {
     if (response.status() >= 400) {
-      throw toFailure(Records.fromTree(response.body(), ErrorResponse.class));
+      throw toFailure(JsonRecordMapper.fromTree(response.body(), ErrorResponse.class));
     }
     return response.body();
   }
@@ -191,7 +191,7 @@ public final class ServerClient {
   private static <T> T exchange(boolean isWork, Exchange<T> exchange) throws StorageFailure {
     try {
       return exchange.run();
-    } catch (InvalidJson e) {
+    } catch (InvalidJsonException e) {
       throw senseless(e);
     } catch (StorageException.Denied e) {
       throw new StorageFailure.Denied(
@@ -217,7 +217,7 @@ public final class ServerClient {
   }
 
   /// The server is at fault, so the advice for clients is left out.
-  private static StorageFailure senseless(InvalidJson cause) {
+  private static StorageFailure senseless(InvalidJsonException cause) {
     return new StorageFailure.Unreachable(
         "invalid response from the server (%s); check that it runs the same Lumeo version"
             .formatted(cause.problem().detail()),

@@ -1,7 +1,7 @@
 package io.lumeo.service.client;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.common.Progress;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.json.Json;
 import io.lumeo.http.HttpClient;
 import io.lumeo.http.ProgressLines;
@@ -48,7 +48,7 @@ record ServerRequests(InetSocketAddress address, @Nullable Token token) {
   /// @throws ConnectException if nothing was sent
   /// @throws InterruptedIOException if `progress` stopped it
   Response watch(
-      String path, @Nullable Object body, String what, Progress progress, ReadTimeout timeout)
+      String path, @Nullable Object body, String what, ProgressMonitor progress, ReadTimeout timeout)
       throws IOException {
     try (var socket = connect(timeout)) {
       var response = ask(socket, "POST", path, body, ProgressLines.MEDIA_TYPE);
@@ -113,7 +113,7 @@ record ServerRequests(InetSocketAddress address, @Nullable Token token) {
   }
 
   /// Reports each line to `progress`; the last line is the response.
-  private static Response lastLine(InputStream in, String what, Progress progress)
+  private static Response lastLine(InputStream in, String what, ProgressMonitor progress)
       throws IOException {
     var text = new ByteArrayOutputStream();
     while (text.size() <= MAX_BODY_BYTES) {
@@ -135,7 +135,7 @@ record ServerRequests(InetSocketAddress address, @Nullable Token token) {
 
   /// Returns the response, or null for a progress line.
   private static @Nullable Response handleLine(
-      @Nullable Object tree, String what, Progress progress) throws IOException {
+      @Nullable Object tree, String what, ProgressMonitor progress) throws IOException {
     if (!(tree instanceof Map<?, ?> line)) {
       throw new IOException("the server sent a line that is not a JSON object");
     }

@@ -3,7 +3,7 @@ package io.lumeo.service.client;
 import io.lumeo.block.BlockDevice;
 import io.lumeo.block.FileDevice;
 import io.lumeo.block.OverlayDevice;
-import io.lumeo.common.Progress;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.nbd.server.PrivateServer;
 import io.lumeo.pools.FileSystemInspector;
 import io.lumeo.storage.StorageFailure;
@@ -27,7 +27,7 @@ public record ServingInspector(VolumeInspector host, long scratchBytes)
 
   @Override
   public Inspection inspect(
-      String inspection, BlockDevice device, InspectionRequest request, Progress progress)
+      String inspection, BlockDevice device, InspectionRequest request, ProgressMonitor progress)
       throws StorageFailure, IOException {
     try (var scratch = temporary(this::scratchFile);
         var overlay = new OverlayDevice(device, scratch);

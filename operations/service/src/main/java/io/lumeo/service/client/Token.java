@@ -49,8 +49,8 @@ public final class Token {
   /// @throws StorageException.Denied if another user could have chosen it
   public static Token in(Path directory) throws IOException {
     try (var dir = TrustedDirectory.open(directory)) {
-      dir.requireOwn();
-      if (dir.has(FILE) && dir.check(FILE).size() > 0) {
+      dir.requireOwnedByCaller();
+      if (dir.exists(FILE) && dir.check(FILE).size() > 0) {
         refuseUnlessPrivate(directory.resolve(FILE), dir.check(FILE).permissions());
       } else {
         dir.write(

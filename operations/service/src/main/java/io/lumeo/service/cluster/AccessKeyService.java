@@ -1,7 +1,7 @@
 package io.lumeo.service.cluster;
 
 import io.lumeo.cluster.driver.ClusterAdministration;
-import io.lumeo.common.json.Records;
+import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.http.Role;
 import io.lumeo.s3.auth.AccessKey;
 import io.lumeo.s3.auth.AccessKeyView;
@@ -34,7 +34,7 @@ public record AccessKeyService(ChosenCluster cluster) {
     return cluster.change(
         "key.create",
         "keys/" + name,
-        "create access key %s with role %s for %s".formatted(name, Records.word(role), reach(limits)),
+        "create access key %s with role %s for %s".formatted(name, JsonRecordMapper.enumName(role), reach(limits)),
         () -> with("create the key", keys -> keys.create(name, role, limits, validFor)));
   }
 

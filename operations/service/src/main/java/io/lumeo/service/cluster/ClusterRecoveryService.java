@@ -6,8 +6,8 @@ import io.lumeo.cluster.backup.BackupSummary;
 import io.lumeo.cluster.driver.ExtentView;
 import io.lumeo.cluster.files.FileRecovery;
 import io.lumeo.cluster.protocol.status.RestoreReport;
-import io.lumeo.common.text.Units;
-import io.lumeo.common.text.Words;
+import io.lumeo.common.text.UnitFormat;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.Activity;
 import io.lumeo.service.local.Variables;
@@ -45,7 +45,7 @@ public record ClusterRecoveryService(ChosenCluster cluster) {
 
     var kind = data ? BackupKind.DATA : BackupKind.METADATA;
     try (var place = BackupPlace.of(where, variables::get)) {
-      var expiry = keep == null ? "" : ", and delete those older than " + Units.text(keep);
+      var expiry = keep == null ? "" : ", and delete those older than " + UnitFormat.format(keep);
       BackupSummary taken;
       try (var bar = cluster.context().progress(Activity.STEPS)) {
         taken =
@@ -211,7 +211,7 @@ public record ClusterRecoveryService(ChosenCluster cluster) {
     return report.found().stream()
         .filter(found -> found.id().equals(id))
         .map(found ->
-            "%s of %s will be deleted".formatted(Words.roughBytes(found.mappedBytes()), meaning(found)))
+            "%s of %s will be deleted".formatted(HumanFormat.approximateBytes(found.mappedBytes()), meaning(found)))
         .findAny()
         .orElseThrow(() ->
             new StorageFailure.NotFound(

@@ -10,9 +10,9 @@ import io.lumeo.cluster.protocol.DatanodeRequest.ScrubAction;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.Peer;
 import io.lumeo.cluster.protocol.Software;
-import io.lumeo.commands.Command;
-import io.lumeo.common.json.Records;
-import io.lumeo.common.text.Words;
+import io.lumeo.commands.HostCommand;
+import io.lumeo.common.json.JsonRecordMapper;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
 import java.time.Duration;
@@ -64,7 +64,7 @@ public record ClusterService(ChosenCluster cluster) {
     return cluster.change(
         verb,
         "nodes/" + node,
-        "set %s to %s".formatted(node, Records.word(mode)),
+        "set %s to %s".formatted(node, JsonRecordMapper.enumName(mode)),
         () -> cluster.administration().setMode(node, mode));
   }
 
@@ -97,7 +97,7 @@ public record ClusterService(ChosenCluster cluster) {
     return bytesPerSecond == 0
         ? "the repair rate is unlimited"
         : "the repair rate is limited to %s/s per datanode"
-            .formatted(Words.bytes(bytesPerSecond));
+            .formatted(HumanFormat.bytes(bytesPerSecond));
   }
 
   /// Returns a datanode's scrub progress.
@@ -117,7 +117,7 @@ public record ClusterService(ChosenCluster cluster) {
         : cluster.change(
             "node.scrub",
             "nodes/" + node,
-            "%s the scrub of %s".formatted(Records.word(action), node),
+            "%s the scrub of %s".formatted(JsonRecordMapper.enumName(action), node),
             () -> cluster.administration().scrub(node, action));
   }
 
@@ -129,7 +129,7 @@ public record ClusterService(ChosenCluster cluster) {
     return cluster.change(
         "cluster.token",
         "cluster",
-        "create a join token for one " + Records.word(role),
+        "create a join token for one " + JsonRecordMapper.enumName(role),
         () -> cluster.administration().newToken(role, validFor));
   }
 
@@ -183,7 +183,7 @@ public record ClusterService(ChosenCluster cluster) {
   /// @throws StorageFailure if the cluster is unreachable or rejects the request
   /// @throws IOException if the caller declines or the audit log cannot be written
   public void revoke(Peer peer) throws StorageFailure, IOException {
-    var whose = "the certificate of %s %s".formatted(Records.word(peer.role()), peer.id());
+    var whose = "the certificate of %s %s".formatted(JsonRecordMapper.enumName(peer.role()), peer.id());
     cluster.context().confirm(whose + " will be revoked");
     cluster.change(
         "cluster.revoke",
@@ -211,7 +211,7 @@ public record ClusterService(ChosenCluster cluster) {
     var plan = upgrade.plan(all);
     var lines = new ArrayList<String>();
     for (var step : plan) {
-      lines.add("%s # runs %s".formatted(Command.of(restart.wordsFor(step)), step.runs()));
+      lines.add("%s # runs %s".formatted(HostCommand.of(restart.wordsFor(step)), step.runs()));
     }
     var result = new Upgrade(Software.CURRENT.toString(), plan, lines);
     if (!plan.isEmpty() && !cluster.context().dryRun()) {

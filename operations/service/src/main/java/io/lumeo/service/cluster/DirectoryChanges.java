@@ -6,8 +6,8 @@ import io.lumeo.cluster.protocol.files.FileQuery;
 import io.lumeo.cluster.protocol.files.FileQuery.Scope;
 import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.cluster.protocol.files.Precondition;
-import io.lumeo.common.Progress;
-import io.lumeo.common.text.Words;
+import io.lumeo.common.ProgressMonitor;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.service.ServiceContext;
 import io.lumeo.service.cluster.FileChanges.Agreed;
 import io.lumeo.service.cluster.FileService.Outcome;
@@ -39,11 +39,11 @@ final class DirectoryChanges {
 
   private final FileStore files;
   private final String directory;
-  private final Progress progress;
+  private final ProgressMonitor progress;
   private long done;
 
   /// @param directory ends with a slash, or is empty for all files
-  DirectoryChanges(FileStore files, String directory, Progress progress) {
+  DirectoryChanges(FileStore files, String directory, ProgressMonitor progress) {
     this.files = files;
     this.directory = directory;
     this.progress = progress;
@@ -94,7 +94,7 @@ final class DirectoryChanges {
 
   private String describe(Count count, String thing) {
     return "%s in /%s (%s)"
-        .formatted(FileDescriptions.count(count.files, thing), directory, Words.bytes(count.bytes));
+        .formatted(FileDescriptions.count(count.files, thing), directory, HumanFormat.bytes(count.bytes));
   }
 
   private String changed(String thing) {

@@ -8,8 +8,8 @@ import io.lumeo.cluster.protocol.files.FileQuery.Scope;
 import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.cluster.protocol.files.Precondition;
 import io.lumeo.cluster.protocol.files.Upload;
-import io.lumeo.common.Progress;
-import io.lumeo.common.text.Words;
+import io.lumeo.common.ProgressMonitor;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.cluster.FileService.Outcome;
 import java.io.IOException;
@@ -39,7 +39,7 @@ record FileChanges(FileStore files, ChosenCluster cluster) {
   }
 
   /// @param progress receives the progress of a recursive deletion
-  Agreed delete(String name, boolean now, boolean recursive, Progress progress) throws IOException {
+  Agreed delete(String name, boolean now, boolean recursive, ProgressMonitor progress) throws IOException {
     // A script's "$DIR/" expands to this if the variable is unset.
     if (name.equals("/")) {
       throw new ClusterException(
@@ -102,7 +102,7 @@ record FileChanges(FileStore files, ChosenCluster cluster) {
   }
 
   /// @param progress receives the progress of a recursive restore
-  Agreed restore(String name, boolean recursive, Progress progress) throws IOException {
+  Agreed restore(String name, boolean recursive, ProgressMonitor progress) throws IOException {
     var directory =
         recursive ? FileNames.directory(files, name, Scope.TRASH) : Optional.<String>empty();
     if (directory.isPresent()) {
@@ -148,7 +148,7 @@ record FileChanges(FileStore files, ChosenCluster cluster) {
           ClusterException.Code.INVALID,
           ("a directory must end with a slash; use %s, or add --prefix to match all paths"
               + " that start with %s")
-              .formatted(Words.quoted(prefix + "/"), Words.quoted(prefix)));
+              .formatted(HumanFormat.shellQuote(prefix + "/"), HumanFormat.shellQuote(prefix)));
     }
     var rule =
         options.remove()

@@ -3,8 +3,8 @@ package io.lumeo.service.cluster;
 import io.lumeo.cluster.protocol.files.DirectoryRule;
 import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.cluster.protocol.files.Redundancy;
-import io.lumeo.common.text.Units;
-import io.lumeo.common.text.Words;
+import io.lumeo.common.text.UnitFormat;
+import io.lumeo.common.text.HumanFormat;
 import java.time.Duration;
 
 /// Describes files and rules in confirmations and results.
@@ -12,7 +12,7 @@ public final class FileDescriptions {
   private FileDescriptions() {}
 
   public static String of(FileVersion file) {
-    return "%s (id %d, %s)".formatted(file.path(), file.id(), Words.flooredBytes(file.sizeBytes()));
+    return "%s (id %d, %s)".formatted(file.path(), file.id(), HumanFormat.flooredBytes(file.sizeBytes()));
   }
 
   public static String of(DirectoryRule rule) {
@@ -28,11 +28,11 @@ public final class FileDescriptions {
     }
     return "%s, then %d+%d".formatted(text, coding.data(), coding.parity())
         + (coding.after().isZero() ? "" : " after " + time(coding.after()))
-        + (coding.minFileBytes() == 0 ? "" : " from " + Words.flooredBytes(coding.minFileBytes()));
+        + (coding.minFileBytes() == 0 ? "" : " from " + HumanFormat.flooredBytes(coding.minFileBytes()));
   }
 
   public static String time(Duration keep) {
-    return keep.equals(DirectoryRule.FOREVER) ? "forever" : Units.text(keep);
+    return keep.equals(DirectoryRule.FOREVER) ? "forever" : UnitFormat.format(keep);
   }
 
   public static String count(long count, String thing) {

@@ -8,7 +8,7 @@ import io.lumeo.cluster.files.FileStore;
 import io.lumeo.cluster.protocol.files.FileQuery;
 import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.cluster.protocol.files.Upload;
-import io.lumeo.common.text.Words;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.service.ServiceContext;
 import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
@@ -92,7 +92,7 @@ public record FileListing(
     for (int end = limit; end < rows.size(); end++) {
       var last = rows.get(end - 1).path();
       if (!rows.get(end).path().equals(last)) {
-        context.warn("more entries follow; continue with --after " + Words.quoted(last));
+        context.warn("more entries follow; continue with --after " + HumanFormat.shellQuote(last));
         return rows.subList(0, end);
       }
     }

@@ -8,7 +8,7 @@ import io.lumeo.cluster.protocol.files.DirectoryRule;
 import io.lumeo.cluster.protocol.files.FileQuery.Scope;
 import io.lumeo.cluster.protocol.files.FileTotals;
 import io.lumeo.cluster.protocol.files.FileVersion;
-import io.lumeo.common.Progress;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.fuse.DirectoryMount;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.Activity;
@@ -255,7 +255,7 @@ public record FileService(ChosenCluster cluster) {
 
   /// Prepares a change and requests confirmation of any data loss.
   private interface Preparation {
-    FileChanges.Agreed of(FileChanges changes, Progress progress) throws IOException;
+    FileChanges.Agreed of(FileChanges changes, ProgressMonitor progress) throws IOException;
   }
 
   private Outcome change(String verb, String what, Preparation preparation)

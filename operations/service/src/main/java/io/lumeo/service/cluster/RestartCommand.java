@@ -1,11 +1,11 @@
 package io.lumeo.service.cluster;
 
 import io.lumeo.cluster.driver.RollingUpgrade;
-import io.lumeo.commands.Command;
-import io.lumeo.commands.CommandFailure;
-import io.lumeo.commands.LocalCommands;
-import io.lumeo.common.json.Records;
-import io.lumeo.common.text.Words;
+import io.lumeo.commands.HostCommand;
+import io.lumeo.commands.HostCommandException;
+import io.lumeo.commands.LocalCommandRunner;
+import io.lumeo.common.json.JsonRecordMapper;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.storage.StorageFailure;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -35,30 +35,30 @@ public record RestartCommand(List<String> words, Duration deadline)
     return words.stream()
         .map(word ->
             word.replace("{node}", node)
-                .replace("{role}", Records.word(step.role()))
+                .replace("{role}", JsonRecordMapper.enumName(step.role()))
                 .replace("{address}", address))
         .toList();
   }
 
   @Override
   public void of(RollingUpgrade.Step step) throws StorageFailure {
-    var asked = Command.of(wordsFor(step));
+    var asked = HostCommand.of(wordsFor(step));
     // In a session of its own, so that Ctrl-C cannot end it between a node's stop and its start.
     var line = new ArrayList<>(List.of("setsid", "--wait"));
     line.addAll(asked.arguments());
-    var command = Command.of(line).within(deadline);
+    var command = HostCommand.of(line).withTimeout(deadline);
     for (var variable : System.getenv().entrySet()) {
       if (VARIABLE.matcher(variable.getKey()).matches()) {
         command = command.with(variable.getKey(), variable.getValue());
       }
     }
     try {
-      var result = LocalCommands.direct().run(command);
+      var result = LocalCommandRunner.direct().run(command);
       if (!result.succeeded()) {
         throw new StorageFailure.CommandFailed(
-            "%s failed: %s".formatted(asked, result.complaint()));
+            "%s failed: %s".formatted(asked, result.errorLine()));
       }
-    } catch (CommandFailure e) {
+    } catch (HostCommandException e) {
       throw new StorageFailure.CommandFailed(String.valueOf(e.getMessage()), e);
     } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
@@ -70,7 +70,7 @@ public record RestartCommand(List<String> words, Duration deadline)
     if (!HARMLESS.matcher(word).matches()) {
       throw new StorageFailure.Refused(
           "'%s' is not safe to use in a command; change the node's name or address"
-              .formatted(Words.printable(word)));
+              .formatted(HumanFormat.sanitize(word)));
     }
     return word;
   }

@@ -2,8 +2,8 @@ package io.lumeo.service.config;
 
 import io.lumeo.agent.process.Signals;
 import io.lumeo.block.StorageException;
-import io.lumeo.commands.Command;
-import io.lumeo.commands.CommandFailure;
+import io.lumeo.commands.HostCommand;
+import io.lumeo.commands.HostCommandException;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.ConfigurationHistory;
 import io.lumeo.configuration.ConfigurationHistory.Version;
@@ -182,14 +182,14 @@ public record FileConfigurationStore(ProcessEnvironment environment, Configurati
 
   private void askToReload(long pid) throws IOException, InterruptedException {
     var kill =
-        Command.of("kill", "-" + Signals.RELOAD, Long.toString(pid)).within(Duration.ofSeconds(10));
+        HostCommand.of("kill", "-" + Signals.RELOAD, Long.toString(pid)).withTimeout(Duration.ofSeconds(10));
     try {
       var result = environment.connections().local(false).run(kill);
       if (!result.succeeded()) {
         throw new IOException(
-            "cannot signal the agent (process %d): %s".formatted(pid, result.complaint()));
+            "cannot signal the agent (process %d): %s".formatted(pid, result.errorLine()));
       }
-    } catch (CommandFailure e) {
+    } catch (HostCommandException e) {
       throw new IOException(
           "cannot signal the agent (process %d): %s".formatted(pid, e.getMessage()), e);
     }

@@ -118,8 +118,8 @@ public final class PoolConfiguration {
     }
     try (var directory = TrustedDirectory.open(pool)) {
       requireOwn(directory);
-      directory.makeDirectory(STATE, "rwx------");
-      return new ConfigurationFile(pool.resolve(FILE), !directory.has(FILE));
+      directory.createDirectory(STATE, "rwx------");
+      return new ConfigurationFile(pool.resolve(FILE), !directory.exists(FILE));
     }
   }
 
@@ -130,12 +130,12 @@ public final class PoolConfiguration {
   /// @throws StorageException.Denied if another user could have written them
   public static void prepare(Path pool) throws IOException {
     try (var directory = TrustedDirectory.open(pool)) {
-      directory.makeDirectory(STATE, "rwx------");
+      directory.createDirectory(STATE, "rwx------");
       if (directory.isShared()) {
-        directory.makeDirectory(MORE, "rwxr-xr-x"); // or another user could, later
+        directory.createDirectory(MORE, "rwxr-xr-x"); // or another user could, later
       }
       requireOwn(directory);
-      if (!directory.has(FILE) || directory.check(FILE).size() == 0) {
+      if (!directory.exists(FILE) || directory.check(FILE).size() == 0) {
         directory.write(
             FILE, initialText(pool).getBytes(StandardCharsets.UTF_8), TrustedDirectory.READABLE);
       }
@@ -156,7 +156,7 @@ public final class PoolConfiguration {
 
   private static Optional<ConfigurationFile> ownFile(Path pool) throws IOException {
     try (var directory = TrustedDirectory.open(pool)) {
-      if (!directory.has(FILE)) {
+      if (!directory.exists(FILE)) {
         return Optional.empty();
       }
       requireOwn(directory);
@@ -253,7 +253,7 @@ public final class PoolConfiguration {
         return Optional.empty();
       }
       requireOwn(directory);
-      directory.makeDirectory(STATE, "rwx------");
+      directory.createDirectory(STATE, "rwx------");
       return Optional.of(pool.resolve(STATE));
     }
   }
@@ -262,10 +262,10 @@ public final class PoolConfiguration {
   ///
   /// @throws StorageException.Denied if one is a link, or another user owns it or can replace it
   public static void requireOwn(TrustedDirectory directory) throws IOException {
-    directory.requireOwn();
+    directory.requireOwnedByCaller();
     for (var name : List.of(FILE, MORE, STATE)) {
-      if (directory.has(name)) {
-        directory.requireOwn(name);
+      if (directory.exists(name)) {
+        directory.requireOwnedByCaller(name);
       }
     }
   }

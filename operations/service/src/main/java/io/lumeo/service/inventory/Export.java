@@ -1,6 +1,6 @@
 package io.lumeo.service.inventory;
 
-import io.lumeo.common.text.Words;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.local.LocatedSystem;
 import io.lumeo.storage.Capability;
@@ -60,7 +60,7 @@ public record Export(String address, boolean readOnly, String qemu, String libvi
   }
 
   public List<String> lines() {
-    var lines = new ArrayList<>(List.of(address, "", "qemu:", "  -drive " + Words.quoted(qemu)));
+    var lines = new ArrayList<>(List.of(address, "", "qemu:", "  -drive " + HumanFormat.shellQuote(qemu)));
     lines.addAll(List.of("", "libvirt:"));
     libvirt.lines().forEach(line -> lines.add("  " + line));
     return lines;

@@ -1,7 +1,7 @@
 package io.lumeo.service.inventory;
 
-import io.lumeo.common.json.Records;
-import io.lumeo.common.text.Words;
+import io.lumeo.common.json.JsonRecordMapper;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.service.local.LocalContext;
 import io.lumeo.service.local.LocatedSystem;
 import io.lumeo.service.local.SystemSelector;
@@ -61,7 +61,7 @@ public record InventoryService(LocalContext context) {
           var pool = PoolService.find(names, address.path(), _ -> true);
           var all =
               new LinkedHashMap<String, @Nullable Object>(
-                  Records.fields(PoolRow.of(names, pool, target.usageLevel(pool))));
+                  JsonRecordMapper.fields(PoolRow.of(names, pool, target.usageLevel(pool))));
           if (pool.usable() == null) {
             all.remove("usableSizeBytes");
             all.remove("usableFreeBytes");
@@ -105,7 +105,7 @@ public record InventoryService(LocalContext context) {
     if (name != null && lines.isEmpty()) {
       throw new StorageFailure.NotFound(
           "no usage data for %s on %s"
-              .formatted(Words.printable(name), system.name()));
+              .formatted(HumanFormat.sanitize(name), system.name()));
     }
     return lines;
   }
@@ -129,9 +129,9 @@ public record InventoryService(LocalContext context) {
       throws StorageFailure, IOException {
     var directory = target.directory();
     if (directory.isPresent()) {
-      return Words.quoted(directory.get().toAbsolutePath().normalize().toString());
+      return HumanFormat.shellQuote(directory.get().toAbsolutePath().normalize().toString());
     }
-    return String.join(" ", options.words().stream().map(Words::quoted).toList());
+    return String.join(" ", options.words().stream().map(HumanFormat::shellQuote).toList());
   }
 
   /// Reads a system while it is kept open.

@@ -1,6 +1,6 @@
 package io.lumeo.service.inventory;
 
-import io.lumeo.common.json.Records;
+import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.health.Health;
@@ -52,7 +52,7 @@ public record PoolRow(
         names.address(pool).toString(),
         pool.traits().label(),
         pool.health().state(),
-        Objects.requireNonNullElse(usageLevel, Records.word(pool.health().state())),
+        Objects.requireNonNullElse(usageLevel, JsonRecordMapper.enumName(pool.health().state())),
         usable == null ? null : usable.sizeBytes(),
         usable == null ? null : usable.freeBytes(),
         data.sizeBytes(),

@@ -2,7 +2,7 @@ package io.lumeo.service.inventory;
 
 import io.lumeo.agent.SpaceCounts;
 import io.lumeo.agent.SpaceCounts.Count;
-import io.lumeo.common.json.Records;
+import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.Activity;
 import io.lumeo.service.inventory.InventoryService.Listing;
@@ -187,7 +187,7 @@ public final class VolumeLister {
       context.warn("cannot compute exclusive space: " + failure.getMessage());
     }
     var row = rows(names, one, counts).getFirst();
-    var fields = new LinkedHashMap<String, @Nullable Object>(Records.fields(row));
+    var fields = new LinkedHashMap<String, @Nullable Object>(JsonRecordMapper.fields(row));
     fields.remove("until");
     fields.put("tags", tags.apply(row.tags()));
     var mapped = row.mappedBytes();

@@ -1,6 +1,6 @@
 package io.lumeo.service.local;
 
-import io.lumeo.common.Progress;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.content.Inspection;
 import io.lumeo.storage.content.InspectionRequest;
@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 record AnyHostInspector(VolumeInspector here, Connections connections) implements VolumeInspector {
   @Override
   public Inspection inspect(
-      String inspection, String address, InspectionRequest request, Progress progress)
+      String inspection, String address, InspectionRequest request, ProgressMonitor progress)
       throws StorageFailure {
     return here.inspect(inspection, address, request, progress);
   }

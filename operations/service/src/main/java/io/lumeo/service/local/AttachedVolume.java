@@ -1,6 +1,6 @@
 package io.lumeo.service.local;
 
-import io.lumeo.commands.Command;
+import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.CommandResult;
 import io.lumeo.lvm.HostCommands;
 import io.lumeo.lvm.LoopDevices;
@@ -34,7 +34,7 @@ final class AttachedVolume implements AutoCloseable {
   private AttachedVolume(HostCommands host, Path directory, String address) {
     this.host = host;
     this.directory = directory;
-    var show = Command.of("nbdfuse", disk(directory), address).within(LONGEST);
+    var show = HostCommand.of("nbdfuse", disk(directory), address).withTimeout(LONGEST);
     this.shown = new FutureTask<>(() -> host.run(show));
     this.thread = Thread.ofVirtual().name("nbdfuse").unstarted(shown);
   }
@@ -47,7 +47,7 @@ final class AttachedVolume implements AutoCloseable {
   static AttachedVolume attach(
       HostCommands host, Path directory, String address, @Nullable Integer sectorBytes)
       throws StorageFailure {
-    host.expectSuccess(Command.of("mkdir", "-p", "-m", "700", directory.toString()));
+    host.expectSuccess(HostCommand.of("mkdir", "-p", "-m", "700", directory.toString()));
     var volume = new AttachedVolume(host, directory, address);
     try {
       volume.thread.start();
@@ -81,7 +81,7 @@ final class AttachedVolume implements AutoCloseable {
       if (isOver(POLL_MILLIS)) {
         throw new CommandFailed(
             "nbdfuse failed to attach the volume on %s: %s"
-                .formatted(host.host(), shown.resultNow().complaint()));
+                .formatted(host.host(), shown.resultNow().errorLine()));
       }
       if (System.nanoTime() > end) {
         throw host.failed(attach, result);
@@ -127,17 +127,17 @@ final class AttachedVolume implements AutoCloseable {
   /// Removes an attachment, including a partial one left by a killed process.
   static void removeLeftover(HostCommands host, Path directory) throws StorageFailure {
     for (var device : devicesOf(host, directory)) {
-      host.run(Command.of("losetup", "--detach", device));
+      host.run(HostCommand.of("losetup", "--detach", device));
     }
-    host.run(Command.of("umount", "--lazy", directory.toString()));
-    host.run(Command.of("rmdir", directory.toString()));
+    host.run(HostCommand.of("umount", "--lazy", directory.toString()));
+    host.run(HostCommand.of("rmdir", directory.toString()));
   }
 
   /// Matches by file name: `losetup --associated` accesses the file and finds nothing once
   /// `nbdfuse` has exited.
   private static List<String> devicesOf(HostCommands host, Path directory) throws StorageFailure {
     var end = "/" + directory.getFileName();
-    return host.run(Command.of("losetup", "--noheadings", "--list", "--output", "NAME,BACK-FILE"))
+    return host.run(HostCommand.of("losetup", "--noheadings", "--list", "--output", "NAME,BACK-FILE"))
         .stdout()
         .lines()
         .map(String::strip)

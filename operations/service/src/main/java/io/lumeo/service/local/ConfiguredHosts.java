@@ -7,9 +7,9 @@ import io.lumeo.agent.Installation;
 import io.lumeo.agent.InstrumentedCommands;
 import io.lumeo.agent.Monitoring;
 import io.lumeo.block.StorageException;
-import io.lumeo.commands.Command;
-import io.lumeo.commands.Commands;
-import io.lumeo.commands.helper.HelperCommands;
+import io.lumeo.commands.HostCommand;
+import io.lumeo.commands.CommandRunner;
+import io.lumeo.commands.helper.RootHelperClient;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.configuration.settings.HostSettings.LocalLvm;
@@ -129,14 +129,14 @@ public final class ConfiguredHosts {
       return settings(null, hosts);
     }
     if (wanted == null) {
-      return new HostSettings(THIS_HOST, new LocalLvm(Command.DEFAULT_DEADLINE));
+      return new HostSettings(THIS_HOST, new LocalLvm(HostCommand.DEFAULT_TIMEOUT));
     }
     for (var host : hosts) {
       if (host.location() instanceof RemoteLvm remote && isSameMachine(host, remote, wanted)) {
         return new HostSettings(host.name(), as(wanted, remote));
       }
     }
-    return new HostSettings(systemName(wanted), new RemoteLvm(wanted, Command.DEFAULT_DEADLINE));
+    return new HostSettings(systemName(wanted), new RemoteLvm(wanted, HostCommand.DEFAULT_TIMEOUT));
   }
 
   /// Like [#settings], but prefers a system discovered on this host to an unknown SSH destination.
@@ -254,12 +254,12 @@ public final class ConfiguredHosts {
   }
 
   private HostSetup provided(
-      HostSettings settings, HostSettings.Provided provided, Commands commands, Path state)
+      HostSettings settings, HostSettings.Provided provided, CommandRunner commands, Path state)
       throws StorageFailure {
     var heard = new InstrumentedCommands(commands, environment.time());
     var inspector =
         new AnyHostInspector(
-            ServedVolumes.seenBy(heard, commands instanceof HelperCommands),
+            ServedVolumes.seenBy(heard, commands instanceof RootHelperClient),
             environment.connections());
     var system =
         provided
@@ -268,10 +268,10 @@ public final class ConfiguredHosts {
     return new HostSetup(settings, system, heard);
   }
 
-  private HostSetup pool(HostSettings settings, Path pool, Commands commands, Path state) {
+  private HostSetup pool(HostSettings settings, Path pool, CommandRunner commands, Path state) {
     var heard = new InstrumentedCommands(commands, environment.time());
     var inspector =
-        new OwnerWarning(pool, ServedVolumes.seenBy(heard, commands instanceof HelperCommands));
+        new OwnerWarning(pool, ServedVolumes.seenBy(heard, commands instanceof RootHelperClient));
     var name = settings.name();
     var time = environment.time();
     var random = environment.random();
@@ -287,8 +287,8 @@ public final class ConfiguredHosts {
   /// A host keeps the backups of its groups' metadata itself, so `rules` differ between this one
   /// and others.
   private HostSetup lvm(
-      HostSettings settings, Commands commands, Duration deadline, Path state, DriverRules rules) {
-    boolean throughHelper = commands instanceof HelperCommands;
+      HostSettings settings, CommandRunner commands, Duration deadline, Path state, DriverRules rules) {
+    boolean throughHelper = commands instanceof RootHelperClient;
     var instrumented = new InstrumentedCommands(commands, deadline, environment.time());
     var system =
         new LvmSystem(

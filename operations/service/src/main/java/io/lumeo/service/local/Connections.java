@@ -1,9 +1,9 @@
 package io.lumeo.service.local;
 
-import io.lumeo.commands.Commands;
-import io.lumeo.commands.LocalCommands;
-import io.lumeo.commands.SshCommands;
-import io.lumeo.commands.helper.HelperCommands;
+import io.lumeo.commands.CommandRunner;
+import io.lumeo.commands.LocalCommandRunner;
+import io.lumeo.commands.SshCommandRunner;
+import io.lumeo.commands.helper.RootHelperClient;
 import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.storage.StorageFailure;
 import java.nio.file.Files;
@@ -16,12 +16,12 @@ public interface Connections {
   Path HELPER_SOCKET = Path.of("/run/lumeo-helper/socket");
 
   /// Connects to this host. A non-root process uses the root helper if it has access.
-  Commands local(boolean sudo);
+  CommandRunner local(boolean sudo);
 
   /// Connects to an SSH destination.
   ///
   /// @throws StorageFailure.NotFound if the destination is invalid
-  Commands ssh(String destination, boolean sudo) throws StorageFailure;
+  CommandRunner ssh(String destination, boolean sudo) throws StorageFailure;
 
   /// Whether LVM is installed on this host.
   default boolean hasLocalLvm() {
@@ -40,7 +40,7 @@ public interface Connections {
     return new Connections() {
       @Override
       public boolean hasLocalLvm() {
-        return LocalCommands.isInstalled("lvm");
+        return LocalCommandRunner.isInstalled("lvm");
       }
 
       @Override
@@ -49,21 +49,21 @@ public interface Connections {
       }
 
       @Override
-      public Commands local(boolean sudo) {
+      public CommandRunner local(boolean sudo) {
         if (sudo) {
-          return LocalCommands.throughSudo();
+          return LocalCommandRunner.withSudo();
         }
-        var direct = LocalCommands.direct();
+        var direct = LocalCommandRunner.direct();
         return Files.isWritable(HELPER_SOCKET) && !"root".equals(System.getProperty("user.name"))
-            ? new HelperCommands(HELPER_SOCKET, direct)
+            ? new RootHelperClient(HELPER_SOCKET, direct)
             : direct;
       }
 
       @Override
-      public Commands ssh(String destination, boolean sudo) throws StorageFailure {
+      public CommandRunner ssh(String destination, boolean sudo) throws StorageFailure {
         try {
-          var commands = SshCommands.to(destination, runtimeDirectory);
-          return sudo ? commands.throughSudo() : commands;
+          var commands = SshCommandRunner.forDestination(destination, runtimeDirectory);
+          return sudo ? commands.withSudo() : commands;
         } catch (IllegalArgumentException e) {
           throw new StorageFailure.NotFound(String.valueOf(e.getMessage()));
         }

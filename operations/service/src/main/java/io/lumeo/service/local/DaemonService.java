@@ -3,8 +3,8 @@ package io.lumeo.service.local;
 import io.lumeo.agent.Monitoring;
 import io.lumeo.agent.process.AgentProcess;
 import io.lumeo.block.StorageException;
-import io.lumeo.commands.LocalCommands;
-import io.lumeo.commands.helper.HelperServer;
+import io.lumeo.commands.LocalCommandRunner;
+import io.lumeo.commands.helper.RootHelperServer;
 import io.lumeo.service.config.ConfigurationFile;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -43,7 +43,7 @@ public record DaemonService(LocalContext context) {
       throws IOException, InterruptedException {
     var allowed = new HashSet<>(users);
     allowed.add("root");
-    try (var _ = HelperServer.start(socket, LocalCommands.direct(), allowed)) {
+    try (var _ = RootHelperServer.start(socket, LocalCommandRunner.direct(), allowed)) {
       started.run();
       context.requester().stop().arm();
       context.requester().stop().await();

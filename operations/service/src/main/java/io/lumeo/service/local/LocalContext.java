@@ -7,7 +7,7 @@ import io.lumeo.agent.change.ChangeService;
 import io.lumeo.agent.process.TimeSource;
 import io.lumeo.agent.watch.OnDemandMonitoring;
 import io.lumeo.block.StorageException;
-import io.lumeo.common.text.Words;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.service.HostResults;
@@ -231,7 +231,7 @@ public record LocalContext(
     if (!found.isListed()) {
       throw new StorageException.NotFound(
           "system %s is not in any known configuration; specify its configuration with --config"
-              .formatted(Words.printable(system)));
+              .formatted(HumanFormat.sanitize(system)));
     }
     return new Covered(found.configuration().orElseThrow(), found.setup().name());
   }

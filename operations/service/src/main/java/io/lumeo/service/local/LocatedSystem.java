@@ -7,7 +7,7 @@ import io.lumeo.alerts.Rules;
 import io.lumeo.alerts.Status;
 import io.lumeo.alerts.StatusBoard;
 import io.lumeo.block.StorageException;
-import io.lumeo.common.json.Records;
+import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.service.client.RunningServer;
 import io.lumeo.service.config.ConfigurationFile;
@@ -161,7 +161,7 @@ public record LocatedSystem(
     }
     var rules = known.map(OnDemandMonitoring::rules).orElseGet(Rules::defaults);
     var level = new StatusBoard(rules, List.of()).usage(pool);
-    return level.compareTo(Status.of(pool.health())) > 0 ? Records.word(level) : null;
+    return level.compareTo(Status.of(pool.health())) > 0 ? JsonRecordMapper.enumName(level) : null;
   }
 
   public SpaceCounts counts(String pool) {

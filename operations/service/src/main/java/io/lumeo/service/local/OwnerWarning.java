@@ -1,7 +1,7 @@
 package io.lumeo.service.local;
 
 import io.lumeo.block.TrustedDirectory;
-import io.lumeo.common.Progress;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.content.Inspection;
 import io.lumeo.storage.content.InspectionRequest;
@@ -27,7 +27,7 @@ record OwnerWarning(Path pool, VolumeInspector inspector, Consumer<String> warn)
 
   @Override
   public Inspection inspect(
-      String inspection, String address, InspectionRequest request, Progress progress)
+      String inspection, String address, InspectionRequest request, ProgressMonitor progress)
       throws StorageFailure {
     try (var directory = TrustedDirectory.open(pool)) {
       directory

@@ -3,7 +3,7 @@ package io.lumeo.service.local;
 import io.lumeo.agent.Agent;
 import io.lumeo.agent.change.Author;
 import io.lumeo.agent.process.TimeSource;
-import io.lumeo.commands.SshCommands;
+import io.lumeo.commands.SshCommandRunner;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.Secrets;
 import io.lumeo.state.Database;
@@ -43,7 +43,7 @@ public record ProcessEnvironment(
         environment,
         Configuration.USUAL_FILE,
         Path.of("/var/lib/lumeo"),
-        Connections.real(SshCommands.usualDirectory(environment)),
+        Connections.real(SshCommandRunner.defaultRuntimeDirectory(environment)),
         TimeSource.system(),
         RandomGenerator.getDefault());
   }

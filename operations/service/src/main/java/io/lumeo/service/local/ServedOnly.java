@@ -1,6 +1,6 @@
 package io.lumeo.service.local;
 
-import io.lumeo.common.Progress;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.storage.ForwardingSystem;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageSystem;
@@ -20,17 +20,17 @@ public final class ServedOnly extends ForwardingSystem {
   }
 
   @Override
-  public Outcome apply(Plan plan, Progress progress) throws StorageFailure {
+  public Outcome apply(Plan plan, ProgressMonitor progress) throws StorageFailure {
     return served().apply(plan, progress);
   }
 
   @Override
-  public Outcome finish(UnfinishedPlan half, Progress progress) throws StorageFailure {
+  public Outcome finish(UnfinishedPlan half, ProgressMonitor progress) throws StorageFailure {
     return served().finish(half, progress);
   }
 
   @Override
-  public Outcome undo(UnfinishedPlan half, Progress progress) throws StorageFailure {
+  public Outcome undo(UnfinishedPlan half, ProgressMonitor progress) throws StorageFailure {
     return served().undo(half, progress);
   }
 

@@ -1,7 +1,7 @@
 package io.lumeo.service.local;
 
-import io.lumeo.commands.Commands;
-import io.lumeo.common.Progress;
+import io.lumeo.commands.CommandRunner;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.lvm.DeviceInspection;
 import io.lumeo.lvm.DriverRules;
 import io.lumeo.lvm.HostCommands;
@@ -20,14 +20,14 @@ public record ServedVolumes(HostCommands host, Path directory) implements Volume
   /// Creates an inspector that runs these commands.
   ///
   /// @param throughHelper whether the root helper runs them; it mounts in its own directory
-  public static ServedVolumes seenBy(Commands commands, boolean throughHelper) {
+  public static ServedVolumes seenBy(CommandRunner commands, boolean throughHelper) {
     var rules = throughHelper ? DriverRules.throughHelper() : DriverRules.defaults();
     return new ServedVolumes(new HostCommands(commands), rules.runtimeDirectory());
   }
 
   @Override
   public Inspection inspect(
-      String inspection, String address, InspectionRequest request, Progress progress)
+      String inspection, String address, InspectionRequest request, ProgressMonitor progress)
       throws StorageFailure {
     try (var volume =
         AttachedVolume.attach(host, deviceDirectory(inspection), address, request.sectorBytes())) {

@@ -4,7 +4,7 @@ import io.lumeo.agent.watch.OnDemandMonitoring;
 import io.lumeo.alerts.Notice;
 import io.lumeo.alerts.channel.Delivery;
 import io.lumeo.block.StorageException;
-import io.lumeo.common.json.Records;
+import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.configuration.ConfigurationHistory.Version;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.local.LocalContext;
@@ -36,7 +36,7 @@ public record AlertService(LocalContext context) {
     static Line of(Notice notice) {
       return new Line(
           notice.alert().rule(),
-          Records.word(notice.severity()),
+          JsonRecordMapper.enumName(notice.severity()),
           notice.begunAt(),
           notice.text().title(),
           notice.text().meaning(),
@@ -49,7 +49,7 @@ public record AlertService(LocalContext context) {
   /// The result of sending a test message.
   public record Tested(String channel, String result, String reason) {
     static Tested of(Delivery delivery) {
-      return new Tested(delivery.channel(), Records.word(delivery.result()), delivery.reason());
+      return new Tested(delivery.channel(), JsonRecordMapper.enumName(delivery.result()), delivery.reason());
     }
 
     public boolean isDelivered() {

@@ -5,7 +5,7 @@ import io.lumeo.agent.forecast.Scenario;
 import io.lumeo.agent.forecast.UsageForecast;
 import io.lumeo.agent.watch.Demand;
 import io.lumeo.block.StorageException;
-import io.lumeo.common.text.Words;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.forecasts.Crossing;
 import io.lumeo.forecasts.Purchase;
@@ -315,7 +315,7 @@ public final class ForecastService implements AutoCloseable {
 
   private static StorageException.NotFound unknown(@Nullable Address address) {
     return new StorageException.NotFound(
-        "no forecast exists for %s".formatted(Words.printable(String.valueOf(address))),
+        "no forecast exists for %s".formatted(HumanFormat.sanitize(String.valueOf(address))),
         RemedyAction.FORECAST.of().withInstruction("list all forecasts with '{command}'"));
   }
 

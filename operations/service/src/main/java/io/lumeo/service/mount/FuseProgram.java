@@ -125,9 +125,9 @@ enum FuseProgram {
             "allow-other", "off");
     return List.of(
         "--blockdev",
-        Json.text(client),
+        Json.writeString(client),
         "--export",
-        Json.text(file),
+        Json.writeString(file),
         "--pidfile",
         pidFile.toString());
   }

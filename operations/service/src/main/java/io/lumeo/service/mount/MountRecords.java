@@ -3,7 +3,7 @@ package io.lumeo.service.mount;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.TrustedDirectory;
 import io.lumeo.common.json.Json;
-import io.lumeo.common.json.Records;
+import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.thin.volume.Volumes;
 import java.io.IOException;
 import java.nio.file.DirectoryNotEmptyException;
@@ -56,7 +56,7 @@ final class MountRecords {
     }
     try (var records = open()) {
       var tree = Json.read("the file", records.read(volume + RECORD, MAX_BYTES));
-      var mount = Records.fromTree(tree, Mount.class);
+      var mount = JsonRecordMapper.fromTree(tree, Mount.class);
       return Optional.of(mount.bootId().equals(bootId) ? mount : mount.afterRestart());
     } catch (NoSuchFileException _) {
       return Optional.empty();
@@ -64,8 +64,8 @@ final class MountRecords {
   }
 
   Mount write(Mount mount) throws IOException {
-    try (var pool = TrustedDirectory.around(dir)) {
-      pool.makeDirectory(DIRECTORY, "rwxr-xr-x");
+    try (var pool = TrustedDirectory.openParentOf(dir)) {
+      pool.createDirectory(DIRECTORY, "rwxr-xr-x");
     }
     try (var records = open()) {
       records.write(mount.volume() + RECORD, Json.write(mount), TrustedDirectory.READABLE);
@@ -84,7 +84,7 @@ final class MountRecords {
   }
 
   private TrustedDirectory open() throws IOException {
-    try (var pool = TrustedDirectory.around(dir)) {
+    try (var pool = TrustedDirectory.openParentOf(dir)) {
       return pool.openExclusive(DIRECTORY);
     }
   }

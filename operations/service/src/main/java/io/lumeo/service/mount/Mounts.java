@@ -191,7 +191,7 @@ final class Mounts {
       if (connection.isPresent()) {
         return connection.get();
       }
-      if (!retries.goesOn()) {
+      if (!retries.awaitNextAttempt()) {
         throw new IOException(
             "%s is not connected after %d seconds".formatted(device, WAIT_SECONDS));
       }
@@ -393,7 +393,7 @@ final class Mounts {
   private void uncover(String volume, String fuseDirectory) throws IOException {
     var retries = new RetryWindow(Duration.ofSeconds(WAIT_SECONDS), POLL);
     while (tools.run(MOUNT, List.of("umount", fuseDirectory)).exitCode() != 0) {
-      if (!retries.goesOn()) {
+      if (!retries.awaitNextAttempt()) {
         throw new StorageException.Busy(
             "'%s' is unmounted, but another process still has its device open".formatted(volume),
             unmountRemedy(volume, directory).withInstruction("retry '{command}' in a moment"));

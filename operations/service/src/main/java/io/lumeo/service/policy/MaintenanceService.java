@@ -8,7 +8,7 @@ import io.lumeo.agent.runs.ResolvedPolicy;
 import io.lumeo.agent.runs.RetentionRun;
 import io.lumeo.agent.runs.TrimRun;
 import io.lumeo.block.StorageException;
-import io.lumeo.common.text.Words;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.settings.TrimSettings;
 import io.lumeo.problem.RemedyAction;
@@ -135,7 +135,7 @@ public record MaintenanceService(LocalContext context) {
               OperationResult.done(
                   host.name(),
                   settings.name(),
-                  Words.flooredBytes(gain.reclaimedBytes().getAsLong()) + " reclaimed"));
+                  HumanFormat.flooredBytes(gain.reclaimedBytes().getAsLong()) + " reclaimed"));
         }
       }
     }

@@ -6,7 +6,7 @@ import io.lumeo.agent.runs.PolicyStatus;
 import io.lumeo.agent.runs.ResolvedPolicy;
 import io.lumeo.agent.runs.RetentionRun;
 import io.lumeo.block.StorageException;
-import io.lumeo.common.json.Records;
+import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.PolicyChange;
 import io.lumeo.configuration.PolicyEditor;
@@ -327,7 +327,7 @@ public record PolicyService(ServiceContext context) {
         words(settings.except()),
         settings.together(),
         PolicyWords.keeps(terms),
-        Records.word(settings.snapshot().kind()),
+        JsonRecordMapper.enumName(settings.snapshot().kind()),
         settings.minimumFree().map(PolicyWords::minimumFree).orElse(null),
         PolicyWords.hooks(settings),
         settings.verification().map(PolicyWords::verification).orElse(null),
@@ -346,7 +346,7 @@ public record PolicyService(ServiceContext context) {
         status.volumes(),
         nextRun(ResolvedPolicy.of(policy)).truncatedTo(ChronoUnit.SECONDS),
         last == null ? null : last.at().truncatedTo(ChronoUnit.SECONDS),
-        last == null ? null : last.result() == null ? "running" : Records.word(last.result()),
+        last == null ? null : last.result() == null ? "running" : JsonRecordMapper.enumName(last.result()),
         status.copiedUpTo().map(upTo -> upTo.truncatedTo(ChronoUnit.SECONDS)).orElse(null));
   }
 

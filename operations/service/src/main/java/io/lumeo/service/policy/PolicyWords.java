@@ -2,8 +2,8 @@ package io.lumeo.service.policy;
 
 import io.lumeo.agent.runs.CopyStatus;
 import io.lumeo.agent.runs.ResolvedPolicy;
-import io.lumeo.common.json.Records;
-import io.lumeo.common.text.Words;
+import io.lumeo.common.json.JsonRecordMapper;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.configuration.settings.Hook;
 import io.lumeo.configuration.settings.PolicySettings;
 import io.lumeo.configuration.settings.VerificationSettings;
@@ -20,12 +20,12 @@ final class PolicyWords {
 
   /// `10 %, else delete-oldest`.
   static String minimumFree(MinimumFree rule) {
-    return "%s, else %s".formatted(amount(rule.free()), Records.word(rule.action()));
+    return "%s, else %s".formatted(amount(rule.free()), JsonRecordMapper.enumName(rule.action()));
   }
 
   private static String amount(Amount amount) {
     return switch (amount) {
-      case Amount.Bytes(var bytes) -> Words.flooredBytes(bytes);
+      case Amount.Bytes(var bytes) -> HumanFormat.flooredBytes(bytes);
       case Amount.Percent(var percent) -> percent + " %";
     };
   }

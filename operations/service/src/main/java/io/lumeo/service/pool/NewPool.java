@@ -3,7 +3,7 @@ package io.lumeo.service.pool;
 import io.lumeo.block.FileDevice;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.TrustedDirectory;
-import io.lumeo.common.text.Words;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.thin.volume.PoolFiles;
 import io.lumeo.thin.volume.Volumes;
 import java.io.IOException;
@@ -39,7 +39,7 @@ public final class NewPool {
     }
     var format = PoolSpec.DEFAULT.format(files);
     new NewPool(files, format).check();
-    TrustedDirectory.make(directory).close();
+    TrustedDirectory.openOrCreate(directory).close();
     Volumes.create(files, format).close();
     return format.dataBytes();
   }
@@ -81,12 +81,12 @@ public final class NewPool {
           ("the data size %s is smaller than one block of %s; increase the size or reduce"
               + " the block size")
               .formatted(
-                  Words.flooredBytes(dataBytes()), Words.flooredBytes(format.dataBlockBytes())));
+                  HumanFormat.flooredBytes(dataBytes()), HumanFormat.flooredBytes(format.dataBlockBytes())));
     }
   }
 
   private FileDevice open(Path path) throws IOException {
-    var device = files.open(path, FileDevice.Access.READ_WRITE);
+    var device = files.open(path, FileDevice.AccessMode.READ_WRITE);
     try {
       device.lockExclusively();
       return device;
@@ -115,7 +115,7 @@ public final class NewPool {
       throw new StorageException.OutOfSpace(
           ("not enough space for %s of metadata at %s: %s free; choose another location or"
               + " a smaller --meta-size")
-              .formatted(Words.flooredBytes(sizeBytes), path, Words.flooredBytes(free)));
+              .formatted(HumanFormat.flooredBytes(sizeBytes), path, HumanFormat.flooredBytes(free)));
     }
   }
 
@@ -137,10 +137,10 @@ public final class NewPool {
   String describe(String where) throws IOException {
     return "create a pool of %s in blocks of %s in %s: %s of metadata in %s, data in %s"
         .formatted(
-            Words.flooredBytes(dataBytes()),
-            Words.flooredBytes(format.dataBlockBytes()),
+            HumanFormat.flooredBytes(dataBytes()),
+            HumanFormat.flooredBytes(format.dataBlockBytes()),
             where,
-            Words.flooredBytes(metadataBytes()),
+            HumanFormat.flooredBytes(metadataBytes()),
             file(files.metadata()),
             file(files.data()));
   }
@@ -161,7 +161,7 @@ public final class NewPool {
     if (Files.notExists(path)) {
       return 0;
     }
-    try (var device = files.open(path, FileDevice.Access.READ_ONLY)) {
+    try (var device = files.open(path, FileDevice.AccessMode.READ_ONLY)) {
       return device.sizeBytes();
     }
   }

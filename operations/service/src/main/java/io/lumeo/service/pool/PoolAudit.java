@@ -5,7 +5,7 @@ import io.lumeo.agent.change.PendingChange;
 import io.lumeo.audit.AuditEntry;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.block.StorageException;
-import io.lumeo.common.json.Records;
+import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.service.audit.Difference;
 import io.lumeo.service.config.PoolConfiguration;
 import io.lumeo.service.local.LocalOperations;
@@ -86,7 +86,7 @@ public record PoolAudit(ProcessEnvironment environment, Consumer<String> warning
     }
     long begunNanos = System.nanoTime();
     return (report, failure) -> {
-      var fields = Difference.of(null, Records.toTree(report)).after();
+      var fields = Difference.of(null, JsonRecordMapper.toTree(report)).after();
       var outcome =
           (failure == null
                   ? intent.outcome(AuditResult.DONE, "")

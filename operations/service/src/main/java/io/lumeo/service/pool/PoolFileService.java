@@ -2,7 +2,7 @@ package io.lumeo.service.pool;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.block.TrustedDirectory;
-import io.lumeo.common.Progress;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.pools.OpenPool;
 import io.lumeo.pools.PoolView;
 import io.lumeo.pools.Serving;
@@ -65,7 +65,7 @@ public record PoolFileService(LocalContext context, PoolRef pool) {
       return new Created(plan, Volumes.maxMetadataBytes(), null);
     }
     if (pool.isDirectory()) {
-      TrustedDirectory.make(pool.directory()).close();
+      TrustedDirectory.openOrCreate(pool.directory()).close();
     }
     try (var volumes = Volumes.create(files, format)) {
       return new Created(
@@ -111,7 +111,7 @@ public record PoolFileService(LocalContext context, PoolRef pool) {
   /// Writes the metadata in the XML format of `thin_dump`.
   ///
   /// @throws IOException if the pool is in use or unreadable, or the output fails
-  public void dump(OutputStream out, Progress progress) throws IOException {
+  public void dump(OutputStream out, ProgressMonitor progress) throws IOException {
     refuseServed("dump");
     pool.exclusively(() -> {
       MetadataTools.dump(pool.filesOrMetadata(), out, labelled("dumping", progress));
@@ -222,7 +222,7 @@ public record PoolFileService(LocalContext context, PoolRef pool) {
     }
   }
 
-  private static io.lumeo.thin.Progress labelled(String label, Progress progress) {
+  private static io.lumeo.thin.Progress labelled(String label, ProgressMonitor progress) {
     return (done, total) -> {
       progress.report(label, done, total);
       return !progress.isCancelled();

@@ -1,7 +1,7 @@
 package io.lumeo.service.pool;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.common.text.Words;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.ChangeReport;
 import io.lumeo.service.ServiceContext;
@@ -132,10 +132,10 @@ public record PoolService(ServiceContext context) {
     var andMetadata =
         metadataBytes == 0
             ? ""
-            : " and %s of metadata".formatted(Words.flooredBytes(metadataBytes));
+            : " and %s of metadata".formatted(HumanFormat.flooredBytes(metadataBytes));
     return ChangeSet.of(changes)
         .saying(
-            "pool extended to %s of data%s".formatted(Words.flooredBytes(dataBytes), andMetadata));
+            "pool extended to %s of data%s".formatted(HumanFormat.flooredBytes(dataBytes), andMetadata));
   }
 
   private static Change selfExtension(Change.SetPoolOptions wanted, int threshold, int step)

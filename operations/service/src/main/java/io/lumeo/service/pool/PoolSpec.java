@@ -2,7 +2,7 @@ package io.lumeo.service.pool;
 
 import io.lumeo.block.FileDevice;
 import io.lumeo.block.StorageException;
-import io.lumeo.common.text.Words;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.pools.PoolOptionChanges;
 import io.lumeo.thin.PoolOptions;
 import io.lumeo.thin.volume.PoolFiles;
@@ -49,7 +49,7 @@ public record PoolSpec(
         || blockBytes % LEAST_BLOCK_BYTES != 0) {
       throw new StorageException.InvalidArgument(
           "invalid data block size %s: expected 64 KiB to 1 GiB in steps of 64 KiB"
-              .formatted(Words.flooredBytes(blockBytes)));
+              .formatted(HumanFormat.flooredBytes(blockBytes)));
     }
     var dataBytes = dataBytes(files);
     PoolOptionChanges.requirePossible(settings.options(""), dataBytes);
@@ -62,7 +62,7 @@ public record PoolSpec(
     }
     var data = files.data();
     if (Files.exists(data)) {
-      try (var device = files.open(data, FileDevice.Access.READ_ONLY)) {
+      try (var device = files.open(data, FileDevice.AccessMode.READ_ONLY)) {
         return device.sizeBytes();
       }
     }

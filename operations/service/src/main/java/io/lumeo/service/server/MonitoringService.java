@@ -11,7 +11,7 @@ import io.lumeo.audit.AuditQuery;
 import io.lumeo.audit.AuditRecord;
 import io.lumeo.audit.Verification;
 import io.lumeo.block.StorageException;
-import io.lumeo.common.json.Records;
+import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.forecasts.Bucket;
 import io.lumeo.forecasts.Forecast;
 import io.lumeo.forecasts.Measure;
@@ -182,8 +182,8 @@ public record MonitoringService(ManagedSystems managed) {
         Samples.openToRead(managed.state().database())
             .history(key, from, to, Resolution.fitting(from, now));
     return new Series(
-        Records.word(measure),
-        Records.word(measure.unit()),
+        JsonRecordMapper.enumName(measure),
+        JsonRecordMapper.enumName(measure.unit()),
         thinned(history, points),
         ahead(key, now.plus(Duration.between(from, to).dividedBy(2))));
   }

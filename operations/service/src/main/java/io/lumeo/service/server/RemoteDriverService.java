@@ -2,7 +2,7 @@ package io.lumeo.service.server;
 
 import io.lumeo.agent.Installation;
 import io.lumeo.agent.change.ChangeRequest;
-import io.lumeo.common.text.Words;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.service.Activity;
 import io.lumeo.service.client.DriverBodies.Details;
 import io.lumeo.service.client.DriverBodies.UnfinishedPlans;
@@ -149,7 +149,7 @@ public final class RemoteDriverService {
       if (plan == null) {
         throw new StorageFailure.Moved(
             "plan %s has expired or predates a server restart; plan again"
-                .formatted(Words.printable(id)));
+                .formatted(HumanFormat.sanitize(id)));
       }
       return plan;
     }

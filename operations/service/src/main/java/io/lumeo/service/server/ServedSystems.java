@@ -8,7 +8,7 @@ import io.lumeo.agent.process.TimeSource;
 import io.lumeo.alerts.Rules;
 import io.lumeo.alerts.StatusBoard;
 import io.lumeo.block.StorageException;
-import io.lumeo.common.Progress;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.configuration.settings.HostSettings;
 import io.lumeo.service.client.DriverBodies;
 import io.lumeo.storage.Inventory;
@@ -133,7 +133,7 @@ public final class ServedSystems {
   /// @throws StorageFailure if the scan fails
   /// @throws IOException if the system has not been polled yet
   public Map<String, Count> count(
-      Member member, Inventory seen, Set<String> volumes, Progress progress)
+      Member member, Inventory seen, Set<String> volumes, ProgressMonitor progress)
       throws StorageFailure, IOException {
     var bytes = member.setup().system().exclusiveBytes(volumes, progress);
     var counts = SpaceCounts.at(bytes, now());

@@ -1,6 +1,6 @@
 package io.lumeo.service.snapshot;
 
-import io.lumeo.common.Progress;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.service.Activity;
 import io.lumeo.service.ProgressScope;
 import io.lumeo.service.Requester;
@@ -14,7 +14,7 @@ import java.util.concurrent.TimeUnit;
 /// An inspection checks for cancellation between steps. If it does not check soon, it is blocked on
 /// a program that received no signal, and is interrupted. Once it has checked, it is cleaning up
 /// and is left alone.
-final class InspectionStop implements Progress, AutoCloseable {
+final class InspectionStop implements ProgressMonitor, AutoCloseable {
   private static final Duration GRACE = Duration.ofSeconds(2);
 
   private final StopSignal stop;

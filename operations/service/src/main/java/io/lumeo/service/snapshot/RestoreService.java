@@ -3,11 +3,11 @@ package io.lumeo.service.snapshot;
 import io.lumeo.agent.change.ActionResult;
 import io.lumeo.agent.runs.SnapshotOperations;
 import io.lumeo.block.StorageException;
-import io.lumeo.commands.Command;
-import io.lumeo.commands.CommandFailure;
+import io.lumeo.commands.HostCommand;
+import io.lumeo.commands.HostCommandException;
 import io.lumeo.commands.CommandResult;
-import io.lumeo.common.Progress;
-import io.lumeo.common.text.Words;
+import io.lumeo.common.ProgressMonitor;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.Activity;
 import io.lumeo.service.OperationResult;
@@ -36,7 +36,7 @@ public record RestoreService(ServiceContext context) {
       return found.report(
           found
               .operations(context, workspace)
-              .toNewVolume(found.host(), found.snapshot(), name, Progress.none()));
+              .toNewVolume(found.host(), found.snapshot(), name, ProgressMonitor.none()));
     }
   }
 
@@ -61,7 +61,7 @@ public record RestoreService(ServiceContext context) {
                   found.snapshot(),
                   keepSnapshot,
                   context.now(),
-                  Progress.none()));
+                  ProgressMonitor.none()));
     }
   }
 
@@ -98,7 +98,7 @@ public record RestoreService(ServiceContext context) {
         throw new StorageFailure.Refused(
             "cannot download %s from %s: %s"
                 .formatted(
-                    Words.printable(path), found.name(), inspection.findings().getLast().detail()),
+                    HumanFormat.sanitize(path), found.name(), inspection.findings().getLast().detail()),
             RemedyAction.RESTORE_FILES.of().withInstruction("check the path, or use '{command}'"));
       }
     } catch (StorageFailure.Denied | StorageFailure.CommandFailed failure) {
@@ -129,7 +129,7 @@ public record RestoreService(ServiceContext context) {
     var named = Path.of(to == null ? "restored-" + found.snapshot().name() : to);
     var directory = named.isAbsolute() ? named : workingDirectory(found).resolve(named).normalize();
     if (context.dryRun()) {
-      restores.files(found.host(), found.snapshot(), files, directory, Progress.none());
+      restores.files(found.host(), found.snapshot(), files, directory, ProgressMonitor.none());
       return found.would("copy %s to %s".formatted(String.join(", ", files), directory));
     }
     boolean isNew = !run(found, "test", "-d", directory.toString()).succeeded();
@@ -172,7 +172,7 @@ public record RestoreService(ServiceContext context) {
     var result = run(found, words);
     if (!result.succeeded()) {
       throw new StorageFailure.CommandFailed(
-          "%s; specify another directory with --to".formatted(result.complaint()));
+          "%s; specify another directory with --to".formatted(result.errorLine()));
     }
     return result.stdout();
   }
@@ -180,8 +180,8 @@ public record RestoreService(ServiceContext context) {
   private static CommandResult run(ResolvedSnapshot found, String... words)
       throws StorageFailure, InterruptedException {
     try {
-      return found.host().commands().run(Command.of(List.of(words)));
-    } catch (CommandFailure e) {
+      return found.host().commands().run(HostCommand.of(List.of(words)));
+    } catch (HostCommandException e) {
       throw new StorageFailure.CommandFailed(String.valueOf(e.getMessage()));
     }
   }

@@ -1,7 +1,7 @@
 package io.lumeo.service.volume;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.common.text.Words;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.problem.Remedy;
 import io.lumeo.service.ChangeReport;
 import io.lumeo.service.ServiceContext;
@@ -49,7 +49,7 @@ public record VolumeService(ServiceContext context) {
           return ChangeSet.of(change)
               .saying(
                   "volume '%s' of %s created"
-                      .formatted(wanted.name(), Words.flooredBytes(wanted.sizeBytes())));
+                      .formatted(wanted.name(), HumanFormat.flooredBytes(wanted.sizeBytes())));
         });
   }
 
@@ -194,7 +194,7 @@ public record VolumeService(ServiceContext context) {
       after.removeAll(tagging.remove());
       after.addAll(tagging.add());
     }
-    var quota = limit == 0 ? "no quota" : "a quota of " + Words.flooredBytes(limit);
+    var quota = limit == 0 ? "no quota" : "a quota of " + HumanFormat.flooredBytes(limit);
     return ChangeSet.of(changes)
         .saying(
             "volume '%s' has %s and %s".formatted(volume.name(), OwnTags.inWords(after), quota));
@@ -209,7 +209,7 @@ public record VolumeService(ServiceContext context) {
     long bytes = wanted.size().applyTo(volume.sizeBytes());
     var later = volume.open() ? "; connected clients see the new size after reopening it" : "";
     var summary =
-        "volume '%s' resized to %s%s".formatted(volume.name(), Words.flooredBytes(bytes), later);
+        "volume '%s' resized to %s%s".formatted(volume.name(), HumanFormat.flooredBytes(bytes), later);
     if (wanted.direction() == Resize.Direction.SHRINK
         || (wanted.direction() == Resize.Direction.EITHER && bytes < volume.sizeBytes())) {
       return ChangeSet.of(new Change.ShrinkVolume(uuid, bytes)).saying(summary);

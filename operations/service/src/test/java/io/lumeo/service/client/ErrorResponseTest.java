@@ -2,7 +2,7 @@ package io.lumeo.service.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.common.json.Records;
+import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.http.ErrorResponse;
 import io.lumeo.http.HttpProblem;
 import io.lumeo.problem.RemedyAction;
@@ -59,7 +59,7 @@ class ErrorResponseTest {
   void aCodeFromANewerServerIsStillAFailure() throws IOException {
     assertThat(
             ServerClient.toFailure(
-                Records.fromTree(
+                JsonRecordMapper.fromTree(
                     Map.of(
                         "type",
                         "urn:lumeo:problem:new",

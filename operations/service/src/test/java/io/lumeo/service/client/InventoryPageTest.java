@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.common.json.Json;
-import io.lumeo.common.json.Records;
+import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Usage;
 import io.lumeo.storage.Volume;
@@ -21,7 +21,7 @@ class InventoryPageTest {
   private static final Inventory ALL = SampleDataPool.inventory();
 
   private static Volume numbered(int number) {
-    return Records.with(
+    return JsonRecordMapper.with(
         ALL.volumes().getFirst(),
         Map.of(
             "uuid",
@@ -46,11 +46,11 @@ class InventoryPageTest {
     volumes.addAll(
         List.of(
             numbered(1),
-            Records.with(numbered(2), Collections.singletonMap("data", null)),
+            JsonRecordMapper.with(numbered(2), Collections.singletonMap("data", null)),
             numbered(3)));
 
-    var sent = Json.read(Json.write(Records.toTree(InventoryPage.of(ALL, volumes))));
-    var page = Records.fromTree(sent, InventoryPage.class);
+    var sent = Json.read(Json.write(JsonRecordMapper.toTree(InventoryPage.of(ALL, volumes))));
+    var page = JsonRecordMapper.fromTree(sent, InventoryPage.class);
 
     assertThat(page.volumes()).isEqualTo(volumes);
     assertThat(page.system().pools()).isEqualTo(ALL.pools());
@@ -59,7 +59,7 @@ class InventoryPageTest {
 
   @Test
   void volumesThatAreAlikeShareATemplate() {
-    var open = Records.with(numbered(3), "open", !numbered(3).open());
+    var open = JsonRecordMapper.with(numbered(3), "open", !numbered(3).open());
 
     assertThat(InventoryPage.of(ALL, List.of(numbered(1), open, numbered(2))).rows())
         .extracting(InventoryPage.Row::template)
@@ -72,7 +72,7 @@ class InventoryPageTest {
     var row = page.rows().getFirst();
 
     for (var bad :
-        List.of(Records.with(row, "template", 1), Records.with(row, "usedBytes", 101L))) {
+        List.of(JsonRecordMapper.with(row, "template", 1), JsonRecordMapper.with(row, "usedBytes", 101L))) {
       assertThatThrownBy(() -> new InventoryPage(ALL, page.templates(), List.of(bad)))
           .hasMessageContaining("does not match its template");
     }

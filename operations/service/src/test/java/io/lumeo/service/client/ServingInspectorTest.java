@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.MemoryDevice;
 import io.lumeo.block.StorageException;
-import io.lumeo.common.Progress;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.nbd.client.NbdClient;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.content.Inspection;
@@ -49,7 +49,7 @@ class ServingInspectorTest {
           return new Inspection(List.of(replayLog(address)), List.of());
         });
 
-    assertThatThrownBy(() -> inspector.inspect("one", volume, REQUEST, Progress.none()))
+    assertThatThrownBy(() -> inspector.inspect("one", volume, REQUEST, ProgressMonitor.none()))
         .isInstanceOf(StorageException.Failed.class);
   }
 
@@ -57,7 +57,7 @@ class ServingInspectorTest {
     return new ServingInspector(
             (_, address, _, _) -> new Inspection(List.of(replayLog(address)), List.of()),
             scratchBytes)
-        .inspect("one", volume, REQUEST, Progress.none());
+        .inspect("one", volume, REQUEST, ProgressMonitor.none());
   }
 
   private static Finding replayLog(String address) {

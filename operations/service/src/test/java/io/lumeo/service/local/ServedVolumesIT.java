@@ -3,7 +3,7 @@ package io.lumeo.service.local;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.lumeo.common.Progress;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.storage.content.InspectionRequest;
 import io.lumeo.storage.content.VolumeInspector;
 import java.nio.file.Files;
@@ -28,7 +28,7 @@ class ServedVolumesIT {
     var inspector = new OwnerWarning(pool, VolumeInspector.NONE, warnings::add);
     for (int owner : new int[] {0, 54321}) {
       Files.setAttribute(pool, "unix:uid", owner);
-      assertThatThrownBy(() -> inspector.inspect(INSPECTION, ADDRESS, REQUEST, Progress.none()))
+      assertThatThrownBy(() -> inspector.inspect(INSPECTION, ADDRESS, REQUEST, ProgressMonitor.none()))
           .hasMessageStartingWith("no host is available to inspect");
     }
     assertThat(warnings)

@@ -3,10 +3,10 @@ package io.lumeo.service.local;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.lumeo.commands.Command;
+import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.CommandResult;
-import io.lumeo.commands.helper.Allowlist;
-import io.lumeo.common.Progress;
+import io.lumeo.commands.helper.CommandAllowlist;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.content.InspectionRequest;
 import io.lumeo.testing.ScriptedCommands;
@@ -28,7 +28,7 @@ class ServedVolumesTest {
   private volatile boolean isShown;
 
   /// `nbdfuse` runs until its directory is unmounted.
-  private CommandResult answer(Command command) throws InterruptedException {
+  private CommandResult answer(HostCommand command) throws InterruptedException {
     var line = String.join(" ", command.arguments());
     if (command.program().equals("nbdfuse")) {
       if (!isServed) {
@@ -54,15 +54,15 @@ class ServedVolumesTest {
   }
 
   private List<String> ran() {
-    return host.ran().stream().map(Command::toString).toList();
+    return host.ran().stream().map(HostCommand::toString).toList();
   }
 
   @Test
   void theHelperDoesAllThatItTakesAndNothingStays() throws StorageFailure {
     var found =
-        ServedVolumes.seenBy(host, true).inspect(INSPECTION, ADDRESS, REQUEST, Progress.none());
+        ServedVolumes.seenBy(host, true).inspect(INSPECTION, ADDRESS, REQUEST, ProgressMonitor.none());
     assertThat(found.passed()).as(found.toString()).isTrue();
-    assertThat(host.ran()).allMatch(Allowlist::allows);
+    assertThat(host.ran()).allMatch(CommandAllowlist::allows);
     assertThat(ran())
         .contains("e2fsck -fn /dev/loop7", "losetup --detach /dev/loop7")
         .anyMatch(line -> line.startsWith("nbdfuse /run/lumeo-helper/inspect/" + INSPECTION))
@@ -76,7 +76,7 @@ class ServedVolumesTest {
     isServed = false;
     assertThatThrownBy(() ->
             ServedVolumes.seenBy(host, false)
-                .inspect(INSPECTION, ADDRESS, REQUEST, Progress.none()))
+                .inspect(INSPECTION, ADDRESS, REQUEST, ProgressMonitor.none()))
         .isInstanceOf(StorageFailure.CommandFailed.class)
         .hasMessageContaining("connection refused");
     assertThat(ran()).last().asString().startsWith("rmdir ");
@@ -85,7 +85,7 @@ class ServedVolumesTest {
   @Test
   void whatAKilledInspectionHasLeftIsTakenDown() throws StorageFailure {
     ServedVolumes.seenBy(host, true).removeLeftover(INSPECTION);
-    assertThat(host.ran()).allMatch(Allowlist::allows);
+    assertThat(host.ran()).allMatch(CommandAllowlist::allows);
     assertThat(ran())
         .contains("losetup --detach /dev/loop7")
         .doesNotContain("losetup --detach /dev/loop10")

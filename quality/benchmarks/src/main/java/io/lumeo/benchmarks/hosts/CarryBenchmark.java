@@ -6,9 +6,9 @@ import io.lumeo.benchmarks.Figure.Target;
 import io.lumeo.benchmarks.Medians;
 import io.lumeo.benchmarks.Program;
 import io.lumeo.benchmarks.Trees;
-import io.lumeo.commands.Command;
-import io.lumeo.commands.Commands;
-import io.lumeo.commands.SshCommands;
+import io.lumeo.commands.HostCommand;
+import io.lumeo.commands.CommandRunner;
+import io.lumeo.commands.SshCommandRunner;
 import io.lumeo.storage.content.RunDigest;
 import io.lumeo.storage.content.VolumeParts;
 import java.io.IOException;
@@ -56,8 +56,8 @@ public final class CarryBenchmark {
       throws IOException, InterruptedException {
     var ours = new ArrayList<Double>();
     var theirs = new ArrayList<Double>();
-    try (var one = SshCommands.to(hosts.get(0), sockets).withOptions(options);
-        var other = SshCommands.to(hosts.get(1), sockets).withOptions(options)) {
+    try (var one = SshCommandRunner.forDestination(hosts.get(0), sockets).withOptions(options);
+        var other = SshCommandRunner.forDestination(hosts.get(1), sockets).withOptions(options)) {
       for (int round = -1; round < ROUNDS; round++) {
         var our = mibPerSecond(() -> carry(one, other));
         var their = mibPerSecond(() -> pipe(hosts, sockets, options));
@@ -100,11 +100,11 @@ public final class CarryBenchmark {
   }
 
   /// As the driver of LVM does it, piece by piece.
-  private void carry(Commands one, Commands other) throws IOException, InterruptedException {
+  private void carry(CommandRunner one, CommandRunner other) throws IOException, InterruptedException {
     var read = Pipe.open();
     var written = Pipe.open();
-    var reading = begin(one, Command.of(read()).to(read.sink()), read.sink());
-    var writing = begin(other, Command.of(write()).from(written.source()), written.source());
+    var reading = begin(one, HostCommand.of(read()).withSink(read.sink()), read.sink());
+    var writing = begin(other, HostCommand.of(write()).withSource(written.source()), written.source());
     var digest = new RunDigest();
     try (var source = read.source();
         var sink = written.sink()) {
@@ -130,7 +130,7 @@ public final class CarryBenchmark {
   }
 
   private static FutureTask<Boolean> begin(
-      Commands commands, Command command, AutoCloseable endOfPipe) {
+      CommandRunner commands, HostCommand command, AutoCloseable endOfPipe) {
     var task =
         new FutureTask<>(() -> {
           try (endOfPipe) {

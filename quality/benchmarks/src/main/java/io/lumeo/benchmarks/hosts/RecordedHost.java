@@ -1,7 +1,7 @@
 package io.lumeo.benchmarks.hosts;
 
 import io.lumeo.benchmarks.Program;
-import io.lumeo.commands.Command;
+import io.lumeo.commands.HostCommand;
 import io.lumeo.testing.ManyVolumes;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -101,7 +101,7 @@ record RecordedHost(Path directory, int volumes) {
   private Path record(ManyVolumes host, String... command) throws IOException {
     var name = String.join("-", command).replaceAll("[/,]", "-");
     return Files.writeString(
-        directory.resolve(name), host.run(Command.of(List.of(command))).stdout());
+        directory.resolve(name), host.run(HostCommand.of(List.of(command))).stdout());
   }
 
   private void program(String name, String script) throws IOException {

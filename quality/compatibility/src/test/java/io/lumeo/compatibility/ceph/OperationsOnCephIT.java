@@ -3,12 +3,12 @@ package io.lumeo.compatibility.ceph;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.ceph.CephDriver;
-import io.lumeo.commands.Command;
-import io.lumeo.commands.CommandFailure;
+import io.lumeo.commands.HostCommand;
+import io.lumeo.commands.HostCommandException;
 import io.lumeo.commands.CommandResult;
-import io.lumeo.commands.Commands;
-import io.lumeo.commands.LocalCommands;
-import io.lumeo.common.Progress;
+import io.lumeo.commands.CommandRunner;
+import io.lumeo.commands.LocalCommandRunner;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.compatibility.OperationsSuite;
 import io.lumeo.nbd.client.NbdClient;
 import io.lumeo.service.local.ServedVolumes;
@@ -62,15 +62,15 @@ class OperationsOnCephIT extends OperationsSuite {
     var commands = cluster.rig.commands();
     expectACutPlanIsFoundAndFinished(
         cluster.system(
-            new Commands() {
+            new CommandRunner() {
               @Override
               public String host() {
                 return commands.host();
               }
 
               @Override
-              public CommandResult run(Command command)
-                  throws CommandFailure, InterruptedException {
+              public CommandResult run(HostCommand command)
+                  throws HostCommandException, InterruptedException {
                 if (command.arguments().contains("rename")) {
                   throw new Died();
                 }
@@ -105,7 +105,7 @@ class OperationsOnCephIT extends OperationsSuite {
       for (var name : List.of("busy", "quiet")) {
         system.apply(
             system.plan(new Change.CreateVolume(pool, name, 256 * MIB, new TreeSet<>())),
-            Progress.none());
+            ProgressMonitor.none());
       }
       Tool.named("mkfs.ext4")
           .run("-q", "-O", "^has_journal", "-b", 4096, image(), "8M")
@@ -120,14 +120,14 @@ class OperationsOnCephIT extends OperationsSuite {
       Thread.ofPlatform().daemon().start(writer);
     }
 
-    StorageSystem system(Commands commands) throws StorageFailure {
+    StorageSystem system(CommandRunner commands) throws StorageFailure {
       return CephDriver.on(
           commands,
           "ceph",
           rig.options(),
           directory.resolve("state"),
           InstantSource.system(),
-          ServedVolumes.seenBy(LocalCommands.direct(), false));
+          ServedVolumes.seenBy(LocalCommandRunner.direct(), false));
     }
 
     private void qemuIo(String spec, String command) {

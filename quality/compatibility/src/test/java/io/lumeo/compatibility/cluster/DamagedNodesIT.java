@@ -9,7 +9,7 @@ import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.DatanodeRequest;
 import io.lumeo.cluster.protocol.Geometry;
-import io.lumeo.common.json.Records;
+import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.compatibility.Contents;
 import io.lumeo.testing.InMemory;
 import io.lumeo.testing.Nightly;
@@ -157,8 +157,8 @@ class DamagedNodesIT {
       }
       assertThat(refusal).hasMessageContaining("'lumeo cluster token'");
       Files.move(node.certificates(), Files.createTempDirectory(directory, "old").resolve("files"));
-      var token = cluster.lumeo("cluster token " + Records.word(node.peer().role())).strip();
-      cluster.nodes().start(Records.with(node, "joinToken", token));
+      var token = cluster.lumeo("cluster token " + JsonRecordMapper.enumName(node.peer().role())).strip();
+      cluster.nodes().start(JsonRecordMapper.with(node, "joinToken", token));
     }
     if (file.startsWith(raft) && !file.endsWith("in_use.lock")) {
       assertThat(setAside(node)).as("noticed in %s", file).isEqualTo(asideBefore + 1);

@@ -103,7 +103,7 @@ final class Machines implements AutoCloseable {
 
     void freeDisk() throws IOException {
       Files.delete(disk().resolve("filler"));
-      DurableFiles.forceName(disk().resolve("filler")); // or a power cut brings it back
+      DurableFiles.syncParentDirectory(disk().resolve("filler")); // or a power cut brings it back
     }
 
     /// Drops all that was not synced, as xfstests does: the file system is shut down without a

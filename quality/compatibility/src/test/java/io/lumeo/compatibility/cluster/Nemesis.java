@@ -1,7 +1,7 @@
 package io.lumeo.compatibility.cluster;
 
 import io.lumeo.cluster.protocol.status.ClusterStatus;
-import io.lumeo.common.json.Records;
+import io.lumeo.common.json.JsonRecordMapper;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Arrays;
@@ -105,7 +105,7 @@ final class Nemesis {
 
   private Remedy cause(Kind kind, List<String> victims) throws IOException {
     counts.merge(kind, 1, Integer::sum);
-    history.fault(Records.word(kind) + " " + String.join(" ", victims));
+    history.fault(JsonRecordMapper.enumName(kind) + " " + String.join(" ", victims));
     var victim = cluster.machine(victims.getFirst());
     return switch (kind) {
       case KILL -> {

@@ -8,8 +8,8 @@ import io.lumeo.cluster.driver.ClusterAdministration;
 import io.lumeo.cluster.driver.ClusterDriver;
 import io.lumeo.cluster.node.InProcessCluster;
 import io.lumeo.cluster.node.NodeConfiguration;
-import io.lumeo.common.Progress;
-import io.lumeo.common.json.Records;
+import io.lumeo.common.ProgressMonitor;
+import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.compatibility.OperationsSuite;
 import io.lumeo.nbd.client.NbdClient;
 import io.lumeo.storage.StorageFailure;
@@ -68,7 +68,7 @@ class OperationsOnClusterIT extends OperationsSuite {
     var create =
         new Change.CreateVolume(
             pool, name, bytes, new TreeSet<>(), null, null, null, new TreeMap<>(options));
-    system.apply(system.plan(create), Progress.none());
+    system.apply(system.plan(create), ProgressMonitor.none());
   }
 
   private static final class Served implements Place {
@@ -163,9 +163,9 @@ class OperationsOnClusterIT extends OperationsSuite {
       var node = cluster.layout().node("datanode-1");
       var role = (NodeConfiguration.DatanodeRole) node.role();
       var disk = role.disks().getFirst();
-      var larger = Records.with(disk, "capacityBytes", disk.capacityBytes() + bytes);
+      var larger = JsonRecordMapper.with(disk, "capacityBytes", disk.capacityBytes() + bytes);
       cluster.stop(node.id());
-      cluster.start(Records.with(node, "role", Records.with(role, "disks", List.of(larger))));
+      cluster.start(JsonRecordMapper.with(node, "role", JsonRecordMapper.with(role, "disks", List.of(larger))));
       await().until(() -> ClusterAdministration.of(system).status().health() == Health.State.OK);
     }
 

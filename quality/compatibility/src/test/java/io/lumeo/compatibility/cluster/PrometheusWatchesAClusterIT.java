@@ -10,7 +10,7 @@ import com.icegreen.greenmail.util.ServerSetup;
 import com.sun.net.httpserver.HttpServer;
 import io.lumeo.cluster.node.InProcessCluster;
 import io.lumeo.cluster.protocol.Peer;
-import io.lumeo.common.json.Records;
+import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.compatibility.WebProgram;
 import io.lumeo.testing.InMemory;
 import io.lumeo.testing.Repository;
@@ -214,7 +214,7 @@ class PrometheusWatchesAClusterIT {
               .collect(Collectors.joining(", ", "[", "]"));
       configuration =
           configuration.replaceFirst(
-              "(?s)(lumeofs-%s\n.*?targets: )\\[.*?]".formatted(Records.word(role)),
+              "(?s)(lumeofs-%s\n.*?targets: )\\[.*?]".formatted(JsonRecordMapper.enumName(role)),
               "$1" + targets);
     }
     int port = WebProgram.freePort();

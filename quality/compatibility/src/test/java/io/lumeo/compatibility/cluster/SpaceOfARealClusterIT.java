@@ -10,7 +10,7 @@ import io.lumeo.cluster.protocol.Done;
 import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.Peer;
 import io.lumeo.cluster.protocol.Service;
-import io.lumeo.common.json.Records;
+import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.testing.InMemory;
 import io.lumeo.testing.Nightly;
 import io.lumeo.testing.SpaceExample;
@@ -61,7 +61,7 @@ class SpaceOfARealClusterIT {
       cluster = ServedCluster.in(directory, 1, 2, this::withholding);
       var nodes = cluster.nodes();
       nodes.stop("master-1");
-      nodes.start(Records.with(nodes.layout().node("master-1"), "timings", SpaceExample.TIMINGS));
+      nodes.start(JsonRecordMapper.with(nodes.layout().node("master-1"), "timings", SpaceExample.TIMINGS));
       nodes.awaitReady();
     }
 

@@ -4,10 +4,10 @@ import static io.lumeo.storage.content.Inspection.Verdict.FAILED;
 import static io.lumeo.storage.content.Inspection.Verdict.NOT_VERIFIABLE;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.commands.Command;
-import io.lumeo.commands.Commands;
-import io.lumeo.commands.LocalCommands;
-import io.lumeo.common.Progress;
+import io.lumeo.commands.HostCommand;
+import io.lumeo.commands.CommandRunner;
+import io.lumeo.commands.LocalCommandRunner;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.lvm.DeviceInspection;
 import io.lumeo.lvm.HostCommands;
 import io.lumeo.storage.StorageFailure;
@@ -53,7 +53,7 @@ class DiskInspectionIT {
                 .as("no file holds a namespace, also where this kernel would allow it")
                 .noneMatch(word -> word.equals("nsenter") || word.startsWith("--mount="));
             words.addAll(command.arguments());
-            return LocalCommands.direct().run(Command.of(words).within(command.deadline()));
+            return LocalCommandRunner.direct().run(HostCommand.of(words).withTimeout(command.timeout()));
           });
       var out = Files.createTempDirectory(directory, "out");
       PartitionedDisk.expect(inspect(container, image, out), out);
@@ -72,7 +72,7 @@ class DiskInspectionIT {
     Tool.named("debugfs")
         .run("-w", "-R", "feature FEATURE_I30", image + "?offset=2097152")
         .expectSuccess();
-    var tooNew = inspect(LocalCommands.direct(), image, directory);
+    var tooNew = inspect(LocalCommandRunner.direct(), image, directory);
     assertThat(tooNew.verdict()).as(tooNew.toString()).isEqualTo(NOT_VERIFIABLE);
 
     image = PartitionedDisk.image(Files.createDirectory(directory.resolve("another")));
@@ -80,7 +80,7 @@ class DiskInspectionIT {
       file.seek(SUPERBLOCK);
       file.write(new byte[1024]);
     }
-    assertThat(inspect(LocalCommands.direct(), image, directory).with(FAILED))
+    assertThat(inspect(LocalCommandRunner.direct(), image, directory).with(FAILED))
         .extracting(Finding::check)
         .contains("partition 2: check the file system");
   }
@@ -111,13 +111,13 @@ class DiskInspectionIT {
     Tool.named("sh").run("-ec", script + making, "sh", directory).expectSuccess();
     var request = new InspectionRequest("", true, List.of(), Map.of(), List.of(), null);
     var found =
-        new DeviceInspection(new HostCommands(LocalCommands.direct()), directory.resolve("look"))
-            .inspect(directory.resolve("d").toString(), true, request, Progress.none());
+        new DeviceInspection(new HostCommands(LocalCommandRunner.direct()), directory.resolve("look"))
+            .inspect(directory.resolve("d").toString(), true, request, ProgressMonitor.none());
     assertThat(found.findings()).singleElement().asString().contains(verdict.name(), detail);
   }
 
-  private Inspection inspect(Commands commands, Path image, Path out) throws StorageFailure {
+  private Inspection inspect(CommandRunner commands, Path image, Path out) throws StorageFailure {
     return new DeviceInspection(new HostCommands(commands), directory.resolve("look"))
-        .inspect(image.toString(), true, PartitionedDisk.request("", out), Progress.none());
+        .inspect(image.toString(), true, PartitionedDisk.request("", out), ProgressMonitor.none());
   }
 }

@@ -8,11 +8,11 @@ import io.lumeo.alerts.AlertState;
 import io.lumeo.alerts.Evaluator;
 import io.lumeo.alerts.Rules;
 import io.lumeo.alerts.metrics.Observations;
-import io.lumeo.commands.Command;
-import io.lumeo.commands.CommandFailure;
+import io.lumeo.commands.HostCommand;
+import io.lumeo.commands.HostCommandException;
 import io.lumeo.commands.CommandResult;
-import io.lumeo.commands.Commands;
-import io.lumeo.common.Progress;
+import io.lumeo.commands.CommandRunner;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.compatibility.HostShell;
 import io.lumeo.lvm.DriverRules;
 import io.lumeo.problem.Problem;
@@ -59,7 +59,7 @@ class DoctorOnLvmIT {
           ProblemCode.BACKUP_OUTDATED,
           ProblemCode.ACTIVATION_SKIPPED,
           ProblemCode.POOL_DATA_FULL,
-          ProblemCode.POOL_NOT_WATCHED);
+          ProblemCode.POOL_NOT_MONITORED);
 
   @TempDir Path directory;
 
@@ -71,7 +71,7 @@ class DoctorOnLvmIT {
       case POOL_OUT_OF_SPACE, POOL_OVER_PROVISIONED, NO_METADATA_SPARE -> "vg/out";
       case POOL_NEEDS_CHECK -> "vg/marked";
       case TRANSACTION_ID_MISMATCH -> "vg/ahead";
-      case POOL_METADATA_FULL, POOL_NOT_WATCHED, DISCARDS_IGNORED -> "vg/meta";
+      case POOL_METADATA_FULL, POOL_NOT_MONITORED, DISCARDS_IGNORED -> "vg/meta";
       case POOL_METADATA_FILLS_FIRST, METADATA_SNAPSHOT_HELD -> "vg/lopsided";
       case POOL_INACTIVE -> "vg/asleep";
       case POOL_DATA_FULL -> "narrow/pool";
@@ -117,7 +117,7 @@ class DoctorOnLvmIT {
       case INSPECTION_LEFT -> "vg/inspected";
       case REPAIR_COPY_KEPT -> "vg/asleep_meta0";
       case BACKUP_OUTDATED -> "astray";
-      case ARCHIVE_CROWDED -> "/run/lvm-system/archive";
+      case ARCHIVE_TOO_LARGE -> "/run/lvm-system/archive";
       case MONITOR_NOT_RUNNING, BACKUPS_OFF, TOOL_WARNING -> "guest";
       default -> throw new AssertionError("the sick host has no case of " + code);
     };
@@ -163,7 +163,7 @@ class DoctorOnLvmIT {
           .filteredOn(
               code -> code.compareTo(ProblemCode.TOOL_WARNING) <= 0 || Rules.of(code).isChecked())
           .filteredOn(code ->
-              !EnumSet.range(ProblemCode.NO_MAJORITY, ProblemCode.VOLUME_UNUSED).contains(code))
+              !EnumSet.range(ProblemCode.NO_QUORUM, ProblemCode.VOLUME_UNUSED).contains(code))
           .filteredOn(code -> find(all, code, subject(code)).isEmpty())
           .as("not found")
           .isEmpty();
@@ -200,20 +200,20 @@ class DoctorOnLvmIT {
   }
 
   /// While nothing changes, the guest is asked each question once.
-  private static Commands remembering(Commands guest) {
+  private static CommandRunner remembering(CommandRunner guest) {
     var answers = new HashMap<List<String>, CommandResult>();
-    return new Commands() {
+    return new CommandRunner() {
       @Override
       public String host() {
         return guest.host();
       }
 
       @Override
-      public synchronized CommandResult run(Command command)
-          throws CommandFailure, InterruptedException {
+      public synchronized CommandResult run(HostCommand command)
+          throws HostCommandException, InterruptedException {
         var answer = answers.get(command.arguments());
         if (answer == null) {
-          answer = guest.run(command.within(Duration.ofMinutes(3)));
+          answer = guest.run(command.withTimeout(Duration.ofMinutes(3)));
           answers.put(command.arguments(), answer);
         }
         return answer;
@@ -256,7 +256,7 @@ class DoctorOnLvmIT {
           assertThat(step.text()).startsWith("lumeo ");
           shell.run(step.text() + " --dry-run", "advice");
         }
-        case LOOK ->
+        case READ_ONLY ->
             assertThat(step.text())
                 .matches(
                     "(lvs|vgs|pvs|lsblk|dmesg|cat|findmnt|pgrep|journalctl|timedatectl|systemctl status|df|losetup --list|wipefs --no-act|dmsetup (status|info)|lumeo plan list)( .*)?");
@@ -277,7 +277,7 @@ class DoctorOnLvmIT {
       var change =
           Objects.requireNonNull(
               ChangeRemedies.change(advice(findings, code, subject(code)).getFirst()));
-      guest.system.apply(guest.system.planFromLastLook(change), Progress.none());
+      guest.system.apply(guest.system.planFromLastLook(change), ProgressMonitor.none());
     }
     var left = guest.examine().findings();
     assertThat(MENDED)

@@ -4,7 +4,7 @@ import static io.lumeo.compatibility.lvm.LvmGuest.MIB;
 import static io.lumeo.compatibility.lvm.LvmGuest.none;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.common.Progress;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.compatibility.KilledProcess;
 import io.lumeo.compatibility.KilledProcess.Moment;
 import io.lumeo.storage.StorageFailure;
@@ -81,7 +81,7 @@ class KilledPlansIT {
   void killedOnTheWayToTheTrashAVolumeComesBack() throws Exception {
     var mine = guest.uuid("mine");
     var plan = killed(new Change.Trash(mine, Duration.ofDays(1)), Moment.AFTER, "lvm lvrename");
-    assertThat(guest.system.undo(plan, Progress.none()).result()).isEqualTo(Result.UNDONE);
+    assertThat(guest.system.undo(plan, ProgressMonitor.none()).result()).isEqualTo(Result.UNDONE);
     assertThat(guest.uuid("mine")).isEqualTo(mine);
     assertThat(guest.output("lvs --noheadings -o lv_tags vg/mine")).isEqualTo("lumeo.managed");
   }
@@ -112,7 +112,7 @@ class KilledPlansIT {
     assertThat(guest.output("ls /dev/mapper")).contains("lumeo-verify-");
     assertThat(guest.system.unfinished()).isEmpty();
     assertThat(guest.output("ls /dev/mapper")).doesNotContain("lumeo-verify-");
-    assertThat(guest.system.inspect(request, Progress.none()).passed()).isTrue();
+    assertThat(guest.system.inspect(request, ProgressMonitor.none()).passed()).isTrue();
     guest.expectWritten("secret");
 
     guest.shell("umount /mnt/secret");
@@ -137,7 +137,7 @@ class KilledPlansIT {
   }
 
   private Result finish(UnfinishedPlan plan) throws StorageFailure {
-    var result = guest.system.finish(plan, Progress.none()).result();
+    var result = guest.system.finish(plan, ProgressMonitor.none()).result();
     assertThat(guest.system.unfinished()).isEmpty();
     return result;
   }

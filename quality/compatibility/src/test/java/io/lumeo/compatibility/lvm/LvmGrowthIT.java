@@ -5,7 +5,7 @@ import static io.lumeo.compatibility.lvm.LvmGuest.none;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.lumeo.common.Progress;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.Refused;
 import io.lumeo.storage.plan.Change;
@@ -58,7 +58,7 @@ class LvmGrowthIT {
         long size = (guest.mib(name) + 61) * MIB;
         var plan =
             guest.system.plan(new Change.ExtendVolume(guest.uuid(name), size, WithFileSystem.GROW));
-        var grown = guest.system.apply(plan, Progress.none());
+        var grown = guest.system.apply(plan, ProgressMonitor.none());
         assertThat(grown.result()).isEqualTo(Result.DONE);
         assertThat(guest.mib(name)).isEqualTo(size / MIB + 3); // whole extents
         assertThat(grown.effects()).containsAll(TAKEN.getOrDefault(name, List.of()));

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.alerts.Rules;
 import io.lumeo.block.FileDevice;
-import io.lumeo.commands.Commands;
-import io.lumeo.common.Progress;
+import io.lumeo.commands.CommandRunner;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.lvm.DriverRules;
 import io.lumeo.lvm.LvmSystem;
 import io.lumeo.reports.doctor.Doctor;
@@ -36,7 +36,7 @@ public final class LvmGuest implements AutoCloseable {
 
   public final KernelRig rig;
   private final Path directory;
-  private final Commands commands;
+  private final CommandRunner commands;
 
   /// What each script begins with.
   private String prelude = "";
@@ -44,7 +44,7 @@ public final class LvmGuest implements AutoCloseable {
   public LvmSystem system;
   private int writers;
 
-  private LvmGuest(KernelRig rig, Path directory, Commands commands) {
+  private LvmGuest(KernelRig rig, Path directory, CommandRunner commands) {
     this.rig = rig;
     this.directory = directory;
     this.commands = commands;
@@ -57,7 +57,7 @@ public final class LvmGuest implements AutoCloseable {
   }
 
   /// A guest that is looked after with other programs than its own.
-  static LvmGuest boot(Path directory, Function<KernelRig, Commands> commands, long... diskMib)
+  static LvmGuest boot(Path directory, Function<KernelRig, CommandRunner> commands, long... diskMib)
       throws IOException {
     return boot(directory, KernelRig::boot, commands, diskMib);
   }
@@ -70,7 +70,7 @@ public final class LvmGuest implements AutoCloseable {
   private static LvmGuest boot(
       Path directory,
       Function<List<Path>, KernelRig> kernel,
-      Function<KernelRig, Commands> commands,
+      Function<KernelRig, CommandRunner> commands,
       long... diskMib)
       throws IOException {
     var disks = new ArrayList<Path>();
@@ -104,7 +104,7 @@ public final class LvmGuest implements AutoCloseable {
     return directory;
   }
 
-  public static LvmSystem system(Commands commands, Path directory, int reservePercent) {
+  public static LvmSystem system(CommandRunner commands, Path directory, int reservePercent) {
     return new LvmSystem(
         "guest",
         commands,
@@ -115,7 +115,7 @@ public final class LvmGuest implements AutoCloseable {
   }
 
   /// Another process that looks after the same host, with its commands changed so.
-  LvmSystem another(UnaryOperator<Commands> changed) {
+  LvmSystem another(UnaryOperator<CommandRunner> changed) {
     return system(changed.apply(commands), directory, 0);
   }
 
@@ -159,7 +159,7 @@ public final class LvmGuest implements AutoCloseable {
   }
 
   public Outcome apply(Change change) throws StorageFailure {
-    return system.apply(system.plan(change), Progress.none());
+    return system.apply(system.plan(change), ProgressMonitor.none());
   }
 
   Volume volume(String name) throws StorageFailure {

@@ -3,10 +3,10 @@ package io.lumeo.compatibility.lvm;
 import static io.lumeo.compatibility.lvm.LvmGuest.none;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.commands.Command;
+import io.lumeo.commands.HostCommand;
 import io.lumeo.commands.MountSandbox;
-import io.lumeo.commands.helper.Allowlist;
-import io.lumeo.common.Progress;
+import io.lumeo.commands.helper.CommandAllowlist;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.content.Inspection.Finding;
 import io.lumeo.storage.content.InspectionRequest;
@@ -86,7 +86,7 @@ class LvmInspectionIT {
       var mounts = guest.output("wc -l < /proc/mounts");
       for (var name : ALL) {
         var out = Files.createDirectory(directory.resolve(name));
-        var found = guest.system.inspect(request(guest, name + "-snap", out), Progress.none());
+        var found = guest.system.inspect(request(guest, name + "-snap", out), ProgressMonitor.none());
         assertThat(found.findings().stream().filter(finding -> !finding.passed()))
             .as(name + ": " + found)
             .extracting(Finding::check)
@@ -108,7 +108,7 @@ class LvmInspectionIT {
 
   /// Whoever asks the helper need not resolve links first, as an inspection does.
   private static void theHelperReadsNothingThroughALink(LvmGuest guest) {
-    var place = Path.of(Allowlist.INSPECTIONS, "01KJMMANG0HHNSNJRJNVNBSND1");
+    var place = Path.of(CommandAllowlist.INSPECTION_DIRECTORY, "01KJMMANG0HHNSNJRJNVNBSND1");
     guest.shell("mkdir -p %s", place);
     var attack =
         MountSandbox.inMount(
@@ -117,7 +117,7 @@ class LvmInspectionIT {
             "/dev/vg/thick-snap",
             place,
             List.of("sha256sum", "--", "./etc/escape", "./host/etc/passwd", "./etc/sentinel"));
-    assertThat(Allowlist.allows(Command.of(attack))).isTrue();
+    assertThat(CommandAllowlist.allows(HostCommand.of(attack))).isTrue();
     assertThat(guest.rig.run(attack.toArray()).stdout()).isEqualTo(SUM + "  ./etc/sentinel\n");
   }
 
@@ -141,12 +141,12 @@ class LvmInspectionIT {
         PartitionedDisk.image(directory));
     var out = Files.createDirectory(directory.resolve("partitions"));
     var ofGpt = PartitionedDisk.request(guest.uuid("gpt-snap"), out);
-    PartitionedDisk.expect(guest.system.inspect(ofGpt, Progress.none()), out);
+    PartitionedDisk.expect(guest.system.inspect(ofGpt, ProgressMonitor.none()), out);
 
     var ofMbr =
         new InspectionRequest(
             guest.uuid("mbr-snap"), true, List.of(), Map.of(), List.of("/logged"), out);
-    var found = guest.system.inspect(ofMbr, Progress.none());
+    var found = guest.system.inspect(ofMbr, ProgressMonitor.none());
     assertThat(found.passed()).as(found.toString()).isTrue();
     assertThat(out.resolve("logged")).hasContent("in the log");
     assertThat(guest.output("losetup --all")).isEmpty();

@@ -3,8 +3,8 @@ package io.lumeo.compatibility.lvm;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.lumeo.commands.Command;
-import io.lumeo.common.Progress;
+import io.lumeo.commands.HostCommand;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.storage.plan.Change.StoreSize;
@@ -162,7 +162,7 @@ class LvmItselfIT {
             .mapToLong(line -> Long.parseLong(line.split(" ", -1)[1]))
             .sum();
     assertThat(foretold).isGreaterThan(1255);
-    assertThat(guest.system.apply(more, Progress.none()).effects())
+    assertThat(guest.system.apply(more, ProgressMonitor.none()).effects())
         .anyMatch(line -> line.startsWith("vg: %d extents (".formatted(foretold)));
     assertThat(guest.mib("large-pool_tmeta")).isEqualTo(8);
     guest.shell("lvremove -q -y vg/large-pool");
@@ -225,8 +225,8 @@ class LvmItselfIT {
 
   @Test
   void aQuestionThatNobodyHearsIsAnsweredNo() throws Exception {
-    var asked = guest.rig.commands().run(Command.of("lvm", "lvremove", "vg/thin"));
-    assertThat(asked.exit()).isEqualTo(5);
+    var asked = guest.rig.commands().run(HostCommand.of("lvm", "lvremove", "vg/thin"));
+    assertThat(asked.exitCode()).isEqualTo(5);
     assertThat(guest.uuid("thin")).isNotEmpty();
   }
 
@@ -247,7 +247,7 @@ class LvmItselfIT {
   @Test
   void aNewerLvmReportsALogBesideItsRows() throws Exception {
     var newer = guest.rig.commands(LvmTools.ofDebian13());
-    var report = newer.run(Command.of("lvm", "lvs", "--reportformat", "json"));
+    var report = newer.run(HostCommand.of("lvm", "lvs", "--reportformat", "json"));
     assertThat(report.stdout()).contains("\"log\"");
   }
 }

@@ -4,7 +4,7 @@ import static io.lumeo.compatibility.lvm.LvmGuest.MIB;
 import static io.lumeo.compatibility.lvm.LvmGuest.none;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.commands.Command;
+import io.lumeo.commands.HostCommand;
 import io.lumeo.storage.Pool.SelfExtension;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.plan.Change;
@@ -42,7 +42,7 @@ class LvmOfDebian13IT {
         LvmGuest.boot(directory, rig -> rig.commands(LvmTools.ofDebian13()), 2000, 200, 200)) {
       guest = booted;
       guest.rig.letDmeventdWatch();
-      var version = guest.rig.commands(LvmTools.ofDebian13()).run(Command.of("lvm", "version"));
+      var version = guest.rig.commands(LvmTools.ofDebian13()).run(HostCommand.of("lvm", "version"));
       assertThat(version.stdout()).contains("2.03.31");
       growAndMergeClassic();
       makePools();

@@ -5,11 +5,11 @@ import static io.lumeo.compatibility.lvm.LvmGuest.none;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.lumeo.commands.Command;
-import io.lumeo.commands.CommandFailure;
+import io.lumeo.commands.HostCommand;
+import io.lumeo.commands.HostCommandException;
 import io.lumeo.commands.CommandResult;
-import io.lumeo.commands.Commands;
-import io.lumeo.common.Progress;
+import io.lumeo.commands.CommandRunner;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.copies.CopyRequest;
 import io.lumeo.copies.SnapshotCopier;
 import io.lumeo.storage.StorageFailure;
@@ -159,7 +159,7 @@ class LvmRollbackIT {
         var request =
             new CopyRequest(
                 guest.uuid(name), guest.uuid("rescue"), name + "-copy", none(), "rescue");
-        assertThat(copier.copy(request, Progress.none()).carriedBytes()).isEqualTo(64 << 10);
+        assertThat(copier.copy(request, ProgressMonitor.none()).carriedBytes()).isEqualTo(64 << 10);
         guest.shell(
             "lvchange -ay -K vg/%1$s vg/%1$s-copy; cmp /dev/vg/%1$s /dev/vg/%1$s-copy", name);
       }
@@ -179,15 +179,15 @@ class LvmRollbackIT {
           """);
       guest.system =
           guest.another(real ->
-              new Commands() {
+              new CommandRunner() {
                 @Override
                 public String host() {
                   return real.host();
                 }
 
                 @Override
-                public CommandResult run(Command command)
-                    throws CommandFailure, InterruptedException {
+                public CommandResult run(HostCommand command)
+                    throws HostCommandException, InterruptedException {
                   if (command.arguments().contains("--merge")) {
                     guest.exhaustMetadata("pool");
                   }

@@ -319,7 +319,7 @@ class LvmSnapshotsIT {
 
       // The write blocks unless the file system is thawed after its process group was killed.
       var killed =
-          FileSystemFreeze.around(
+          FileSystemFreeze.wrap(
               List.of("/mnt/secret"),
               List.of("sh", "-c", "until pgrep -x head; do :; done; kill -9 0"));
       assertThat(

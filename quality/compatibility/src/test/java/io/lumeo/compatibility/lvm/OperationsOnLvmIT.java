@@ -2,10 +2,10 @@ package io.lumeo.compatibility.lvm;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.commands.Command;
-import io.lumeo.commands.CommandFailure;
+import io.lumeo.commands.HostCommand;
+import io.lumeo.commands.HostCommandException;
 import io.lumeo.commands.CommandResult;
-import io.lumeo.commands.Commands;
+import io.lumeo.commands.CommandRunner;
 import io.lumeo.compatibility.OperationsSuite;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageSystem;
@@ -133,14 +133,14 @@ class OperationsOnLvmIT extends OperationsSuite {
   }
 
   /// Commands of a process that dies when it is about to rename a volume.
-  private record DiesBeforeRenaming(Commands commands) implements Commands {
+  private record DiesBeforeRenaming(CommandRunner commands) implements CommandRunner {
     @Override
     public String host() {
       return commands.host();
     }
 
     @Override
-    public CommandResult run(Command command) throws CommandFailure, InterruptedException {
+    public CommandResult run(HostCommand command) throws HostCommandException, InterruptedException {
       if (command.arguments().contains("lvrename")) {
         throw new Died();
       }

@@ -2,7 +2,7 @@ package io.lumeo.compatibility.lvm;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.common.Progress;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.forecasts.TuningResults;
 import io.lumeo.state.Database;
 import io.lumeo.storage.StorageFailure;
@@ -96,7 +96,7 @@ class TuningIT {
       var baseline = TuningResults.open(database);
       var tuner =
           new Tuner(
-              guest.rig.commands(), baseline, InstantSource.system(), _ -> true, Progress.none());
+              guest.rig.commands(), baseline, InstantSource.system(), _ -> true, ProgressMonitor.none());
 
       var study = measurement.take(tuner, guest.rig);
 
@@ -146,7 +146,7 @@ class TuningIT {
               TuningResults.open(database),
               InstantSource.system(),
               _ -> true,
-              Progress.none());
+              ProgressMonitor.none());
       assertThat(tuner.leftovers())
           .containsExactlyInAnyOrder(
               "vg/lumeo_tune_snap3",

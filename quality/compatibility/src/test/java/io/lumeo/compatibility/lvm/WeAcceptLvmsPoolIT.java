@@ -71,7 +71,7 @@ class WeAcceptLvmsPoolIT {
 
     expectClean(disk, metadata);
     String ours;
-    try (var whole = FileDevice.open(disk, FileDevice.Access.READ_WRITE);
+    try (var whole = FileDevice.open(disk, FileDevice.AccessMode.READ_WRITE);
         var open = OpenPool.on(metadata.in(whole), data.in(whole));
         var first = open.device(1, SIZE);
         var second = open.device(2, SIZE)) {
@@ -115,7 +115,7 @@ class WeAcceptLvmsPoolIT {
     }
 
     expectClean(disk, metadata);
-    try (var whole = FileDevice.open(disk, FileDevice.Access.READ_WRITE);
+    try (var whole = FileDevice.open(disk, FileDevice.AccessMode.READ_WRITE);
         var open = OpenPool.on(metadata.in(whole), data.in(whole));
         var again = open.device(3, SIZE);
         var unknown = open.device(4711, SIZE)) {
@@ -132,7 +132,7 @@ class WeAcceptLvmsPoolIT {
 
   private void expectClean(Path disk, Window metadata) throws IOException {
     var copy = Files.createTempDirectory(directory, "tmeta").resolve("copy");
-    try (var whole = FileDevice.open(disk, FileDevice.Access.READ_ONLY)) {
+    try (var whole = FileDevice.open(disk, FileDevice.AccessMode.READ_ONLY)) {
       ThinTools.expectClean(Contents.save(metadata.in(whole), copy));
     }
   }

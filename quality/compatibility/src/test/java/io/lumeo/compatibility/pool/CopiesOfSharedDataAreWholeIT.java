@@ -175,7 +175,7 @@ public class CopiesOfSharedDataAreWholeIT {
     private void compare() throws IOException {
       var copy = Files.write(emptyFile(), content);
       softly.assertThat(compareWith(copy)).as(about("compare with a whole copy")).isZero();
-      try (var file = FileDevice.open(copy, FileDevice.Access.READ_WRITE)) {
+      try (var file = FileDevice.open(copy, FileDevice.AccessMode.READ_WRITE)) {
         file.write(2 * MIB, MemorySegment.ofArray(new byte[64 * KIB]));
       }
       softly.assertThat(compareWith(copy)).as(about("compare with a block lost")).isOne();

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.ExtentState;
 import io.lumeo.block.FileDevice;
-import io.lumeo.block.FileDevice.Access;
+import io.lumeo.block.FileDevice.AccessMode;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.ZeroMode;
 import io.lumeo.compatibility.Contents;
@@ -34,7 +34,7 @@ class FileDeviceOnRealDevicesIT {
     var backing = directory.resolve("backing");
     FileDevice.create(backing, 16 * MIB).close();
     var loop = losetup("--find", "--show", backing.toString());
-    try (var device = FileDevice.open(Path.of(loop), Access.READ_WRITE)) {
+    try (var device = FileDevice.open(Path.of(loop), AccessMode.READ_WRITE)) {
       assertThat(device.sizeBytes()).isEqualTo(16 * MIB);
       byte[] model = Contents.random(new Random(1), 16 * MIB);
       device.write(0, MemorySegment.ofArray(model));
@@ -61,7 +61,7 @@ class FileDeviceOnRealDevicesIT {
           });
       assertThatThrownBy(() -> device.extend(32 * MIB))
           .isInstanceOf(StorageException.Unsupported.class);
-      try (var file = FileDevice.open(backing, Access.READ_WRITE)) {
+      try (var file = FileDevice.open(backing, AccessMode.READ_WRITE)) {
         file.extend(32 * MIB);
       }
       losetup("--set-capacity", loop);
@@ -82,7 +82,7 @@ class FileDeviceOnRealDevicesIT {
     try {
       Tool.named("mkfs.ext4").run("-q", loop).expectSuccess();
       Tool.named("mount").run(loop, point).expectSuccess();
-      try (var file = FileDevice.open(backing, Access.READ_WRITE)) {
+      try (var file = FileDevice.open(backing, AccessMode.READ_WRITE)) {
         assertThatThrownBy(file::lockExclusively)
             .isInstanceOf(StorageException.Busy.class)
             .hasMessage(
@@ -91,7 +91,7 @@ class FileDeviceOnRealDevicesIT {
       } finally {
         Mounts.unmount(point);
       }
-      try (var file = FileDevice.open(backing, Access.READ_WRITE)) {
+      try (var file = FileDevice.open(backing, AccessMode.READ_WRITE)) {
         file.lockExclusively();
         assertThat(Tool.named("mount").run(loop, point).exit()).isNotZero();
       }
@@ -112,7 +112,7 @@ class FileDeviceOnRealDevicesIT {
       Tool.named("mkfs.ext4").run("-q", loop).expectSuccess();
       Tool.named("mount").run(loop, point).expectSuccess();
       try {
-        assertThatThrownBy(() -> FileDevice.open(Path.of(loop), Access.READ_WRITE))
+        assertThatThrownBy(() -> FileDevice.open(Path.of(loop), AccessMode.READ_WRITE))
             .isInstanceOf(StorageException.Busy.class)
             .hasMessage("%s is in use: it is mounted at %s; unmount it", loop, point);
         assertThatThrownBy(() -> lock(Path.of(loop)))
@@ -132,9 +132,9 @@ class FileDeviceOnRealDevicesIT {
     var backing = directory.resolve("backing");
     FileDevice.create(backing, 16 * MIB).close();
     var loop = losetup("--find", "--show", backing.toString());
-    try (var device = FileDevice.open(Path.of(loop), Access.READ_WRITE)) {
+    try (var device = FileDevice.open(Path.of(loop), AccessMode.READ_WRITE)) {
       var self = "this process (%d)".formatted(ProcessHandle.current().pid());
-      assertThatThrownBy(() -> FileDevice.open(Path.of(loop), Access.READ_WRITE))
+      assertThatThrownBy(() -> FileDevice.open(Path.of(loop), AccessMode.READ_WRITE))
           .isInstanceOf(StorageException.Busy.class)
           .hasMessageStartingWith(loop + " is in use by " + self);
       device.lockExclusively();
@@ -154,7 +154,7 @@ class FileDeviceOnRealDevicesIT {
     var loop = losetup("--find", "--show", backing.toString());
     var second = losetup("--find", "--show", backing.toString());
     try {
-      try (var device = FileDevice.open(Path.of(loop), Access.READ_WRITE)) {
+      try (var device = FileDevice.open(Path.of(loop), AccessMode.READ_WRITE)) {
         device.lockExclusively();
         assertThatThrownBy(() -> lock(backing))
             .isInstanceOf(StorageException.Busy.class)
@@ -163,7 +163,7 @@ class FileDeviceOnRealDevicesIT {
             .isInstanceOf(StorageException.Busy.class)
             .hasMessageStartingWith(second + " is backed by a locked file: backing is in use by this process");
       }
-      try (var file = FileDevice.open(backing, Access.READ_WRITE)) {
+      try (var file = FileDevice.open(backing, AccessMode.READ_WRITE)) {
         file.lockExclusively();
         assertThatThrownBy(() -> lock(Path.of(loop)))
             .isInstanceOf(StorageException.Busy.class)
@@ -177,7 +177,7 @@ class FileDeviceOnRealDevicesIT {
   }
 
   private static void lock(Path path) throws IOException {
-    try (var device = FileDevice.open(path, Access.READ_ONLY)) {
+    try (var device = FileDevice.open(path, AccessMode.READ_ONLY)) {
       device.lockExclusively();
     }
   }
@@ -238,7 +238,7 @@ class FileDeviceOnRealDevicesIT {
       try (var fuse = Tool.named("nbdfuse").start(point, "nbd+unix://?socket=" + socket)) {
         var file = point.resolve("nbd");
         fuse.await(() -> Files.exists(file));
-        try (var device = FileDevice.open(file, Access.READ_WRITE)) {
+        try (var device = FileDevice.open(file, AccessMode.READ_WRITE)) {
           device.write(0, MemorySegment.ofArray(new byte[8192]));
           device.flush();
           Files.createFile(trigger);

@@ -43,7 +43,7 @@ public final class FileSystemImage {
     var found = new TreeMap<String, Long>();
     try (var files = Files.walk(directory)) {
       for (var file : files.filter(Files::isRegularFile).toList()) {
-        try (var device = FileDevice.open(file, FileDevice.Access.READ_ONLY)) {
+        try (var device = FileDevice.open(file, FileDevice.AccessMode.READ_ONLY)) {
           found.put(directory.relativize(file).toString(), Contents.crc32c(device));
         }
       }

@@ -128,7 +128,7 @@ class KernelAcceptsOurPoolIT {
 
   /// The closing note is from before the kernel's commits, and the catalog lacks its snapshot.
   private static void expectRepairToFindTheKernelsSnapshot(PoolFiles files) throws IOException {
-    try (var metadata = FileDevice.open(files.metadata(), FileDevice.Access.READ_WRITE)) {
+    try (var metadata = FileDevice.open(files.metadata(), FileDevice.AccessMode.READ_WRITE)) {
       metadata.writeZeroes(0, 4 * KIB, ZeroMode.KEEP_ALLOCATED);
     }
     try (var recovery = new Recovery(files, null, 0)) {

@@ -123,7 +123,7 @@ public class LibnbdReadsOurExportIT {
         served.uri("vol1"));
     try (var first = served.open("vol0");
         var second = served.open("vol1");
-        var file = FileDevice.open(source, FileDevice.Access.READ_ONLY)) {
+        var file = FileDevice.open(source, FileDevice.AccessMode.READ_ONLY)) {
       assertThat(Contents.crc32c(first)).isEqualTo(Contents.crc32c(file));
       assertThat(Contents.crc32c(second)).isEqualTo(Contents.crc32c(file));
     }

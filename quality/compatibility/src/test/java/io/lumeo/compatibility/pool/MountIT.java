@@ -3,7 +3,7 @@ package io.lumeo.compatibility.pool;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.common.Progress;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.compatibility.LumeoUp;
 import io.lumeo.service.client.DirectoryPool;
 import io.lumeo.storage.StorageFailure;
@@ -64,7 +64,7 @@ class MountIT {
         new DirectoryPool(
             "own", served, served.resolve("state"), InstantSource.system(), new Random());
     for (var volume : pool.inventory().volumes()) {
-      pool.apply(pool.plan(new Change.Delete(volume.uuid())), Progress.none());
+      pool.apply(pool.plan(new Change.Delete(volume.uuid())), ProgressMonitor.none());
     }
     assertThat(leftOnTheMachine()).isEmpty();
   }

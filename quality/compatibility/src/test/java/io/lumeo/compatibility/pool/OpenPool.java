@@ -34,8 +34,8 @@ public final class OpenPool implements AutoCloseable {
 
   public static OpenPool on(Path metadata, Path data) throws IOException {
     return new OpenPool(
-        FileDevice.open(metadata, FileDevice.Access.READ_WRITE),
-        FileDevice.open(data, FileDevice.Access.READ_WRITE));
+        FileDevice.open(metadata, FileDevice.AccessMode.READ_WRITE),
+        FileDevice.open(data, FileDevice.AccessMode.READ_WRITE));
   }
 
   public static OpenPool on(BlockDevice metadata, BlockDevice data) throws IOException {

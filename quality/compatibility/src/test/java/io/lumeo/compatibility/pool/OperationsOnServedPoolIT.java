@@ -2,8 +2,8 @@ package io.lumeo.compatibility.pool;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.commands.LocalCommands;
-import io.lumeo.common.Progress;
+import io.lumeo.commands.LocalCommandRunner;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.compatibility.LumeoUp;
 import io.lumeo.compatibility.OperationsSuite;
 import io.lumeo.compatibility.lvm.PartitionedDisk;
@@ -67,9 +67,9 @@ class OperationsOnServedPoolIT extends OperationsSuite {
     var disk = system.inventory().volume("pool/machine").orElseThrow();
     var change =
         new Change.CreateSnapshot(disk.uuid(), "machine-night", null, true, true, new TreeSet<>());
-    var snapshot = system.apply(system.plan(change), Progress.none()).volumes().getFirst();
+    var snapshot = system.apply(system.plan(change), ProgressMonitor.none()).volumes().getFirst();
     PartitionedDisk.expect(
-        system.inspect(PartitionedDisk.request(snapshot, out), Progress.none()), out);
+        system.inspect(PartitionedDisk.request(snapshot, out), ProgressMonitor.none()), out);
   }
 
   private record Served(Path dir, LumeoUp lumeo, Path points, Writer writer) implements Place {
@@ -78,7 +78,7 @@ class OperationsOnServedPoolIT extends OperationsSuite {
       return new DirectoryPool(
           "own",
           dir.resolve("pool"),
-          ServedVolumes.seenBy(LocalCommands.direct(), false),
+          ServedVolumes.seenBy(LocalCommandRunner.direct(), false),
           dir.resolve("state"),
           InstantSource.system(),
           new Random());

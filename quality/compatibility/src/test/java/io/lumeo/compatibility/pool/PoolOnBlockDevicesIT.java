@@ -43,7 +43,7 @@ class PoolOnBlockDevicesIT {
     }
 
     void grow(long newSizeBytes) throws IOException {
-      try (var file = FileDevice.open(backing, FileDevice.Access.READ_WRITE)) {
+      try (var file = FileDevice.open(backing, FileDevice.AccessMode.READ_WRITE)) {
         file.extend(newSizeBytes);
       }
       losetup("--set-capacity", device);
@@ -118,7 +118,7 @@ class PoolOnBlockDevicesIT {
         WholeCommand.run("pool", "create", "--meta", metadata.device(), "--data", data.device())
             .expectExit(2);
     assertThat(refused.stderr()).contains("specify --catalog FILE");
-    try (var file = FileDevice.open(metadata.backing(), FileDevice.Access.READ_ONLY)) {
+    try (var file = FileDevice.open(metadata.backing(), FileDevice.AccessMode.READ_ONLY)) {
       assertThat(Contents.read(file, 0, 16 * MIB)).containsOnly(0);
     }
   }
@@ -127,12 +127,12 @@ class PoolOnBlockDevicesIT {
   void whatHoldsAPoolIsNotMadeOver() throws IOException {
     lumeo("pool", "create").expectSuccess();
     byte[] before;
-    try (var device = FileDevice.open(metadata.device(), FileDevice.Access.READ_ONLY)) {
+    try (var device = FileDevice.open(metadata.device(), FileDevice.AccessMode.READ_ONLY)) {
       before = Contents.read(device, 0, 16 * MIB);
     }
     Files.delete(catalog());
     assertThat(lumeo("pool", "create").expectExit(11).stderr()).contains("is not empty");
-    try (var device = FileDevice.open(metadata.device(), FileDevice.Access.READ_ONLY)) {
+    try (var device = FileDevice.open(metadata.device(), FileDevice.AccessMode.READ_ONLY)) {
       assertThat(Arrays.equals(Contents.read(device, 0, 16 * MIB), before)).isTrue();
     }
   }

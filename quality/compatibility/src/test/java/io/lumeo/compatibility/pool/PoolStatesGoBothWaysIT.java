@@ -285,7 +285,7 @@ class PoolStatesGoBothWaysIT {
 
     String ours;
     try (var open = OpenPool.on(metadata, data);
-        var behind = FileDevice.open(origin, FileDevice.Access.READ_ONLY);
+        var behind = FileDevice.open(origin, FileDevice.AccessMode.READ_ONLY);
         var device = open.pool().openDevice(new ThinId(0), size, false, behind)) {
       assertThat(Contents.sha256(device)).isEqualTo(theirs);
       var piece = MemorySegment.ofArray(Contents.random(new Random(5), 3000));

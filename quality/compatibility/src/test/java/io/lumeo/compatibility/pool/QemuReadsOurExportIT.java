@@ -161,7 +161,7 @@ public class QemuReadsOurExportIT {
     var image = directory.resolve("image.raw");
     qemuImg("create", "-f", "raw", image, SIZE);
     var random = new Random(9);
-    try (var file = FileDevice.open(image, FileDevice.Access.READ_WRITE)) {
+    try (var file = FileDevice.open(image, FileDevice.AccessMode.READ_WRITE)) {
       for (int i = 0; i < 40; i++) {
         file.write(
             random.nextLong(SIZE - MIB),

@@ -186,16 +186,16 @@ class TheKernelsStatusLinesIT {
   }
 
   private String lineOf(PoolOptions options) throws IOException {
-    try (var metadataFile = FileDevice.open(metadata, FileDevice.Access.READ_WRITE);
-        var dataFile = FileDevice.open(data, FileDevice.Access.READ_WRITE);
+    try (var metadataFile = FileDevice.open(metadata, FileDevice.AccessMode.READ_WRITE);
+        var dataFile = FileDevice.open(data, FileDevice.AccessMode.READ_WRITE);
         var pool = Pool.open(metadataFile, dataFile, options, PoolClock.system())) {
       return pool.statusLine();
     }
   }
 
   private String lineAfterAWriteThatFindsNoSpace(PoolOptions options) throws IOException {
-    try (var metadataFile = FileDevice.open(metadata, FileDevice.Access.READ_WRITE);
-        var dataFile = FileDevice.open(data, FileDevice.Access.READ_WRITE);
+    try (var metadataFile = FileDevice.open(metadata, FileDevice.AccessMode.READ_WRITE);
+        var dataFile = FileDevice.open(data, FileDevice.AccessMode.READ_WRITE);
         var pool = Pool.open(metadataFile, dataFile, options, PoolClock.system());
         var device = pool.openDevice(new ThinId(0), 2 * DATA, false, null)) {
       assertThatThrownBy(() -> device.write(DATA + BLOCK, MemorySegment.ofArray(new byte[512])))

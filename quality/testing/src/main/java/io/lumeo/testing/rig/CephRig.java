@@ -2,11 +2,11 @@ package io.lumeo.testing.rig;
 
 import static org.awaitility.Awaitility.await;
 
-import io.lumeo.commands.Command;
-import io.lumeo.commands.CommandFailure;
+import io.lumeo.commands.HostCommand;
+import io.lumeo.commands.HostCommandException;
 import io.lumeo.commands.CommandResult;
-import io.lumeo.commands.Commands;
-import io.lumeo.commands.LocalCommands;
+import io.lumeo.commands.CommandRunner;
+import io.lumeo.commands.LocalCommandRunner;
 import io.lumeo.testing.Repository;
 import io.lumeo.testing.Timeouts;
 import io.lumeo.testing.Tool;
@@ -167,29 +167,29 @@ public final class CephRig implements AutoCloseable {
   }
 
   /// This host, with the programs of this Ceph.
-  public Commands commands() {
-    return commands(LocalCommands.direct());
+  public CommandRunner commands() {
+    return commands(LocalCommandRunner.direct());
   }
 
   /// The same of another host that sees this one's files.
-  public Commands commands(Commands host) {
-    return new Commands() {
+  public CommandRunner commands(CommandRunner host) {
+    return new CommandRunner() {
       @Override
       public String host() {
         return host.host();
       }
 
       @Override
-      public CommandResult run(Command command) throws CommandFailure, InterruptedException {
+      public CommandResult run(HostCommand command) throws HostCommandException, InterruptedException {
         var line = new ArrayList<>(command.arguments());
         IntStream.range(0, line.size())
             .filter(i -> Set.of("rbd", "rados", "ceph").contains(line.get(i)))
             .findFirst()
             .ifPresent(program -> line.addAll(program, launcher));
         return host.run(
-            new Command(
+            new HostCommand(
                 line,
-                command.deadline(),
+                command.timeout(),
                 command.outputLimitBytes(),
                 command.input(),
                 command.environment(),

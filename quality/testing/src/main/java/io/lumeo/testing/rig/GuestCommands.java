@@ -3,10 +3,10 @@ package io.lumeo.testing.rig;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.lumeo.commands.Command;
-import io.lumeo.commands.CommandFailure;
+import io.lumeo.commands.HostCommand;
+import io.lumeo.commands.HostCommandException;
 import io.lumeo.commands.CommandResult;
-import io.lumeo.commands.Commands;
+import io.lumeo.commands.CommandRunner;
 import io.lumeo.testing.rig.KernelRig.GuestGone;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 /// host or one behind ssh, deadlines and all. A guest that was powered off is unreachable.
 ///
 /// @param directories of programs that come before the host's own
-record GuestCommands(KernelRig guest, List<Path> directories) implements Commands {
+record GuestCommands(KernelRig guest, List<Path> directories) implements CommandRunner {
 
   /// How long what is to end may take: the guest's one processor is slow.
   private static final Duration GRACE = Duration.ofSeconds(4);
@@ -39,7 +39,7 @@ record GuestCommands(KernelRig guest, List<Path> directories) implements Command
   }
 
   @Override
-  public CommandResult run(Command command) throws CommandFailure, InterruptedException {
+  public CommandResult run(HostCommand command) throws HostCommandException, InterruptedException {
     long began = System.nanoTime();
     try {
       var environment = environment(command);
@@ -50,7 +50,7 @@ record GuestCommands(KernelRig guest, List<Path> directories) implements Command
               command.arguments(),
               input(command));
       try {
-        request.await(command.deadline());
+        request.await(command.timeout());
       } catch (TimeoutException overdue) {
         throw overdue(command, request);
       } catch (InterruptedException interrupted) {
@@ -61,13 +61,13 @@ record GuestCommands(KernelRig guest, List<Path> directories) implements Command
       hand(request.bytes("stdout"), command.streams().sink());
       return result;
     } catch (GuestGone gone) {
-      throw new CommandFailure.Unreachable(
+      throw new HostCommandException.Unreachable(
           "%s could not be run in the guest: it is gone".formatted(command), gone);
     }
   }
 
   /// A guest reads what lies in a file, so all that comes is awaited first.
-  private static @Nullable ByteBuffer input(Command command) {
+  private static @Nullable ByteBuffer input(HostCommand command) {
     var source = command.streams().source();
     if (source == null) {
       return command.input();
@@ -90,8 +90,8 @@ record GuestCommands(KernelRig guest, List<Path> directories) implements Command
     }
   }
 
-  private SortedMap<String, String> environment(Command command) {
-    var variables = new TreeMap<>(command.wholeEnvironment());
+  private SortedMap<String, String> environment(HostCommand command) {
+    var variables = new TreeMap<>(command.effectiveEnvironment());
     variables.merge(
         "PATH",
         directories.stream().map(Path::toString).collect(Collectors.joining(":")),
@@ -109,14 +109,14 @@ record GuestCommands(KernelRig guest, List<Path> directories) implements Command
         .collect(Collectors.joining(" ", "unset HOME LC_ALL OLDPWD PWD TERM\nexport ", ""));
   }
 
-  private CommandResult result(Command command, KernelRig.Request request, Duration duration)
-      throws CommandFailure {
+  private CommandResult result(HostCommand command, KernelRig.Request request, Duration duration)
+      throws HostCommandException {
     int limit = command.outputLimitBytes();
     var stdout = command.streams().sink() == null ? request.bytes("stdout") : new byte[0];
     var stderr = request.bytes("stderr");
     var said = text(stderr, limit, UTF_8);
     if (request.status() == 127 && said.startsWith("setsid: ")) {
-      throw new CommandFailure.NotStarted(
+      throw new HostCommandException.NotStarted(
           "%s could not be started in the guest: %s".formatted(command, said.strip()));
     }
     return new CommandResult(
@@ -131,14 +131,14 @@ record GuestCommands(KernelRig guest, List<Path> directories) implements Command
     return new String(Arrays.copyOf(bytes, Math.min(bytes.length, limit)), charset);
   }
 
-  private CommandFailure overdue(Command command, KernelRig.Request request)
+  private HostCommandException overdue(HostCommand command, KernelRig.Request request)
       throws GuestGone, InterruptedException {
     return end(request)
-        ? new CommandFailure.TimedOut(
-            "%s in the guest was ended after %s".formatted(command, command.deadline()))
-        : new CommandFailure.Stuck(
+        ? new HostCommandException.TimedOut(
+            "%s in the guest was ended after %s".formatted(command, command.timeout()))
+        : new HostCommandException.Stuck(
             "%s in the guest did not end in %s and cannot be killed"
-                .formatted(command, command.deadline()));
+                .formatted(command, command.timeout()));
   }
 
   private static boolean end(KernelRig.Request request) throws GuestGone, InterruptedException {

@@ -2,7 +2,7 @@ package io.lumeo.testing.rig;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.lumeo.commands.Commands;
+import io.lumeo.commands.CommandRunner;
 import io.lumeo.testing.Timeouts;
 import io.lumeo.testing.Tool;
 import java.io.IOException;
@@ -405,13 +405,13 @@ public final class KernelRig implements AutoCloseable {
   }
 
   /// The guest as a host that is managed, with the host's own LVM.
-  public Commands commands() {
+  public CommandRunner commands() {
     return new GuestCommands(this, List.of());
   }
 
   /// The guest as a host that is managed, with the programs in `directory` before all others, such
   /// as those of [LvmTools].
-  public Commands commands(Path directory) {
+  public CommandRunner commands(Path directory) {
     return new GuestCommands(this, List.of(directory));
   }
 

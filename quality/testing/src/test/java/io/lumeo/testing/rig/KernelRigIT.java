@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.FileDevice;
-import io.lumeo.commands.Command;
-import io.lumeo.commands.CommandFailure;
+import io.lumeo.commands.HostCommand;
+import io.lumeo.commands.HostCommandException;
 import io.lumeo.commands.CommandResult;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -90,28 +90,28 @@ class KernelRigIT {
       var host = guest.commands();
       var result =
           host.run(
-              Command.of("sh", "-c", "cat; echo \"$1 $MINE\" >&2; exit 3", "sh", "it's")
-                  .reading("input")
+              HostCommand.of("sh", "-c", "cat; echo \"$1 $MINE\" >&2; exit 3", "sh", "it's")
+                  .withInput("input")
                   .with("MINE", "a 'b'"));
-      assertThat(result.exit()).isEqualTo(3);
+      assertThat(result.exitCode()).isEqualTo(3);
       assertThat(result.stdout()).isEqualTo("input");
       assertThat(result.stderr()).isEqualTo("it's a 'b'\n");
-      assertThat(host.run(Command.of("cat")).stdout()).as("closed input").isEmpty();
-      assertThat(host.run(Command.of("env").with("MINE", "a")).stdout().lines())
+      assertThat(host.run(HostCommand.of("cat")).stdout()).as("closed input").isEmpty();
+      assertThat(host.run(HostCommand.of("env").with("MINE", "a")).stdout().lines())
           .as("its own variables only")
           .contains("MINE=a")
           .noneMatch(variable -> variable.startsWith("HOME=") || variable.startsWith("PWD="));
-      assertThat(host.run(Command.of("seq", "1000").keeping(10)))
+      assertThat(host.run(HostCommand.of("seq", "1000").withOutputLimit(10)))
           .returns(true, CommandResult::truncated)
           .returns("1\n2\n3\n4\n5\n", CommandResult::stdout);
-      assertThatThrownBy(() -> host.run(Command.of("no-such-program")))
-          .isInstanceOf(CommandFailure.NotStarted.class);
-      assertThatThrownBy(() -> host.run(Command.of("sleep", "1000").within(Duration.ofSeconds(5))))
-          .isInstanceOf(CommandFailure.TimedOut.class);
+      assertThatThrownBy(() -> host.run(HostCommand.of("no-such-program")))
+          .isInstanceOf(HostCommandException.NotStarted.class);
+      assertThatThrownBy(() -> host.run(HostCommand.of("sleep", "1000").withTimeout(Duration.ofSeconds(5))))
+          .isInstanceOf(HostCommandException.TimedOut.class);
       assertThat(guest.run("pgrep", "-x", "sleep").exit()).as("it is ended").isEqualTo(1);
     }
-    assertThatThrownBy(() -> guest.commands().run(Command.of("true")))
-        .isInstanceOf(CommandFailure.Unreachable.class);
+    assertThatThrownBy(() -> guest.commands().run(HostCommand.of("true")))
+        .isInstanceOf(HostCommandException.Unreachable.class);
   }
 
   @Test
@@ -126,11 +126,11 @@ class KernelRigIT {
                   .formatted(guest.disk(0)))
           .expectSuccess();
       var write =
-          Command.of(
+          HostCommand.of(
               "dd", "if=/dev/zero", "of=/dev/mapper/frozen", "bs=4k", "count=1", "oflag=direct");
-      assertThatThrownBy(() -> guest.commands().run(write.within(Duration.ofSeconds(5))))
-          .isInstanceOf(CommandFailure.Stuck.class);
-      assertThat(guest.commands().run(Command.of("true")).succeeded())
+      assertThatThrownBy(() -> guest.commands().run(write.withTimeout(Duration.ofSeconds(5))))
+          .isInstanceOf(HostCommandException.Stuck.class);
+      assertThat(guest.commands().run(HostCommand.of("true")).succeeded())
           .as("others run beside it")
           .isTrue();
       guest.shell("dmsetup resume frozen").expectSuccess();

@@ -1,11 +1,11 @@
 package io.lumeo.copies.buckets;
 
-import io.lumeo.common.Progress;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.Sha256;
-import io.lumeo.common.json.InvalidJson;
+import io.lumeo.common.json.InvalidJsonException;
 import io.lumeo.common.json.Json;
-import io.lumeo.common.json.Records;
-import io.lumeo.common.text.Words;
+import io.lumeo.common.json.JsonRecordMapper;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.copies.buckets.ObjectStore.Listed;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.CommandFailed;
@@ -69,7 +69,7 @@ public final class Bucket {
     var manifests = bySum(listing, COPIES, "");
     var copies = new ArrayList<StoredCopy>();
     var unreadable = new TreeMap<String, String>();
-    try (var requests = new Requests(Progress.none())) {
+    try (var requests = new Requests(ProgressMonitor.none())) {
       for (var id : manifests.keySet()) {
         requests.submit(() -> {
           try {
@@ -103,7 +103,7 @@ public final class Bucket {
   ///
   /// @throws Damaged if it is damaged, or if it is not found and a damaged manifest may belong to
   ///     it
-  public StoredCopy verify(String name, Progress progress) throws StorageFailure {
+  public StoredCopy verify(String name, ProgressMonitor progress) throws StorageFailure {
     var contents = contents();
     StoredCopy copy;
     try {
@@ -121,7 +121,7 @@ public final class Bucket {
   /// Reads an entire backup and verifies its checksums. Every damaged chunk is marked for repair.
   ///
   /// @throws Damaged if an object is missing or damaged; the message names the first
-  void verify(StoredCopy copy, Progress progress) throws StorageFailure {
+  void verify(StoredCopy copy, ProgressMonitor progress) throws StorageFailure {
     var manifest = copy.manifest();
     var done = new AtomicLong();
     var damage = new ArrayList<Damaged>();
@@ -189,7 +189,7 @@ public final class Bucket {
   /// @param ids the backups, readable or not; empty to only free chunks
   /// @throws StorageFailure.Busy if a backup or another deletion is running
   /// @throws Refused if another backup's manifest or index is unreadable
-  public Freed delete(Set<String> ids, Progress progress) throws StorageFailure {
+  public Freed delete(Set<String> ids, ProgressMonitor progress) throws StorageFailure {
     return free(ids, false, progress);
   }
 
@@ -197,11 +197,11 @@ public final class Bucket {
   ///
   /// @param ids the result of [BucketContents#expired]
   /// @throws Refused if one of them has since been restored
-  public Freed prune(Set<String> ids, Progress progress) throws StorageFailure {
+  public Freed prune(Set<String> ids, ProgressMonitor progress) throws StorageFailure {
     return free(ids, true, progress);
   }
 
-  private Freed free(Set<String> ids, boolean onlyExpired, Progress progress)
+  private Freed free(Set<String> ids, boolean onlyExpired, ProgressMonitor progress)
       throws StorageFailure {
     try (var lock = lock(BucketLock.Kind.DELETE);
         var requests = new Requests(progress)) {
@@ -339,12 +339,12 @@ public final class Bucket {
   private Manifest manifest(String id) throws StorageFailure {
     var json = checked(COPIES + id, Manifest.MAX_BYTES);
     try {
-      return Records.fromStoredTree(Json.read("it", json), Manifest.class);
-    } catch (InvalidJson e) {
+      return JsonRecordMapper.fromStoredTree(Json.read("it", json), Manifest.class);
+    } catch (InvalidJsonException e) {
       throw new CommandFailed(
           ("%s/%s is not a valid manifest (%s); if a newer version of Lumeo wrote it, use"
               + " that version")
-              .formatted(name(), COPIES + id, Words.printable(String.valueOf(e.getMessage()))),
+              .formatted(name(), COPIES + id, HumanFormat.sanitize(String.valueOf(e.getMessage()))),
           e);
     }
   }

@@ -1,6 +1,6 @@
 package io.lumeo.copies.buckets;
 
-import io.lumeo.common.text.Words;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.NotFound;
@@ -52,7 +52,7 @@ public record BucketContents(
     var meant = meant(name, trashed());
     if (meant.isEmpty()) {
       throw new NotFound(
-          "the trash of %s has no backup %s".formatted(place, Words.printable(name)),
+          "the trash of %s has no backup %s".formatted(place, HumanFormat.sanitize(name)),
           RemedyAction.LIST_TRASHED_BACKUPS
               .of(place)
               .withInstruction("list the backups with '{command}'"));
@@ -95,7 +95,7 @@ public record BucketContents(
   private StoredCopy only(String name, List<StoredCopy> meant) throws StorageFailure {
     if (meant.isEmpty()) {
       throw new NotFound(
-          "%s has no backup %s".formatted(place, Words.printable(name)),
+          "%s has no backup %s".formatted(place, HumanFormat.sanitize(name)),
           RemedyAction.LIST_BACKUPS.of(place).withInstruction("list the backups with '{command}'"));
     }
     if (meant.size() > 1) {

@@ -1,6 +1,6 @@
 package io.lumeo.copies.buckets;
 
-import io.lumeo.common.Progress;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.Sha256;
 import io.lumeo.copies.buckets.DirectoryIndex.Piece;
 import io.lumeo.storage.StorageFailure;
@@ -86,7 +86,7 @@ public final class BucketDirectories {
   ///
   /// @param progress signals cancellation
   /// @throws StorageFailure.Busy if a deletion is running
-  public Upload begin(Progress progress) throws StorageFailure {
+  public Upload begin(ProgressMonitor progress) throws StorageFailure {
     var lock = BucketLock.take(store, BucketLock.Kind.COPY, clock, random);
     try {
       return new Upload(lock, storedPieces(), damage.list(), new Requests(progress));
@@ -102,7 +102,7 @@ public final class BucketDirectories {
   ///
   /// @throws StorageFailure.Busy if an upload or another deletion is running
   /// @throws CommandFailed if the index of another directory is damaged; nothing is deleted
-  public void delete(Collection<String> names, Progress progress) throws StorageFailure {
+  public void delete(Collection<String> names, ProgressMonitor progress) throws StorageFailure {
     try (var lock = BucketLock.take(store, BucketLock.Kind.DELETE, clock, random);
         var requests = new Requests(progress)) {
       var garbage = storedPieces().keySet();

@@ -1,6 +1,6 @@
 package io.lumeo.copies.buckets;
 
-import io.lumeo.common.json.Records;
+import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.copies.buckets.ObjectStore.Listed;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.Busy;
@@ -41,7 +41,7 @@ final class BucketLock implements AutoCloseable {
     this.store = store;
     this.kind = kind;
     this.clock = clock;
-    stem = "%s%s-%016x-".formatted(LOCKS, Records.word(kind), id);
+    stem = "%s%s-%016x-".formatted(LOCKS, JsonRecordMapper.enumName(kind), id);
     renewedAt = clock.instant();
   }
 
@@ -125,7 +125,7 @@ final class BucketLock implements AutoCloseable {
   }
 
   private static boolean isOfDeletion(Listed lock) {
-    return lock.key().startsWith(LOCKS + Records.word(Kind.DELETE));
+    return lock.key().startsWith(LOCKS + JsonRecordMapper.enumName(Kind.DELETE));
   }
 
   private Busy busy(Listed other) {

@@ -1,6 +1,6 @@
 package io.lumeo.copies.buckets;
 
-import io.lumeo.common.text.Units;
+import io.lumeo.common.text.UnitFormat;
 import java.time.Instant;
 import java.util.regex.Pattern;
 
@@ -46,10 +46,10 @@ public record Manifest(
         UUID.matcher(volumeUuid).matches() && UUID.matcher(snapshotUuid).matches(),
         "a uuid is not valid");
     require(
-        sizeBytes > 0 && sizeBytes <= 1L << 62 && sizeBytes % Units.SECTOR_BYTES == 0,
+        sizeBytes > 0 && sizeBytes <= 1L << 62 && sizeBytes % UnitFormat.SECTOR_BYTES == 0,
         "its size is not valid");
     require(
-        sectorBytes >= Units.SECTOR_BYTES && Integer.bitCount(sectorBytes) == 1,
+        sectorBytes >= UnitFormat.SECTOR_BYTES && Integer.bitCount(sectorBytes) == 1,
         "its size is not valid");
     require(dataBytes >= 0 && dataBytes <= sizeBytes, "its data exceeds its size");
     require(chunks >= 0 && chunks <= ChunkIndex.MAX_CHUNKS, "it has too many chunks");

@@ -1,6 +1,6 @@
 package io.lumeo.copies.buckets;
 
-import io.lumeo.common.Progress;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.Cancelled;
 import java.util.ArrayDeque;
@@ -20,7 +20,7 @@ final class Requests implements AutoCloseable {
 
   private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
   private final Deque<Future<Result>> running = new ArrayDeque<>();
-  private final Progress progress;
+  private final ProgressMonitor progress;
 
   /// A request, which runs on its own thread.
   @FunctionalInterface
@@ -35,7 +35,7 @@ final class Requests implements AutoCloseable {
   }
 
   /// @param progress signals cancellation
-  Requests(Progress progress) {
+  Requests(ProgressMonitor progress) {
     this.progress = progress;
   }
 

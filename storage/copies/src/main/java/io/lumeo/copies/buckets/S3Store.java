@@ -1,6 +1,6 @@
 package io.lumeo.copies.buckets;
 
-import io.lumeo.common.text.Words;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.copies.buckets.ObjectStore.Listed;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.Cancelled;
@@ -297,7 +297,7 @@ public final class S3Store implements ObjectStore, AutoCloseable {
   }
 
   private static String describe(Throwable error) {
-    return Words.printable(
+    return HumanFormat.sanitize(
         Objects.requireNonNullElse(error.getMessage(), "the connection was closed"));
   }
 
@@ -330,7 +330,7 @@ public final class S3Store implements ObjectStore, AutoCloseable {
           new InvalidArgument(
               said
                   + "set AWS_REGION to "
-                  + Words.printable(
+                  + HumanFormat.sanitize(
                       response
                           .awsErrorDetails()
                           .sdkHttpResponse()

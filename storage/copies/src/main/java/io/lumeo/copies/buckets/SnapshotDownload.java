@@ -1,6 +1,6 @@
 package io.lumeo.copies.buckets;
 
-import io.lumeo.common.Progress;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.Sha256;
 import io.lumeo.copies.Copied;
 import io.lumeo.copies.SectorSizes;
@@ -84,7 +84,7 @@ public final class SnapshotDownload {
   ///
   /// @param name its name, unless a resumed download already has another
   /// @throws StorageFailure.OutOfSpace if it does not fit; thrown before the pool is full
-  public Copied copy(String name, SnapshotCopier.Applier applier, Progress progress)
+  public Copied copy(String name, SnapshotCopier.Applier applier, ProgressMonitor progress)
       throws StorageFailure {
     var chunks = bucket.chunks(manifest);
     var warnings = new ArrayList<>(sectorSizes().warnings());
@@ -124,7 +124,7 @@ public final class SnapshotDownload {
 
   /// Returns whether the copy equals the backup, and so was completed.
   private boolean completeOrDelete(
-      String volume, List<Chunk> chunks, SnapshotCopier.Applier applier, Progress progress)
+      String volume, List<Chunk> chunks, SnapshotCopier.Applier applier, ProgressMonitor progress)
       throws StorageFailure {
     applier.complete(target, new Change.SealCopy(volume));
     boolean equal = matches(volume, chunks, progress);
@@ -133,7 +133,7 @@ public final class SnapshotDownload {
   }
 
   /// Whether a snapshot holds these chunks, and zeroes everywhere else.
-  private boolean matches(String snapshot, List<Chunk> chunks, Progress progress)
+  private boolean matches(String snapshot, List<Chunk> chunks, ProgressMonitor progress)
       throws StorageFailure {
     var mapped = target.delta(snapshot, null).inWholeSectors(Long.MAX_VALUE).written();
     long done = 0;
@@ -152,7 +152,7 @@ public final class SnapshotDownload {
   }
 
   /// Returns the bytes that were fetched.
-  private long fetchAll(String volume, List<Chunk> chunks, boolean resumes, Progress progress)
+  private long fetchAll(String volume, List<Chunk> chunks, boolean resumes, ProgressMonitor progress)
       throws StorageFailure {
     long fetched = 0;
     long done = 0;
@@ -221,7 +221,7 @@ public final class SnapshotDownload {
   ///
   /// @param doneBytes the progress when these have arrived
   private long fetch(
-      String volume, List<Chunk> chunks, Requests requests, Progress progress, long doneBytes)
+      String volume, List<Chunk> chunks, Requests requests, ProgressMonitor progress, long doneBytes)
       throws StorageFailure {
     var extents = extents(chunks);
     room.checkNow(extents);

@@ -1,6 +1,6 @@
 package io.lumeo.copies.buckets;
 
-import io.lumeo.common.Progress;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.Sha256;
 import io.lumeo.copies.SectorSizes;
 import io.lumeo.copies.SnapshotCopier;
@@ -76,7 +76,7 @@ public final class SnapshotUpload {
   ///
   /// @param name the snapshot name to record in the backup
   /// @throws StorageFailure.Busy if a deletion is running in the bucket
-  public Uploaded copy(String name, Progress progress) throws StorageFailure {
+  public Uploaded copy(String name, ProgressMonitor progress) throws StorageFailure {
     try (var lock = bucket.lock(BucketLock.Kind.COPY);
         var requests = new Requests(progress)) {
       var damaged = bucket.damage().list();
@@ -241,7 +241,7 @@ public final class SnapshotUpload {
   private final class Sender {
     private final BucketLock lock;
     private final Requests requests;
-    private final Progress progress;
+    private final ProgressMonitor progress;
     private final Map<String, Long> stored;
     private final Work work;
     private final long totalBytes;
@@ -252,7 +252,7 @@ public final class SnapshotUpload {
     Sender(
         BucketLock lock,
         Requests requests,
-        Progress progress,
+        ProgressMonitor progress,
         Map<String, Long> stored,
         Work work) {
       this.lock = lock;

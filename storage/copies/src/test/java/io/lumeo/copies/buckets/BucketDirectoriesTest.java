@@ -3,7 +3,7 @@ package io.lumeo.copies.buckets;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.lumeo.common.Progress;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.storage.StorageFailure;
 import java.util.List;
 import java.util.Random;
@@ -23,7 +23,7 @@ class BucketDirectoriesTest {
     objects.always(calls::add);
 
     upload("tuesday", 2, 3);
-    directories.delete(List.of("monday"), Progress.none());
+    directories.delete(List.of("monday"), ProgressMonitor.none());
 
     assertThat(calls).filteredOn(call -> call.startsWith("put pieces/")).hasSize(1);
     assertThat(directories.names()).containsExactly("tuesday");
@@ -43,14 +43,14 @@ class BucketDirectoriesTest {
 
     assertThat(directories.names()).isEmpty();
     assertThat(objects.keys("pieces/")).isNotEmpty();
-    directories.delete(List.of(), Progress.none());
+    directories.delete(List.of(), ProgressMonitor.none());
     assertThat(objects.keys("")).isEmpty();
   }
 
   @Test
   void nothingIsDeletedBesideAnUpload() throws StorageFailure {
-    try (var _ = directories.begin(Progress.none())) {
-      assertThatThrownBy(() -> directories.delete(List.of(), Progress.none()))
+    try (var _ = directories.begin(ProgressMonitor.none())) {
+      assertThatThrownBy(() -> directories.delete(List.of(), ProgressMonitor.none()))
           .isInstanceOf(StorageFailure.Busy.class);
     }
   }
@@ -61,7 +61,7 @@ class BucketDirectoriesTest {
     objects.delete("pieces/" + piece("monday", 1).sum());
     objects.put("pieces/" + piece("monday", 2).sum(), new byte[] {9});
 
-    try (var upload = directories.begin(Progress.none())) {
+    try (var upload = directories.begin(ProgressMonitor.none())) {
       assertThat(upload.add("1", List.of(piece("monday", 1)))).isFalse();
     }
     assertThatThrownBy(() -> directories.read(piece("monday", 2)))
@@ -80,14 +80,14 @@ class BucketDirectoriesTest {
     index[20]++;
     objects.put("directories/tuesday", index);
 
-    assertThatThrownBy(() -> directories.delete(List.of("monday"), Progress.none()))
+    assertThatThrownBy(() -> directories.delete(List.of("monday"), ProgressMonitor.none()))
         .hasMessageContaining("directories/tuesday is missing or damaged");
     assertThat(objects.keys("")).hasSize(4);
   }
 
   /// A file for each value, of that one byte.
   private void upload(String name, int... values) throws StorageFailure {
-    try (var upload = directories.begin(Progress.none())) {
+    try (var upload = directories.begin(ProgressMonitor.none())) {
       for (int value : values) {
         assertThat(upload.add("" + value, List.of(upload.send(new byte[] {(byte) value}))))
             .isTrue();

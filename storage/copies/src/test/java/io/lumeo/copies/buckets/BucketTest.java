@@ -4,10 +4,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.lumeo.common.Progress;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.Sha256;
 import io.lumeo.common.json.Json;
-import io.lumeo.common.json.Records;
+import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.copies.Copied;
 import io.lumeo.copies.SnapshotCopier;
 import io.lumeo.storage.StorageFailure;
@@ -35,7 +35,7 @@ class BucketTest {
   private static final long BLOCK = Chunk.BLOCK_BYTES;
   private static final long SLOT = Chunk.SLOT_BYTES;
   private static final long GIB = 1 << 30;
-  private static final Progress NONE = Progress.none();
+  private static final ProgressMonitor NONE = ProgressMonitor.none();
   private static final SnapshotCopier.Applier APPLIER =
       (on, change) -> on.apply(on.plan(change), NONE);
 
@@ -164,7 +164,7 @@ class BucketTest {
     write(0, SLOT);
     var monday = snapshot("monday");
     var stopped =
-        new Progress() {
+        new ProgressMonitor() {
           @Override
           public void report(String what, long done, long total) {}
 
@@ -396,7 +396,7 @@ class BucketTest {
   void aHostileManifestIsNoCopyAndKeepsChunksFromBeingFreed() throws StorageFailure {
     write(0);
     var copy = upload(snapshot("monday")).copy();
-    var json = Json.text(copy.manifest());
+    var json = Json.writeString(copy.manifest());
     for (var hostile :
         List.of(
             "[".repeat(1000),
@@ -416,7 +416,7 @@ class BucketTest {
           .hasMessageContaining("nothing was deleted");
       assertThat(bucket.delete(Set.of(id), NONE).chunks()).isZero();
     }
-    var twin = bucket.putManifest(Records.with(copy.manifest(), "volumeUuid", "another"));
+    var twin = bucket.putManifest(JsonRecordMapper.with(copy.manifest(), "volumeUuid", "another"));
     for (var name : List.of("home@monday", "home@latest")) {
       assertThatThrownBy(() -> bucket.contents().find(name)).hasMessageContaining(twin.shortId());
     }
@@ -439,7 +439,7 @@ class BucketTest {
             new Chunk(1, 3, good.sum()))) {
       var index = ChunkIndex.encode(List.of(good, second));
       bucket.putChunk(Sha256.hex(index), index);
-      var copy = bucket.putManifest(Records.with(manifest, "index", Sha256.hex(index)));
+      var copy = bucket.putManifest(JsonRecordMapper.with(manifest, "index", Sha256.hex(index)));
       assertThatThrownBy(() -> download(copy, there))
           .as("%s", second)
           .hasMessageContaining("is not a valid index");

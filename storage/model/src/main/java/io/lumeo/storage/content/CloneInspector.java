@@ -1,6 +1,6 @@
 package io.lumeo.storage.content;
 
-import io.lumeo.common.Progress;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.storage.Volume;
@@ -40,7 +40,7 @@ public final class CloneInspector {
     ///
     /// @throws StorageFailure if the clone cannot be attached or inspected
     Inspection lookInto(
-        String inspection, Volume clone, InspectionRequest request, Progress progress)
+        String inspection, Volume clone, InspectionRequest request, ProgressMonitor progress)
         throws StorageFailure;
   }
 
@@ -75,7 +75,7 @@ public final class CloneInspector {
   /// Clones the snapshot, inspects the clone and removes it.
   ///
   /// @throws StorageFailure if the clone cannot be created, inspected or removed
-  public Inspection inspect(InspectionRequest request, Progress progress) throws StorageFailure {
+  public Inspection inspect(InspectionRequest request, ProgressMonitor progress) throws StorageFailure {
     var name = PREFIX + ids.get().brief();
     var plan =
         system.plan(
@@ -91,7 +91,7 @@ public final class CloneInspector {
     }
   }
 
-  private Inspection lookInto(String inspection, InspectionRequest request, Progress progress)
+  private Inspection lookInto(String inspection, InspectionRequest request, ProgressMonitor progress)
       throws StorageFailure {
     var seen = system.outline();
     var sized =
@@ -115,7 +115,7 @@ public final class CloneInspector {
   private Outcome remove(Change purge) throws StorageFailure {
     boolean interrupted = Thread.interrupted();
     try {
-      return system.apply(system.plan(purge), Progress.none());
+      return system.apply(system.plan(purge), ProgressMonitor.none());
     } finally {
       if (interrupted) {
         Thread.currentThread().interrupt();

@@ -1,6 +1,6 @@
 package io.lumeo.storage.content;
 
-import io.lumeo.common.text.Units;
+import io.lumeo.common.text.UnitFormat;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -19,7 +19,7 @@ public record Delta(List<Extent> written, List<Extent> emptied) {
   ///
   /// @param volumeBytes the size of the newer snapshot
   public Delta inWholeSectors(long volumeBytes) {
-    return alignedTo(Units.SECTOR_BYTES, volumeBytes);
+    return alignedTo(UnitFormat.SECTOR_BYTES, volumeBytes);
   }
 
   /// As [#inWholeSectors], for sectors of the given size.

@@ -1,6 +1,6 @@
 package io.lumeo.storage.content;
 
-import io.lumeo.common.Progress;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.StorageFailure;
 import org.jspecify.annotations.Nullable;
@@ -25,7 +25,7 @@ public interface VolumeInspector {
   /// @param address the NBD URI of the volume, which may be written to
   /// @throws StorageFailure if the volume cannot be attached or inspected
   Inspection inspect(
-      String inspection, String address, InspectionRequest request, Progress progress)
+      String inspection, String address, InspectionRequest request, ProgressMonitor progress)
       throws StorageFailure;
 
   /// An inspector for the host on which a driver serves its volumes. Does not contact the host.

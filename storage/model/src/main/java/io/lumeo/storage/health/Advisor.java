@@ -385,7 +385,7 @@ public final class Advisor {
 
   /// A third-party command that changes nothing, run on the system's host.
   public Remedy look(String command) {
-    return targeted(Remedy.look(command));
+    return targeted(Remedy.inspect(command));
   }
 
   /// A copy of the remedy whose command reaches this system.

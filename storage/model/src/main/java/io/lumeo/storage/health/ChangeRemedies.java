@@ -1,6 +1,6 @@
 package io.lumeo.storage.health;
 
-import io.lumeo.common.text.Units;
+import io.lumeo.common.text.UnitFormat;
 import io.lumeo.problem.Remedy;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.Inventory;
@@ -83,7 +83,7 @@ public record ChangeRemedies(Inventory inventory, String system) {
           shared(
                   isSnapshot(volume) ? RemedyAction.TRASH_SNAPSHOT : RemedyAction.TRASH_VOLUME,
                   volume)
-              .withArgument("time", Units.text(time))
+              .withArgument("time", UnitFormat.format(time))
               .withArgument("seconds", time.toSeconds());
       case Change.Trim(var volume) -> shared(RemedyAction.TRIM_VOLUME, volume);
       case Change.Delete(var volume, _)
@@ -125,7 +125,7 @@ public record ChangeRemedies(Inventory inventory, String system) {
   }
 
   private static Remedy sized(Remedy remedy, long bytes) {
-    return remedy.withArgument("size", Units.text(bytes)).withArgument("bytes", bytes);
+    return remedy.withArgument("size", UnitFormat.format(bytes)).withArgument("bytes", bytes);
   }
 
   private static long number(Remedy remedy, String argument) {

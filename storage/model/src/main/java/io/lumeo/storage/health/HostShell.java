@@ -1,6 +1,6 @@
 package io.lumeo.storage.health;
 
-import io.lumeo.common.text.Words;
+import io.lumeo.common.text.HumanFormat;
 
 /// Formats command lines that a user can run on Lumeo's machine to execute a program on a storage
 /// host.
@@ -17,6 +17,6 @@ public record HostShell(String destination, boolean sudo) {
       return command;
     }
     var remote = sudo ? String.join(" ", "sudo", command) : command;
-    return String.join(" ", "ssh", Words.quoted(destination), Words.quoted(remote));
+    return String.join(" ", "ssh", HumanFormat.shellQuote(destination), HumanFormat.shellQuote(remote));
   }
 }

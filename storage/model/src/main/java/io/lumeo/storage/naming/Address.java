@@ -1,6 +1,6 @@
 package io.lumeo.storage.naming;
 
-import io.lumeo.common.text.Words;
+import io.lumeo.common.text.HumanFormat;
 import java.nio.file.Path;
 import java.util.Optional;
 
@@ -29,7 +29,7 @@ public record Address(String system, String path) {
     if (problem.isPresent()) {
       throw new IllegalArgumentException(
           "'%s' is not an address: %s; expected %s"
-              .formatted(Words.printable(text), problem.get(), FORM));
+              .formatted(HumanFormat.sanitize(text), problem.get(), FORM));
     }
     return address;
   }
@@ -81,7 +81,7 @@ public record Address(String system, String path) {
 
   /// The address, quoted for a shell.
   public String quoted() {
-    return Words.quoted(toString());
+    return HumanFormat.shellQuote(toString());
   }
 
   /// The form that [#parse] accepts.

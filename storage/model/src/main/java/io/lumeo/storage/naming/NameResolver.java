@@ -1,7 +1,7 @@
 package io.lumeo.storage.naming;
 
-import io.lumeo.common.text.Suggestions;
-import io.lumeo.common.text.Words;
+import io.lumeo.common.text.SpellingSuggester;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.StorageFailure;
@@ -146,7 +146,7 @@ public final class NameResolver {
     var found = matches(name, NameResolver::isTrashed);
     if (found.isEmpty()) {
       throw new StorageFailure.NotFound(
-          "%s is not in the trash of %s".formatted(Words.printable(name), systemName()));
+          "%s is not in the trash of %s".formatted(HumanFormat.sanitize(name), systemName()));
     }
     boolean areDistinct =
         found.stream().map(this::formerAddress).distinct().count() == found.size();
@@ -305,7 +305,7 @@ public final class NameResolver {
     var other = whatElseIs(name, noun);
     if (other.isPresent()) {
       throw new StorageFailure.NotFound(
-          "%s on %s is %s".formatted(Words.printable(name), systemName(), other.get()));
+          "%s on %s is %s".formatted(HumanFormat.sanitize(name), systemName(), other.get()));
     }
     throw notFound(noun, name, inventory.volumes().stream().filter(live).flatMap(this::usualNames));
   }
@@ -436,7 +436,7 @@ public final class NameResolver {
     throw new StorageFailure.Refused(
         "%s is ambiguous on %s; specify one of: %s"
             .formatted(
-                Words.printable(name),
+                HumanFormat.sanitize(name),
                 systemName(),
                 choices.stream().map(Address::quoted).collect(Collectors.joining(", "))));
   }
@@ -447,14 +447,14 @@ public final class NameResolver {
     var meant =
         others.contains(name)
             ? Optional.of(new Address(name, ""))
-            : Suggestions.meant(path.substring(path.lastIndexOf('@') + 1), known.toList())
+            : SpellingSuggester.suggest(path.substring(path.lastIndexOf('@') + 1), known.toList())
                 .map(similar -> new Address(system, similar));
     var hint =
         meant
             .map(address -> "did you mean %s?".formatted(address.quoted()))
             .orElseGet(() -> whereToLook(noun, others));
     return new StorageFailure.NotFound(
-        "%s %s does not exist on %s; %s".formatted(noun, Words.printable(name), systemName(), hint));
+        "%s %s does not exist on %s; %s".formatted(noun, HumanFormat.sanitize(name), systemName(), hint));
   }
 
   private String whereToLook(String noun, List<String> others) {

@@ -1,6 +1,6 @@
 package io.lumeo.storage.naming;
 
-import io.lumeo.common.text.Words;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.StorageFailure.Refused;
 import io.lumeo.storage.plan.PlanId;
@@ -322,7 +322,7 @@ public final class OwnTags {
     var holder = valueOf(HOLD, tags);
     if (holder.isPresent()) {
       throw new Refused(
-          "%s is held by %s".formatted(name, Words.printable(holder.get())),
+          "%s is held by %s".formatted(name, HumanFormat.sanitize(holder.get())),
           RemedyAction.RELEASE_SNAPSHOT
               .of(name, holder.get())
               .withInstruction("release it first: {command}"));
@@ -337,7 +337,7 @@ public final class OwnTags {
     var name = trashedNameIn(tags);
     if (name.isPresent()) {
       throw new Refused(
-          "%s is in the trash".formatted(Words.printable(name.get())),
+          "%s is in the trash".formatted(HumanFormat.sanitize(name.get())),
           RemedyAction.RESTORE_FROM_TRASH.of().withInstruction("restore it first ({command})"));
     }
   }

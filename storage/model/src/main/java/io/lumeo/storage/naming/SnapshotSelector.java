@@ -1,6 +1,6 @@
 package io.lumeo.storage.naming;
 
-import io.lumeo.common.text.Words;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.Volume;
@@ -100,7 +100,7 @@ public record SnapshotSelector(NameResolver names, ZonedDateTime now) {
     if (copies.stream().map(Volume::origin).distinct().count() > 1) {
       throw new StorageFailure.Refused(
           "several volumes named %s have copies here; specify the copy itself, such as %s"
-              .formatted(Words.printable(volume), names.address(copies.getLast()).quoted()));
+              .formatted(HumanFormat.sanitize(volume), names.address(copies.getLast()).quoted()));
     }
     return copies.stream();
   }
@@ -153,7 +153,7 @@ public record SnapshotSelector(NameResolver names, ZonedDateTime now) {
             new StorageFailure.NotFound(
                 "%s has no snapshot that old; its oldest is %s, from %s"
                     .formatted(
-                        Words.printable(volume),
+                        HumanFormat.sanitize(volume),
                         names.address(all.getFirst()).quoted(),
                         LocalDate.ofInstant(takenAt(all.getFirst()), now.getZone()))));
   }

@@ -1,6 +1,6 @@
 package io.lumeo.storage.plan;
 
-import io.lumeo.common.json.Records;
+import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.storage.Pool;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.naming.OwnTags;
@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 public sealed interface Change {
   /// The kind of change: `extend-volume`.
   default String kind() {
-    return Records.typeName(getClass()).orElseThrow();
+    return JsonRecordMapper.typeName(getClass()).orElseThrow();
   }
 
   /// The UUID of the affected volume, pool or volume group; the first, if there are several.

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.lumeo.block.TrustedDirectory;
 import io.lumeo.common.RetryWindow;
-import io.lumeo.common.text.Words;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.Busy;
 import io.lumeo.storage.StorageFailure.Cancelled;
@@ -106,7 +106,7 @@ public final class ChangeLocks {
       try {
         return lockFile(queue, uuid, what);
       } catch (Busy elsewhere) {
-        if (!waiting.goesOn()) {
+        if (!waiting.awaitNextAttempt()) {
           if (Thread.interrupted()) {
             throw new InterruptedException();
           }
@@ -141,7 +141,7 @@ public final class ChangeLocks {
   /// @throws CommandFailed if the lock file cannot be deleted
   public void forget(String uuid) throws CommandFailed {
     queues.remove(uuid);
-    try (var trusted = TrustedDirectory.makeForOwner(directory)) {
+    try (var trusted = TrustedDirectory.openOrCreateForOwner(directory)) {
       trusted.delete(uuid + SUFFIX);
     } catch (IOException e) {
       throw new CommandFailed("cannot delete the lock: " + e.getMessage(), e);
@@ -165,7 +165,7 @@ public final class ChangeLocks {
 
   private Held lockFile(ReentrantLock queue, String uuid, String what) throws StorageFailure {
     var name = uuid + SUFFIX;
-    try (var trusted = TrustedDirectory.makeForOwner(directory)) {
+    try (var trusted = TrustedDirectory.openOrCreateForOwner(directory)) {
       var file = directory.toRealPath().resolve(name);
       if (!OPEN.add(file)) {
         throw busy(what, Long.toString(ProcessHandle.current().pid()));
@@ -188,7 +188,7 @@ public final class ChangeLocks {
     try {
       if (!holds(channel)) {
         var holder = Channels.newInputStream(channel).readNBytes(LONGEST_PID);
-        throw busy(what, Words.printable(new String(holder, US_ASCII).strip()));
+        throw busy(what, HumanFormat.sanitize(new String(holder, US_ASCII).strip()));
       }
       var pid = Long.toString(ProcessHandle.current().pid());
       channel.truncate(0).write(ByteBuffer.wrap(pid.getBytes(US_ASCII)));

@@ -1,6 +1,6 @@
 package io.lumeo.storage.plan;
 
-import io.lumeo.common.text.Words;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.naming.OwnTags;
 import java.util.Locale;
@@ -25,11 +25,11 @@ public final class DataLoss {
               "%s will be permanently deleted".formatted(volume(inventory, volume));
           case Change.ShrinkVolume(var volume, var bytes) ->
               "the data of %s beyond %s will be lost"
-                  .formatted(volume(inventory, volume), Words.bytes(bytes));
+                  .formatted(volume(inventory, volume), HumanFormat.bytes(bytes));
           case Change.SendPoolMessage(_, var message) ->
               message.strip().toLowerCase(Locale.ROOT).startsWith("delete")
                   ? "'%s' will permanently delete a thin device"
-                      .formatted(Words.printable(message))
+                      .formatted(HumanFormat.sanitize(message))
                   : null;
           case Change.RollBack(var volume, var snapshot, _, var safety) ->
               safety == null

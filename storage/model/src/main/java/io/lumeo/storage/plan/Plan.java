@@ -1,6 +1,6 @@
 package io.lumeo.storage.plan;
 
-import io.lumeo.common.text.Words;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.NotFound;
 import java.util.List;
@@ -57,7 +57,7 @@ public record Plan(
   /// @throws NotFound if another system created it or its id is malformed
   public void checkMadeBy(String name) throws NotFound {
     if (!system.equals(name) || !PlanId.isOne(id)) {
-      throw new NotFound("plan %s does not belong to %s".formatted(Words.printable(id), name));
+      throw new NotFound("plan %s does not belong to %s".formatted(HumanFormat.sanitize(id), name));
     }
   }
 

@@ -1,7 +1,7 @@
 package io.lumeo.storage.plan;
 
-import io.lumeo.common.text.Units;
-import io.lumeo.common.text.Words;
+import io.lumeo.common.text.UnitFormat;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.AlreadyExists;
 import io.lumeo.storage.StorageFailure.InvalidArgument;
@@ -122,7 +122,7 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
       throw new InvalidArgument(
           ("invalid volume name '%s': expected 1 to 127 letters, digits, '+', '_', '.' or"
               + " '-', not starting with '-'")
-              .formatted(Words.printable(name)));
+              .formatted(HumanFormat.sanitize(name)));
     }
   }
 
@@ -133,7 +133,7 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
     if (!TAG.matcher(tag).matches()) {
       throw new InvalidArgument(
           "invalid tag '%s': use 1 to 255 letters, digits and +_.:/=@-"
-              .formatted(Words.printable(tag)));
+              .formatted(HumanFormat.sanitize(tag)));
     }
   }
 
@@ -228,7 +228,7 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
   ///
   /// @throws InvalidArgument if it is not a positive multiple of 512
   public static void checkSize(long bytes) throws InvalidArgument {
-    if (bytes <= 0 || bytes % Units.SECTOR_BYTES != 0) {
+    if (bytes <= 0 || bytes % UnitFormat.SECTOR_BYTES != 0) {
       throw new InvalidArgument(
           "a volume cannot have %d bytes; specify a positive multiple of 512".formatted(bytes));
     }
@@ -254,8 +254,8 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
   public final Optional<String> extension(Change.ExtendVolume change, long currentBytes)
       throws StorageFailure {
     var name = volume(change.volume()).name();
-    var from = Words.bytes(currentBytes);
-    var to = Words.bytes(change.sizeBytes());
+    var from = HumanFormat.bytes(currentBytes);
+    var to = HumanFormat.bytes(change.sizeBytes());
     if (change.sizeBytes() < currentBytes) {
       throw new InvalidArgument(
           "cannot shrink '%s' from %s to %s: data beyond the new size would be lost"
@@ -282,7 +282,7 @@ public abstract class PlanBuilder<S, B extends PlanBuilder<S, B>> {
       note("the current content of '%s' will be lost; a safety snapshot would keep it", name);
     }
     if (snapshotBytes != volumeBytes) {
-      note("the size of '%s' will change to %s", name, Words.bytes(snapshotBytes));
+      note("the size of '%s' will change to %s", name, HumanFormat.bytes(snapshotBytes));
     }
     expect("'%s' has the content of '%s'", name, snapshot);
     return "roll '%s' back to '%s'".formatted(name, snapshot);

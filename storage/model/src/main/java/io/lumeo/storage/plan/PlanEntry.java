@@ -1,9 +1,9 @@
 package io.lumeo.storage.plan;
 
-import io.lumeo.common.json.InvalidJson;
+import io.lumeo.common.json.InvalidJsonException;
 import io.lumeo.common.json.Json;
-import io.lumeo.common.json.RecordReader;
-import io.lumeo.common.json.Records;
+import io.lumeo.common.json.JsonRecordReader;
+import io.lumeo.common.json.JsonRecordMapper;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -42,29 +42,29 @@ public record PlanEntry<S>(Draft<S> draft, Instant begunAt, List<State> states, 
   }
 
   byte[] encode() {
-    var fields = Records.fields(this);
+    var fields = JsonRecordMapper.fields(this);
     fields.put("version", VERSION);
-    return Json.pretty(fields).getBytes(StandardCharsets.UTF_8);
+    return Json.writePretty(fields).getBytes(StandardCharsets.UTF_8);
   }
 
   @SuppressWarnings("unchecked") // the reader has bound every step to S
-  static <S> PlanEntry<S> decode(byte[] bytes, Class<S> step) throws InvalidJson {
+  static <S> PlanEntry<S> decode(byte[] bytes, Class<S> step) throws InvalidJsonException {
     if (!(Json.read("the file", bytes) instanceof Map<?, ?> fields)
         || !(fields.remove("version") instanceof Long version)) {
-      throw new InvalidJson("it is not a Lumeo journal");
+      throw new InvalidJsonException("it is not a Lumeo journal");
     }
     if (version != VERSION) {
-      throw new InvalidJson(
+      throw new InvalidJsonException(
           "it has version %d, not %d; finish it with the Lumeo version that started it"
               .formatted(version, VERSION));
     }
-    var entry = (PlanEntry<S>) new RecordReader(true, step).object(fields, PlanEntry.class);
+    var entry = (PlanEntry<S>) new JsonRecordReader(true, step).readObject(fields, PlanEntry.class);
     if (!PlanId.isOne(entry.id())) { // it becomes the name of a file
-      throw new InvalidJson("'%s' is not a plan id".formatted(entry.id()));
+      throw new InvalidJsonException("'%s' is not a plan id".formatted(entry.id()));
     }
     int steps = entry.states().size();
     if (entry.draft().steps().size() != steps || entry.draft().plan().steps().size() != steps) {
-      throw new InvalidJson("the numbers of steps and step states differ");
+      throw new InvalidJsonException("the numbers of steps and step states differ");
     }
     return entry;
   }

@@ -1,6 +1,6 @@
 package io.lumeo.storage.plan;
 
-import io.lumeo.common.Progress;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.Cancelled;
 import io.lumeo.storage.StorageFailure.CommandFailed;
@@ -24,14 +24,14 @@ import org.jspecify.annotations.Nullable;
 public final class PlanExecution<S> {
   private final StepRunner<S> system;
   private final PlanJournal<S> journal;
-  private final Progress progress;
+  private final ProgressMonitor progress;
   private PlanEntry<S> entry;
 
   /// Creates an executor for a new or interrupted plan.
   ///
   /// @param system a runner whose state was read under the pool's lock
   public PlanExecution(
-      StepRunner<S> system, PlanJournal<S> journal, Progress progress, PlanEntry<S> entry) {
+      StepRunner<S> system, PlanJournal<S> journal, ProgressMonitor progress, PlanEntry<S> entry) {
     this.system = system;
     this.journal = journal;
     this.progress = progress;

@@ -20,18 +20,18 @@ public record PlanId(String text) {
 
   /// Generates an id with this timestamp, truncated to milliseconds.
   public static PlanId at(Instant moment, RandomGenerator random) {
-    return new PlanId(Ulid.at(moment, random).text());
+    return new PlanId(Ulid.generate(moment, random).text());
   }
 
   /// Whether the text is a valid plan id.
   public static boolean isOne(String text) {
-    return Ulid.isOne(text);
+    return Ulid.isValid(text);
   }
 
   /// The plan's creation time. Planners use this instead of a clock, so that replanning before the
   /// first step gives the same plan.
   public Instant moment() {
-    return new Ulid(text).moment();
+    return new Ulid(text).timestamp();
   }
 
   /// An eight-character form for use in volume names.

@@ -2,8 +2,8 @@ package io.lumeo.storage.plan;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.block.TrustedDirectory;
-import io.lumeo.common.json.InvalidJson;
-import io.lumeo.common.text.Words;
+import io.lumeo.common.json.InvalidJsonException;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.CommandFailed;
 import io.lumeo.storage.StorageFailure.Denied;
@@ -49,8 +49,8 @@ public final class PlanJournal<S> {
   ///
   /// @throws CommandFailed if the journal cannot be written
   public void write(PlanEntry<S> entry) throws CommandFailed {
-    try (var running = TrustedDirectory.makeForOwner(dir);
-        var history = TrustedDirectory.makeForOwner(ended)) {
+    try (var running = TrustedDirectory.openOrCreateForOwner(dir);
+        var history = TrustedDirectory.openOrCreateForOwner(ended)) {
       var name = entry.id() + ENDING;
       running.write(name, entry.encode(), TrustedDirectory.READABLE);
       running.flush();
@@ -119,7 +119,7 @@ public final class PlanJournal<S> {
     }
     var name = id + ENDING;
     try (var running = TrustedDirectory.open(dir)) {
-      return Optional.of(decode(name, running.readOwn(name, MAX_ENTRY_BYTES)))
+      return Optional.of(decode(name, running.readOwnedByCaller(name, MAX_ENTRY_BYTES)))
           .filter(entry -> entry.id().equals(id) && !entry.hasEnded());
     } catch (StorageException.Denied foreign) {
       throw new Denied(
@@ -137,17 +137,17 @@ public final class PlanJournal<S> {
   }
 
   private static List<String> names(TrustedDirectory directory) throws IOException {
-    return directory.names().stream().filter(name -> name.endsWith(ENDING)).toList();
+    return directory.list().stream().filter(name -> name.endsWith(ENDING)).toList();
   }
 
   private PlanEntry<S> decode(String name, byte[] bytes) throws CommandFailed {
     try {
       return PlanEntry.decode(bytes, step);
-    } catch (InvalidJson | RuntimeException e) {
+    } catch (InvalidJsonException | RuntimeException e) {
       throw new CommandFailed(
           ("the journal entry %s of an unfinished plan cannot be read: %s; check the"
               + " system, then move the file away")
-              .formatted(dir.resolve(name), Words.printable(String.valueOf(e.getMessage()))),
+              .formatted(dir.resolve(name), HumanFormat.sanitize(String.valueOf(e.getMessage()))),
           e);
     }
   }

@@ -1,6 +1,6 @@
 package io.lumeo.storage.plan;
 
-import io.lumeo.common.json.Records;
+import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.storage.Inventory;
 import java.time.Instant;
 import java.util.List;
@@ -51,7 +51,7 @@ public record PlanView(
 
   /// A copy that shows the plan as fully applied.
   public PlanView appliedAt(Instant begun) {
-    return Records.with(this, Map.of("dryRun", false, "begunAt", begun, "stepsDone", steps.size()));
+    return JsonRecordMapper.with(this, Map.of("dryRun", false, "begunAt", begun, "stepsDone", steps.size()));
   }
 
   private static PlanView of(

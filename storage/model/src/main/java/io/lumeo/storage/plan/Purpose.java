@@ -1,6 +1,6 @@
 package io.lumeo.storage.plan;
 
-import io.lumeo.common.Progress;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageSystem;
 import java.util.Optional;
@@ -22,7 +22,7 @@ public record Purpose(String verb, String reason) {
   /// Applies a plan with this as the [current][#current] context.
   ///
   /// @throws StorageFailure if applying the plan fails
-  public Outcome apply(StorageSystem system, Plan plan, Progress progress) throws StorageFailure {
+  public Outcome apply(StorageSystem system, Plan plan, ProgressMonitor progress) throws StorageFailure {
     return ScopedValue.where(CURRENT, this).call(() -> system.apply(plan, progress));
   }
 }

@@ -16,14 +16,14 @@ public final class StateFiles {
   ///
   /// @throws IOException if it is untrusted or cannot be created
   public static void makeDirectory(Path directory) throws IOException {
-    TrustedDirectory.makeForOwner(directory).close();
+    TrustedDirectory.openOrCreateForOwner(directory).close();
   }
 
   /// Creates or replaces a small file, creating its directory if needed. Does not sync.
   ///
   /// @throws IOException if the directory is untrusted or the file cannot be written
   public static void write(Path file, String text) throws IOException {
-    try (var directory = TrustedDirectory.makeForOwner(file.toAbsolutePath().resolveSibling(""));
+    try (var directory = TrustedDirectory.openOrCreateForOwner(file.toAbsolutePath().resolveSibling(""));
         var channel =
             directory.create(String.valueOf(file.getFileName()), TrustedDirectory.READABLE)) {
       Channels.newOutputStream(channel).write(text.getBytes(UTF_8));

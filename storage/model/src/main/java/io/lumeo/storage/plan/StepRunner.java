@@ -1,6 +1,6 @@
 package io.lumeo.storage.plan;
 
-import io.lumeo.common.Progress;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.storage.StorageFailure;
 import java.util.Collection;
 import java.util.List;
@@ -66,7 +66,7 @@ public interface StepRunner<S> {
   ///
   /// @throws StepFailed if the step is known to have failed
   /// @throws StorageFailure if the result is unknown; execution then stops
-  void run(S step, Progress progress) throws StepFailed, StorageFailure;
+  void run(S step, ProgressMonitor progress) throws StepFailed, StorageFailure;
 
   /// Undoes a step that has a visible effect, and verifies the result.
   ///

@@ -3,7 +3,7 @@ package io.lumeo.storage.content;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.lumeo.common.Progress;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.InventoryTest;
 import io.lumeo.storage.StorageFailure;
@@ -47,7 +47,7 @@ class CloneInspectorTest {
           assertThat(clone.tags()).contains(OwnTags.VERIFY);
           return RESULT;
         });
-    assertThat(inspector.inspect(REQUEST, Progress.none())).isEqualTo(RESULT);
+    assertThat(inspector.inspect(REQUEST, ProgressMonitor.none())).isEqualTo(RESULT);
     assertThat(hasClone).isFalse();
   }
 
@@ -57,7 +57,7 @@ class CloneInspectorTest {
         inspector((_, _, _, _) -> {
           throw new Refused("no");
         });
-    assertThatThrownBy(() -> inspector.inspect(REQUEST, Progress.none())).hasMessage("no");
+    assertThatThrownBy(() -> inspector.inspect(REQUEST, ProgressMonitor.none())).hasMessage("no");
     assertThat(hasClone).isFalse();
   }
 
@@ -118,7 +118,7 @@ class CloneInspectorTest {
     }
 
     @Override
-    public Outcome apply(Plan plan, Progress progress) throws StorageFailure {
+    public Outcome apply(Plan plan, ProgressMonitor progress) throws StorageFailure {
       plan.checkMadeBy(name());
       plan.checkSameAs(plan(plan.change()));
       hasClone = plan.change() instanceof Change.CreateClone;
@@ -136,12 +136,12 @@ class CloneInspectorTest {
     }
 
     @Override
-    public Outcome finish(UnfinishedPlan plan, Progress progress) {
+    public Outcome finish(UnfinishedPlan plan, ProgressMonitor progress) {
       throw new AssertionError();
     }
 
     @Override
-    public Inspection inspect(InspectionRequest request, Progress progress) {
+    public Inspection inspect(InspectionRequest request, ProgressMonitor progress) {
       throw new AssertionError();
     }
   }

@@ -3,7 +3,7 @@ package io.lumeo.storage.health;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.lumeo.common.json.Records;
+import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.problem.Problem;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.Remedy;
@@ -114,7 +114,7 @@ public class AdvisorTest {
   @Test
   void whatWasNeverWrittenIsNotPurgedForSpace() {
     var trashed = thin("a", null, 1).withTags(new TreeSet<>(Set.of(OwnTags.trash("a"))));
-    var empty = Records.with(trashed, "data", new Usage(500 * MIB, 0));
+    var empty = JsonRecordMapper.with(trashed, "data", new Usage(500 * MIB, 0));
     var inventory =
         new Inventory(
             "here", Instant.EPOCH, List.of(GROUP, THIN), List.of(empty), List.of(), List.of());
@@ -125,7 +125,7 @@ public class AdvisorTest {
 
   @Test
   void whatMayShareAllItsBlocksIsCountedAndNotPurgedForSpace() {
-    var clone = Records.with(trashed("clone", null), "origin", "web");
+    var clone = JsonRecordMapper.with(trashed("clone", null), "origin", "web");
     var orphan =
         thin("orphan", null, 1)
             .withTags(new TreeSet<>(Set.of(OwnTags.trash("orphan"), OwnTags.CLONE)));
@@ -138,13 +138,13 @@ public class AdvisorTest {
           .endsWith("measure-trash --host db1 # read-only")
           .noneMatch(line -> line.contains("purge-from-trash"));
     }
-    var small = Records.with(trashed("small", null), "data", new Usage(500 * MIB, MIB));
+    var small = JsonRecordMapper.with(trashed("small", null), "data", new Usage(500 * MIB, MIB));
     assertThat(adviceOn(clone, small)).endsWith("purge-from-trash db1:vg/small");
   }
 
   @Test
   void aCountDecidesWhetherACloneIsPurgedForSpace() {
-    var clone = Records.with(trashed("clone", null), "origin", "web");
+    var clone = JsonRecordMapper.with(trashed("clone", null), "origin", "web");
 
     assertThat(adviceOn(holdingAlone(clone, MIB))).endsWith("purge-from-trash db1:vg/clone");
     assertThat(adviceOn(holdingAlone(clone, 0)))
@@ -158,7 +158,7 @@ public class AdvisorTest {
   }
 
   private static Volume holdingAlone(Volume volume, long bytes) {
-    return Records.with(volume, "attributes", new Volume.Attributes(null, null, null, bytes));
+    return JsonRecordMapper.with(volume, "attributes", new Volume.Attributes(null, null, null, bytes));
   }
 
   private static List<String> adviceOn(Volume... volumes) {
@@ -209,13 +209,13 @@ public class AdvisorTest {
   @Test
   void problemsNameTheirSubjectsByUuid() {
     var problems = new ProblemCollector(accepting.inventory());
-    problems.add(ProblemCode.POOL_INACTIVE, THIN, "inactive", List.of(Remedy.look("dmesg")));
+    problems.add(ProblemCode.POOL_INACTIVE, THIN, "inactive", List.of(Remedy.inspect("dmesg")));
     problems.add(ProblemCode.VOLUME_FAILED, DATA, "gone", List.of());
     assertThat(problems.result().problems())
         .extracting(Problem::subjectId)
         .containsExactly("thin", "data");
     assertThat(problems.result().problems().getFirst().remedies())
-        .containsExactly(Remedy.look("dmesg"));
+        .containsExactly(Remedy.inspect("dmesg"));
   }
 
   @Test
@@ -229,7 +229,7 @@ public class AdvisorTest {
     assertThat(refusing.addDevice(GROUP))
         .extracting(Remedy::kind)
         .containsExactly(Remedy.Kind.MANUAL);
-    assertThatThrownBy(() -> Remedy.look("lvextend").withKind(Remedy.Kind.CHANGE))
+    assertThatThrownBy(() -> Remedy.inspect("lvextend").withKind(Remedy.Kind.CHANGE))
         .isInstanceOf(IllegalArgumentException.class);
   }
 

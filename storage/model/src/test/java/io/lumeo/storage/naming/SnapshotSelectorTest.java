@@ -3,7 +3,7 @@ package io.lumeo.storage.naming;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.lumeo.common.json.Records;
+import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.storage.InventoryTest;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.Volume;
@@ -73,7 +73,7 @@ class SnapshotSelectorTest {
   }
 
   private static Volume numbered(Volume snapshot, long sequence) {
-    return Records.with(
+    return JsonRecordMapper.with(
         snapshot, "attributes", new Volume.Attributes(null, null, null, null, null, sequence));
   }
 

@@ -2,8 +2,8 @@ package io.lumeo.storage.plan;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.common.text.Suggestions;
-import io.lumeo.common.text.Words;
+import io.lumeo.common.text.SpellingSuggester;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.storage.Inventory;
 import java.time.Duration;
 import java.time.Instant;
@@ -25,7 +25,7 @@ class DataLossTest {
             new Change.Delete("v", false),
             "v will be permanently deleted",
             new Change.ShrinkVolume("v", 1 << 30),
-            "the data of v beyond %s will be lost".formatted(Words.bytes(1 << 30)),
+            "the data of v beyond %s will be lost".formatted(HumanFormat.bytes(1 << 30)),
             new Change.SendPoolMessage("p", "DELETE 7"),
             "'DELETE 7' will permanently delete a thin device",
             new Change.Purge("v"),
@@ -51,8 +51,8 @@ class DataLossTest {
   @Test
   void aSlipIsKnownByTheWordThatIsNearest() {
     var known = List.of("snapshots", "growth", "trim");
-    assertThat(Suggestions.meant("Snap-shot", known)).contains("snapshots");
-    assertThat(Suggestions.meant("grwoth", known)).contains("growth");
-    assertThat(Suggestions.meant("alerts", known)).isEmpty();
+    assertThat(SpellingSuggester.suggest("Snap-shot", known)).contains("snapshots");
+    assertThat(SpellingSuggester.suggest("grwoth", known)).contains("growth");
+    assertThat(SpellingSuggester.suggest("alerts", known)).isEmpty();
   }
 }

@@ -3,7 +3,7 @@ package io.lumeo.storage.plan;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.lumeo.common.Progress;
+import io.lumeo.common.ProgressMonitor;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageFailure.Cancelled;
 import io.lumeo.storage.StorageFailure.CommandFailed;
@@ -102,7 +102,7 @@ class PlanExecutionTest {
     }
 
     @Override
-    public void run(Word step, Progress progress) throws StepFailed, StorageFailure {
+    public void run(Word step, ProgressMonitor progress) throws StepFailed, StorageFailure {
       if (step.text().equals(failing)) {
         words.add("half " + step.text());
         throw new StepFailed(new CommandFailed("no " + step.text()));
@@ -164,7 +164,7 @@ class PlanExecutionTest {
   }
 
   private PlanExecution<Word> execution(PlanEntry<Word> entry) {
-    return new PlanExecution<>(shelf, journal(), Progress.none(), entry);
+    return new PlanExecution<>(shelf, journal(), ProgressMonitor.none(), entry);
   }
 
   private static Word plain(String text) {
@@ -318,7 +318,7 @@ class PlanExecutionTest {
 
   private PlanExecution<Word> stoppedBefore(String title, PlanEntry<Word> entry) {
     var progress =
-        new Progress() {
+        new ProgressMonitor() {
           private boolean cancelled;
 
           @Override

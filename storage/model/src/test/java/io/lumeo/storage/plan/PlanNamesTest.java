@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.common.Ulid;
-import io.lumeo.common.text.Words;
+import io.lumeo.common.text.HumanFormat;
 import io.lumeo.storage.StorageFailure.Refused;
 import io.lumeo.storage.naming.OwnTags;
 import java.time.Instant;
@@ -37,8 +37,8 @@ class PlanNamesTest {
     var first = "01KDVDNA00" + "0".repeat(13) + "1ZZ";
     assertThat(new Ulid(first).next().text()).isEqualTo("01KDVDNA00" + "0".repeat(13) + "200");
     assertThat(new Ulid(first).next().next().text()).endsWith("201");
-    assertThat(new Ulid(first).moment()).isEqualTo(Instant.parse("2026-01-01T00:00:00Z"));
-    assertThat(Ulid.at(Instant.ofEpochMilli(-7), new Random(1)).moment()).isEqualTo(Instant.EPOCH);
+    assertThat(new Ulid(first).timestamp()).isEqualTo(Instant.parse("2026-01-01T00:00:00Z"));
+    assertThat(Ulid.generate(Instant.ofEpochMilli(-7), new Random(1)).timestamp()).isEqualTo(Instant.EPOCH);
     assertThatThrownBy(() -> new Ulid("mine")).hasMessageContaining("not a ULID");
   }
 
@@ -53,11 +53,11 @@ class PlanNamesTest {
 
   @Test
   void sizesAreSaidInTheLargestUnitThatFits() {
-    assertThat(Words.bytes(0)).isEqualTo("0 B");
-    assertThat(Words.bytes(512)).isEqualTo("512 B");
-    assertThat(Words.bytes(44L << 20)).isEqualTo("44 MiB");
-    assertThat(Words.bytes(3L << 29)).isEqualTo("1.5 GiB");
-    assertThat(Words.printable("a\u001b[31m\nb" + "x".repeat(100))).doesNotContain("\n", "\u001b");
+    assertThat(HumanFormat.bytes(0)).isEqualTo("0 B");
+    assertThat(HumanFormat.bytes(512)).isEqualTo("512 B");
+    assertThat(HumanFormat.bytes(44L << 20)).isEqualTo("44 MiB");
+    assertThat(HumanFormat.bytes(3L << 29)).isEqualTo("1.5 GiB");
+    assertThat(HumanFormat.sanitize("a\u001b[31m\nb" + "x".repeat(100))).doesNotContain("\n", "\u001b");
   }
 
   @Test

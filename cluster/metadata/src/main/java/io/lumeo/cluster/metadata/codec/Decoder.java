@@ -1,8 +1,8 @@
 package io.lumeo.cluster.metadata.codec;
 
-import io.lumeo.common.json.InvalidJson;
+import io.lumeo.common.json.InvalidJsonException;
 import io.lumeo.common.json.Json;
-import io.lumeo.common.json.Records;
+import io.lumeo.common.json.JsonRecordMapper;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -92,8 +92,8 @@ public final class Decoder {
 
   public <T> T json(Class<T> type) {
     try {
-      return Records.fromTree(Json.read(bytes()), type);
-    } catch (InvalidJson e) {
+      return JsonRecordMapper.fromTree(Json.read(bytes()), type);
+    } catch (InvalidJsonException e) {
       throw new IllegalArgumentException("unknown record: " + e.getMessage(), e);
     }
   }

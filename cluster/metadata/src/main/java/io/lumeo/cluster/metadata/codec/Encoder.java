@@ -66,7 +66,7 @@ public final class Encoder {
     return this;
   }
 
-  /// Writes a record as JSON, mapped by [io.lumeo.common.json.Records].
+  /// Writes a record as JSON, mapped by [io.lumeo.common.json.JsonRecordMapper].
   public Encoder json(Object value) {
     return bytes(Json.write(value));
   }

@@ -1,0 +1,235 @@
+package io.lumeo.block.linux;
+
+import static java.lang.foreign.ValueLayout.ADDRESS;
+import static java.lang.foreign.ValueLayout.JAVA_INT;
+import static java.lang.foreign.ValueLayout.JAVA_LONG;
+
+import java.lang.foreign.Arena;
+import java.lang.foreign.FunctionDescriptor;
+import java.lang.foreign.Linker;
+import java.lang.foreign.MemoryLayout;
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.StructLayout;
+import java.lang.invoke.MethodHandle;
+
+/// Bindings to the Linux system calls that file devices need.
+///
+/// Every method follows the kernel's convention: zero or more on success, `-errno` on failure (see
+/// [Errno]). Constants come from `asm-generic`; those used here are the same on x86-64 and aarch64.
+/// Segments must be native, and their length is the length of the I/O.
+///
+/// No call is `critical`: each can sleep in the kernel, which would block the garbage collector. A
+/// call pins the carrier of a virtual thread.
+///
+/// [#pread] and [#pwrite] are retried if a signal interrupts them; the others return `-EINTR`.
+///
+/// **Fast path.** Capturing `errno` costs an allocation and a copy. [#pread] and [#pwrite] first
+/// run without it and are repeated with it only if they fail, which is safe for positional I/O.
+@SuppressWarnings("restricted")
+public final class LinuxSyscalls {
+  public static final int O_RDONLY = 0;
+  public static final int O_RDWR = 2;
+  public static final int O_CREAT = 0x40;
+  public static final int O_EXCL = 0x80;
+  public static final int O_CLOEXEC = 0x8_0000;
+
+  /// A descriptor that only names a file: every I/O on it fails with `EBADF`.
+  public static final int O_PATH = 0x20_0000;
+
+  public static final int SEEK_END = 2;
+  public static final int SEEK_DATA = 3;
+  public static final int SEEK_HOLE = 4;
+
+  public static final int FALLOC_FL_KEEP_SIZE = 1;
+  public static final int FALLOC_FL_PUNCH_HOLE = 2;
+  public static final int FALLOC_FL_ZERO_RANGE = 0x10;
+
+  public static final int LOCK_EX = 2;
+  public static final int LOCK_NB = 4;
+  public static final int LOCK_UN = 8;
+
+  private static final int RWF_DSYNC = 2;
+  private static final int RWF_NOWAIT = 8;
+
+  private static final StructLayout IOVEC =
+      MemoryLayout.structLayout(ADDRESS.withName("base"), JAVA_LONG.withName("length"));
+
+  private static final Linker LINKER = Linker.nativeLinker();
+  private static final StructLayout CALL_STATE = Linker.Option.captureStateLayout();
+  private static final long ERRNO =
+      CALL_STATE.byteOffset(MemoryLayout.PathElement.groupElement("errno"));
+
+  private static final StructLayout IOVEC_AND_STATE = MemoryLayout.structLayout(IOVEC, CALL_STATE);
+
+  private static final FunctionDescriptor POSITIONAL =
+      FunctionDescriptor.of(JAVA_LONG, JAVA_INT, ADDRESS, JAVA_LONG, JAVA_LONG);
+  private static final FunctionDescriptor VECTORED =
+      FunctionDescriptor.of(JAVA_LONG, JAVA_INT, ADDRESS, JAVA_INT, JAVA_LONG, JAVA_INT);
+
+  /// Calls any function of up to four integers or pointers. On x86-64 and aarch64 Linux each has a
+  /// register of its own, whatever its width and variadic or not, and unused ones are ignored. The
+  /// second is a segment, so that a buffer's arena cannot be closed during the call.
+  private static final MethodHandle CALL =
+      LINKER.downcallHandle(
+          FunctionDescriptor.of(JAVA_LONG, JAVA_LONG, ADDRESS, JAVA_LONG, JAVA_LONG),
+          Linker.Option.captureCallState("errno"),
+          Linker.Option.firstVariadicArg(2)); // for open(2)
+
+  private static final MemorySegment OPEN = find("open");
+  private static final MemorySegment CLOSE = find("close");
+  private static final MemorySegment DUP3 = find("dup3");
+  private static final MemorySegment FDATASYNC = find("fdatasync");
+  private static final MemorySegment FTRUNCATE = find("ftruncate");
+  private static final MemorySegment FALLOCATE = find("fallocate");
+  private static final MemorySegment LSEEK = find("lseek");
+  private static final MemorySegment FLOCK = find("flock");
+  private static final MemorySegment PREAD = find("pread");
+  private static final MemorySegment PWRITE = find("pwrite");
+
+  private static final MethodHandle PREAD_FAST = LINKER.downcallHandle(PREAD, POSITIONAL);
+  private static final MethodHandle PWRITE_FAST = LINKER.downcallHandle(PWRITE, POSITIONAL);
+
+  /// Linked on first use.
+  private static final class LazyHandles {
+    static final MethodHandle PREADV2 = withErrno("preadv2", VECTORED);
+    static final MethodHandle PWRITEV2 = withErrno("pwritev2", VECTORED);
+
+    private LazyHandles() {}
+  }
+
+  private LinuxSyscalls() {}
+
+  /// Opens `path` and returns the descriptor. `mode` applies only with [#O_CREAT].
+  public static int open(String path, int flags, int mode) {
+    try (var arena = Arena.ofConfined()) {
+      return call(OPEN, arena.allocateFrom(path).address(), flags, mode, 0);
+    }
+  }
+
+  public static int close(int descriptor) {
+    return call(CLOSE, descriptor, 0, 0, 0);
+  }
+
+  /// Atomically closes `target` and turns it into a duplicate of `source`.
+  public static int dup3(int source, int target) {
+    return call(DUP3, source, target, O_CLOEXEC, 0);
+  }
+
+  /// Reads at `offset` and returns the byte count, which may be short.
+  public static long pread(int descriptor, MemorySegment target, long offset) {
+    try {
+      long count = (long) PREAD_FAST.invokeExact(descriptor, target, target.byteSize(), offset);
+      return count >= 0 ? count : callForLong(PREAD, descriptor, target, target.byteSize(), offset);
+    } catch (Throwable failure) {
+      throw propagate(failure);
+    }
+  }
+
+  /// Writes at `offset` and returns the byte count, which may be short.
+  public static long pwrite(int descriptor, MemorySegment source, long offset) {
+    try {
+      long count = (long) PWRITE_FAST.invokeExact(descriptor, source, source.byteSize(), offset);
+      return count >= 0
+          ? count
+          : callForLong(PWRITE, descriptor, source, source.byteSize(), offset);
+    } catch (Throwable failure) {
+      throw propagate(failure);
+    }
+  }
+
+  /// Like [#pread], but returns `-EAGAIN` or a short count if the data is not all in the page
+  /// cache.
+  public static long preadNoWait(int descriptor, MemorySegment target, long offset) {
+    return vectored(LazyHandles.PREADV2, descriptor, target, offset, RWF_NOWAIT);
+  }
+
+  /// Like [#pwrite], but the data is durable on return.
+  public static long pwriteDurably(int descriptor, MemorySegment source, long offset) {
+    return vectored(LazyHandles.PWRITEV2, descriptor, source, offset, RWF_DSYNC);
+  }
+
+  private static long vectored(
+      MethodHandle call, int descriptor, MemorySegment segment, long offset, int flags) {
+    try (var arena = Arena.ofConfined()) {
+      // One allocation for both, because this is the hot path of non-blocking reads.
+      var both = arena.allocate(IOVEC_AND_STATE);
+      var vector = both.asSlice(0, IOVEC.byteSize());
+      var state = both.asSlice(IOVEC.byteSize(), CALL_STATE.byteSize());
+      vector.set(ADDRESS, 0, segment);
+      vector.set(JAVA_LONG, ADDRESS.byteSize(), segment.byteSize());
+      long count = (long) call.invokeExact(state, descriptor, vector, 1, offset, flags);
+      return orErrno(count, state);
+    } catch (Throwable failure) {
+      throw propagate(failure);
+    }
+  }
+
+  public static int fdatasync(int descriptor) {
+    return call(FDATASYNC, descriptor, 0, 0, 0);
+  }
+
+  public static int ftruncate(int descriptor, long sizeBytes) {
+    return call(FTRUNCATE, descriptor, sizeBytes, 0, 0);
+  }
+
+  public static int fallocate(int descriptor, int mode, long offset, long lengthBytes) {
+    return call(FALLOCATE, descriptor, mode, offset, lengthBytes);
+  }
+
+  /// Returns the offset of the next data ([#SEEK_DATA]) or hole ([#SEEK_HOLE]) at or after
+  /// `offset`; `-ENXIO` if there is none.
+  public static long lseek(int descriptor, long offset, int whence) {
+    return callForLong(LSEEK, descriptor, MemorySegment.ofAddress(offset), whence, 0);
+  }
+
+  public static int flock(int descriptor, int operation) {
+    return call(FLOCK, descriptor, operation, 0, 0);
+  }
+
+  /// Calls a function that returns an `int`; the upper half of the register is undefined.
+  static int call(MemorySegment function, long first, long second, long third, long fourth) {
+    try (var arena = Arena.ofConfined()) {
+      var state = arena.allocate(CALL_STATE);
+      int result =
+          (int)
+              (long)
+                  CALL.invokeExact(
+                      function, state, first, MemorySegment.ofAddress(second), third, fourth);
+      return (int) orErrno(result, state);
+    } catch (Throwable failure) {
+      throw propagate(failure);
+    }
+  }
+
+  /// Calls a function that returns a `long`.
+  static long callForLong(
+      MemorySegment function, long first, MemorySegment second, long third, long fourth) {
+    try (var arena = Arena.ofConfined()) {
+      var state = arena.allocate(CALL_STATE);
+      return orErrno((long) CALL.invokeExact(function, state, first, second, third, fourth), state);
+    } catch (Throwable failure) {
+      throw propagate(failure);
+    }
+  }
+
+  static MemorySegment find(String name) {
+    return LINKER.defaultLookup().findOrThrow(name);
+  }
+
+  private static MethodHandle withErrno(String name, FunctionDescriptor descriptor) {
+    return LINKER.downcallHandle(find(name), descriptor, Linker.Option.captureCallState("errno"));
+  }
+
+  private static long orErrno(long result, MemorySegment state) {
+    return result >= 0 ? result : -state.get(JAVA_INT, ERRNO);
+  }
+
+  /// Downcalls throw no checked exceptions, so the failure is a misused segment or a JVM error.
+  static RuntimeException propagate(Throwable failure) {
+    return switch (failure) {
+      case RuntimeException unchecked -> unchecked;
+      case Error error -> throw error;
+      default -> throw new AssertionError("a downcall threw a checked exception", failure);
+    };
+  }
+}

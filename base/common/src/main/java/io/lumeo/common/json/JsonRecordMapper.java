@@ -1,0 +1,187 @@
+package io.lumeo.common.json;
+
+import java.lang.reflect.RecordComponent;
+import java.nio.file.Path;
+import java.time.DateTimeException;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.LocalDate;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/// The object mapper: binds records to and from the trees of [Json], by reflection. Journals,
+/// stored state, API bodies and command output all use it, so a new record needs no mapping code.
+///
+/// | Java | JSON |
+/// | --- | --- |
+/// | record | an object with a field for each component |
+/// | record of a sealed interface | the same, with `"type": "extend-volume"` first |
+/// | enum | its [#enumName] |
+/// | `Instant`, `LocalDate`, `Duration` | ISO 8601 text |
+/// | `Path` | text |
+/// | `List`, `Set`, `SortedSet` | an array |
+/// | `Map`, `SortedMap`, with string keys | an object |
+/// | `@Nullable`, `Optional` | the value or null |
+///
+/// Unknown fields are rejected: a mistyped option that is quietly ignored is how volumes get
+/// the wrong size. Input never names a class: `type` only selects among the permitted subtypes.
+/// Thread-safe.
+public final class JsonRecordMapper {
+  /// The discriminator field for subtypes of a sealed interface.
+  public static final String TYPE = "type";
+
+  private static final Instant MIN_INSTANT = Instant.parse("0001-01-01T00:00:00Z");
+  private static final Instant MAX_INSTANT = Instant.parse("9999-12-31T00:00:00Z");
+
+  private JsonRecordMapper() {}
+
+  /// Converts a value to a JSON tree.
+  public static @Nullable Object toTree(@Nullable Object value) {
+    return switch (value) {
+      case null -> null;
+      case String _, Number _, Boolean _ -> value;
+      case Record item -> fields(item);
+      case Map<?, ?> map -> {
+        var tree = new LinkedHashMap<String, @Nullable Object>();
+        map.forEach((name, item) -> tree.put(name.toString(), toTree(item)));
+        yield tree;
+      }
+      case Collection<?> items ->
+          items.isEmpty() ? List.of() : items.stream().map(JsonRecordMapper::toTree).toList();
+      case Optional<?> optional -> optional.isPresent() ? toTree(optional.get()) : null;
+      case Enum<?> constant -> enumName(constant);
+      case Instant instant -> instant.toString();
+      case LocalDate _, Duration _, Path _ -> value.toString();
+      default -> value;
+    };
+  }
+
+  /// Converts a record to a mutable map of its fields.
+  public static Map<String, @Nullable Object> fields(Record item) {
+    var type = RecordMetadata.of(item.getClass());
+    var tree = new LinkedHashMap<String, @Nullable Object>();
+    type.typeName().ifPresent(name -> tree.put(TYPE, name));
+    type.components().forEach((name, component) -> tree.put(name, toTree(component.valueIn(item))));
+    return tree;
+  }
+
+  /// Binds client input to a record or a sealed interface. Omitted [optional][#isOptional] fields
+  /// become null or empty.
+  ///
+  /// @throws InvalidJsonException if a field is missing, unknown or of the wrong type
+  public static <T> T fromTree(@Nullable Object tree, Class<T> type) throws InvalidJsonException {
+    return type.cast(JsonRecordReader.LENIENT.readObject(tree, type));
+  }
+
+  /// Like [#fromTree], for an array.
+  ///
+  /// @throws InvalidJsonException if the tree is not an array or an item is invalid
+  public static <T> List<T> listFromTree(@Nullable Object tree, Class<T> type) throws InvalidJsonException {
+    if (!(tree instanceof List<?> items)) {
+      throw new InvalidJsonException("expected a JSON array, not " + JsonRecordReader.describeValue(tree));
+    }
+    var list = new ArrayList<T>(items.size());
+    for (var item : items) {
+      list.add(fromTree(item, type));
+    }
+    return list;
+  }
+
+  /// Binds data that Lumeo itself has stored. Every field is required: a journal that has lost a
+  /// list of preconditions is damaged, and must not be read as having none.
+  ///
+  /// @throws InvalidJsonException if a field is missing, unknown or of the wrong type
+  public static <T> T fromStoredTree(@Nullable Object tree, Class<T> type) throws InvalidJsonException {
+    return type.cast(new JsonRecordReader(true, Object.class).readObject(tree, type));
+  }
+
+  /// Creates a record from a value for each of its components.
+  ///
+  /// @throws IllegalArgumentException if a value is of another type, or the record refuses it
+  public static <T extends Record> T create(
+      Class<T> type, Function<RecordComponent, @Nullable Object> values) {
+    var shape = RecordMetadata.of(type);
+    return type.cast(
+        shape.construct(
+            shape.components().values().stream()
+                .map(part -> values.apply(part.declaration()))
+                .toArray()));
+  }
+
+  /// A copy of a record with another value for one component.
+  public static <T extends Record> T with(T item, String component, Object value) {
+    return with(item, Map.of(component, value));
+  }
+
+  /// A copy of a record with other values for the named components.
+  public static <T extends Record> T with(T item, Map<String, Object> changes) {
+    var type = RecordMetadata.of(item.getClass());
+    if (!type.components().keySet().containsAll(changes.keySet())) {
+      throw new AssertionError("%s lacks some of the components %s".formatted(item.getClass(), changes.keySet()));
+    }
+    var arguments = new ArrayList<@Nullable Object>();
+    type.components()
+        .forEach((name, old) ->
+            arguments.add(changes.containsKey(name) ? changes.get(name) : old.valueIn(item)));
+    @SuppressWarnings("unchecked") // created by the constructor of its own class
+    var copy = (T) type.construct(arguments.toArray());
+    return copy;
+  }
+
+  /// The external name of an enum constant: `OUT_OF_DATA_SPACE` is `out-of-data-space`.
+  public static String enumName(Enum<?> constant) {
+    return constant.name().toLowerCase(Locale.ROOT).replace('_', '-');
+  }
+
+  /// Parses an instant. Years of more than four digits are rejected, because they cannot be stored
+  /// or used in calculations.
+  ///
+  /// @param name describes the value in the message: `field 'until'`
+  /// @throws InvalidJsonException if the text is malformed or out of range
+  public static Instant parseInstant(String name, String text) throws InvalidJsonException {
+    try {
+      var instant = Instant.parse(text);
+      if (!instant.isBefore(MIN_INSTANT) && !instant.isAfter(MAX_INSTANT)) {
+        return instant;
+      }
+    } catch (DateTimeException _) {
+      // Rejected below with the same message.
+    }
+    throw new InvalidJsonException(
+        "%s must be a time such as 2026-01-31T12:00:00Z, not '%s'".formatted(name, text));
+  }
+
+  // Introspection for schema generators, such as OpenAPI
+
+  /// The records that a sealed interface permits, also through sealed interfaces below it.
+  public static List<Class<?>> subtypes(Class<?> sealed) {
+    var records = new ArrayList<Class<?>>();
+    for (var permitted : sealed.getPermittedSubclasses()) {
+      records.addAll(permitted.isSealed() ? subtypes(permitted) : List.of(permitted));
+    }
+    return records;
+  }
+
+  /// The value of [#TYPE] for a record; empty if it implements no sealed interface.
+  public static Optional<String> typeName(Class<?> record) {
+    return RecordMetadata.of(record).typeName();
+  }
+
+  /// Whether the field may be null in JSON.
+  public static boolean isNullable(RecordComponent component) {
+    return component.getType() == Optional.class
+        || component.getAnnotatedType().isAnnotationPresent(Nullable.class);
+  }
+
+  /// Whether a client may omit the field.
+  public static boolean isOptional(RecordComponent component) {
+    return isNullable(component) || Collection.class.isAssignableFrom(component.getType());
+  }
+}

@@ -1,0 +1,95 @@
+package io.lumeo.common.text;
+
+import java.math.BigDecimal;
+import java.math.RoundingMode;
+import java.time.Duration;
+import java.util.Locale;
+import java.util.function.DoubleToIntFunction;
+import java.util.regex.Pattern;
+
+/// Formats sizes, percentages, durations and untrusted names for display. Thread-safe.
+public final class HumanFormat {
+  private static final String[] UNITS = {"B", "KiB", "MiB", "GiB", "TiB", "PiB", "EiB"};
+  private static final BigDecimal KIB = BigDecimal.valueOf(1024);
+  private static final int MAX_TEXT_LENGTH = 80;
+  private static final Pattern PLAIN = Pattern.compile("[\\w@%+=:,./-]+");
+
+  private HumanFormat() {}
+
+  /// A size with up to two decimals, for plans and errors: `15.81 GiB`.
+  public static String bytes(long bytes) {
+    return bytes(BigDecimal.valueOf(bytes), _ -> 2, RoundingMode.HALF_UP);
+  }
+
+  /// A size with up to one decimal, for measurements and estimates: `15.8 GiB`.
+  public static String approximateBytes(long bytes) {
+    return approximateBytes((double) bytes);
+  }
+
+  /// A rate or an average size with up to one decimal.
+  public static String approximateBytes(double bytes) {
+    return Double.isFinite(bytes)
+        ? bytes(BigDecimal.valueOf(bytes), _ -> 1, RoundingMode.HALF_UP)
+        : bytes + " B";
+  }
+
+  /// A size rounded down, for tables, where free space must not look larger than it is: `9.99 GiB`.
+  public static String flooredBytes(long bytes) {
+    return bytes(BigDecimal.valueOf(bytes), value -> value < 10 ? 2 : 1, RoundingMode.DOWN);
+  }
+
+  /// Uses the largest binary unit in which the value is at least 1.
+  private static String bytes(
+      BigDecimal bytes, DoubleToIntFunction decimals, RoundingMode rounding) {
+    var value = bytes;
+    int unit = 0;
+    while (value.abs().compareTo(KIB) >= 0 && unit < UNITS.length - 1) {
+      value = value.divide(KIB);
+      unit++;
+    }
+    var rounded = value.setScale(decimals.applyAsInt(value.abs().doubleValue()), rounding);
+    return rounded.stripTrailingZeros().toPlainString() + " " + UNITS[unit];
+  }
+
+  /// A ratio of 0 to 1 → `81.3 %`.
+  public static String percent(double ratio) {
+    return number(ratio * 100) + " %";
+  }
+
+  private static String number(double value) {
+    var tenths = String.format(Locale.ROOT, "%.1f", value);
+    return tenths.endsWith(".0") ? tenths.substring(0, tenths.length() - 2) : tenths;
+  }
+
+  /// `26 h 10 min` → `1 d 2 h`: the two largest units that are not zero.
+  public static String duration(Duration duration) {
+    var seconds = duration.abs().toSeconds();
+    if (seconds < 60) {
+      return seconds + " s";
+    }
+    if (seconds < 3600) {
+      return pair(seconds / 60, "min", seconds % 60, "s");
+    }
+    if (seconds < 86_400) {
+      return pair(seconds / 3600, "h", seconds % 3600 / 60, "min");
+    }
+    return pair(seconds / 86_400, "d", seconds % 86_400 / 3600, "h");
+  }
+
+  private static String pair(long large, String largeUnit, long small, String smallUnit) {
+    var first = large + " " + largeUnit;
+    return small == 0 ? first : first + " " + small + " " + smallUnit;
+  }
+
+  /// Truncates the text and replaces everything but printable ASCII, so that it is safe for a
+  /// terminal.
+  public static String sanitize(String text) {
+    var clean = text.replaceAll("[^\\x20-\\x7e]", "?");
+    return clean.length() <= MAX_TEXT_LENGTH ? clean : clean.substring(0, MAX_TEXT_LENGTH) + "…";
+  }
+
+  /// Quotes the text as one shell argument, if necessary.
+  public static String shellQuote(String word) {
+    return PLAIN.matcher(word).matches() ? word : "'" + word.replace("'", "'\\''") + "'";
+  }
+}

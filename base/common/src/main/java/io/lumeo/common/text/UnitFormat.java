@@ -1,0 +1,86 @@
+package io.lumeo.common.text;
+
+import java.math.BigDecimal;
+import java.time.Duration;
+import java.util.OptionalLong;
+import java.util.regex.Pattern;
+
+/// Parses and formats exact sizes and durations, as used in the configuration and on the command
+/// line. [HumanFormat] rounds them for display.
+public final class UnitFormat {
+  /// The sector unit of Linux and LVM, regardless of a disk's own sector size. Volume sizes are
+  /// multiples of it.
+  public static final int SECTOR_BYTES = 512;
+
+  private static final String PREFIXES = "KMGTPE";
+  private static final Pattern DURATION_PART = Pattern.compile("([0-9]+)(ms|[smhdw])");
+
+  private UnitFormat() {}
+
+  /// Converts a number with a unit (`B`, `K` or `KiB`, and so on up to `EiB`) to bytes.
+  ///
+  /// Decimal units (`GB`) are rejected as ambiguous: many users mean binary ones, and a disk that
+  /// is 7 % too small is noticed late.
+  ///
+  /// @return empty if the unit is unknown
+  /// @throws IllegalArgumentException if the unit is decimal or the result is fractional or too
+  ///     large; the message is meant to follow the size's text
+  public static OptionalLong toBytes(BigDecimal number, String unit) {
+    if (unit.matches("[KMGTPE]B")) {
+      throw new IllegalArgumentException(
+          "has a decimal unit; write %siB for powers of 1024".formatted(unit.charAt(0)));
+    }
+    if (!unit.matches("B|[KMGTPE](iB)?")) {
+      return OptionalLong.empty();
+    }
+    int power = PREFIXES.indexOf(unit.charAt(0)) + 1;
+    var bytes = number.multiply(BigDecimal.valueOf(1L << (10 * power)));
+    if (bytes.stripTrailingZeros().scale() > 0) {
+      throw new IllegalArgumentException("is not a whole number of bytes; use a smaller unit");
+    }
+    if (bytes.compareTo(BigDecimal.valueOf(Long.MAX_VALUE)) > 0) {
+      throw new IllegalArgumentException("is too large; the largest size is just below 8EiB");
+    }
+    return OptionalLong.of(bytes.longValueExact());
+  }
+
+  /// A size in its largest whole unit, up to `T`: `1536M`.
+  public static String format(long bytes) {
+    int power = Math.min(4, Long.numberOfTrailingZeros(bytes) / 10);
+    return (bytes >> (10 * power)) + (power == 0 ? "" : PREFIXES.substring(power - 1, power));
+  }
+
+  /// A duration in its largest whole unit, up to days: `90m`.
+  public static String format(Duration duration) {
+    var millis = duration.toMillis();
+    if (millis % 1000 != 0) {
+      return millis + "ms";
+    }
+    var seconds = millis / 1000;
+    if (seconds == 0 || seconds % 60 != 0) {
+      return seconds + "s";
+    } else if (seconds % 3600 != 0) {
+      return seconds / 60 + "m";
+    }
+    return seconds % 86_400 != 0 ? seconds / 3600 + "h" : seconds / 86_400 + "d";
+  }
+
+  /// Parses a duration such as `1h30m`. The caller must have validated the syntax.
+  public static Duration parseDuration(String text) {
+    var total = Duration.ZERO;
+    for (var parts = DURATION_PART.matcher(text); parts.find(); ) {
+      var count = Long.parseLong(parts.group(1));
+      total =
+          total.plus(
+              switch (parts.group(2)) {
+                case "ms" -> Duration.ofMillis(count);
+                case "s" -> Duration.ofSeconds(count);
+                case "m" -> Duration.ofMinutes(count);
+                case "h" -> Duration.ofHours(count);
+                case "d" -> Duration.ofDays(count);
+                default -> Duration.ofDays(Math.multiplyExact(count, 7));
+              });
+    }
+    return total;
+  }
+}
