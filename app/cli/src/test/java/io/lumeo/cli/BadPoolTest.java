@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.cli.CommandLineFixture.Outcome;
 import io.lumeo.thin.volume.PoolFiles;
-import io.lumeo.thin.volume.Volumes;
+import io.lumeo.thin.volume.ThinVolumeManager;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
@@ -169,7 +169,7 @@ class BadPoolTest {
 
   @Test
   void aSecondOpenerIsToldOfTheFirst() throws IOException {
-    try (var _ = Volumes.open(PoolFiles.in(directory), null)) {
+    try (var _ = ThinVolumeManager.open(PoolFiles.in(directory), null)) {
       var before = onDisk(directory);
       assertRefused(
           7,

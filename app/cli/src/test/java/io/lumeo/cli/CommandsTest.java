@@ -10,7 +10,7 @@ import io.lumeo.state.StateException;
 import io.lumeo.testing.MetadataFile;
 import io.lumeo.testing.Tool;
 import io.lumeo.thin.volume.PoolFiles;
-import io.lumeo.thin.volume.Volumes;
+import io.lumeo.thin.volume.ThinVolumeManager;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -102,7 +102,7 @@ class CommandsTest {
   }
 
   private void fill(String volume, int blocks) throws IOException {
-    try (var volumes = Volumes.open(PoolFiles.in(directory), null);
+    try (var volumes = ThinVolumeManager.open(PoolFiles.in(directory), null);
         var device = volumes.open(volume);
         var arena = Arena.ofConfined()) {
       device.write(0, arena.allocate(blocks * 65536L).fill((byte) 7));

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.testing.MetadataFile;
 import io.lumeo.thin.volume.PoolFiles;
-import io.lumeo.thin.volume.Volumes;
+import io.lumeo.thin.volume.ThinVolumeManager;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.nio.file.Files;
@@ -126,7 +126,7 @@ class ConsentTest {
   }
 
   private void write(int value) throws IOException {
-    try (var volumes = Volumes.open(PoolFiles.in(directory), null);
+    try (var volumes = ThinVolumeManager.open(PoolFiles.in(directory), null);
         var device = volumes.open("v");
         var arena = Arena.ofConfined()) {
       device.write(0, arena.allocate(2L * BLOCK_BYTES).fill((byte) value));

@@ -10,7 +10,7 @@ import io.lumeo.service.config.PoolConfiguration;
 import io.lumeo.service.local.ProcessEnvironment;
 import io.lumeo.testing.MetadataFile;
 import io.lumeo.thin.volume.PoolFiles;
-import io.lumeo.thin.volume.Volumes;
+import io.lumeo.thin.volume.ThinVolumeManager;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -39,7 +39,7 @@ class PoolCheckTest {
     metadata = new MetadataFile(directory.resolve("pool.meta"));
     ok("pool", "create", "--data-size", "64M");
     ok("volume", "create", "v", "1G");
-    try (var volumes = Volumes.open(PoolFiles.in(directory), null);
+    try (var volumes = ThinVolumeManager.open(PoolFiles.in(directory), null);
         var device = volumes.open("v");
         var arena = Arena.ofConfined()) {
       device.write(0, arena.allocate(3 * 65536L).fill((byte) 7));
@@ -181,7 +181,7 @@ class PoolCheckTest {
   void aRootThatNothingProvesIsNotCalledLossless() throws IOException {
     var catalog = PoolFiles.in(directory).catalog();
     byte[] crashed;
-    try (var volumes = Volumes.open(PoolFiles.in(directory), null);
+    try (var volumes = ThinVolumeManager.open(PoolFiles.in(directory), null);
         var device = volumes.open("v");
         var arena = Arena.ofConfined()) {
       for (long block = 3; block < 20; block++) {

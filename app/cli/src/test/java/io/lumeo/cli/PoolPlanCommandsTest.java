@@ -13,7 +13,7 @@ import io.lumeo.storage.plan.Change.WithFileSystem;
 import io.lumeo.storage.plan.Plan;
 import io.lumeo.thin.PoolOptions;
 import io.lumeo.thin.volume.PoolFiles;
-import io.lumeo.thin.volume.Volumes;
+import io.lumeo.thin.volume.ThinVolumeManager;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -38,8 +38,8 @@ class PoolPlanCommandsTest {
 
   @BeforeEach
   void make() throws IOException {
-    var format = new Volumes.Format(64 << 10, 64 * MIB, 4 * MIB, PoolOptions.DEFAULT);
-    try (var volumes = Volumes.create(PoolFiles.in(directory), format)) {
+    var format = new ThinVolumeManager.FormatOptions(64 << 10, 64 * MIB, 4 * MIB, PoolOptions.DEFAULT);
+    try (var volumes = ThinVolumeManager.create(PoolFiles.in(directory), format)) {
       volumes.createVolume("v", MIB, Set.of(), null, null);
       volumes.createSnapshot("s", "v", Set.of(OwnTags.MANAGED));
     }

@@ -7,7 +7,7 @@ import io.lumeo.pools.IoView;
 import io.lumeo.pools.OpenPool;
 import io.lumeo.pools.PoolView;
 import io.lumeo.thin.PoolMode;
-import io.lumeo.thin.volume.Volume;
+import io.lumeo.thin.volume.ThinVolume;
 import io.prometheus.metrics.config.EscapingScheme;
 import io.prometheus.metrics.expositionformats.PrometheusTextFormatWriter;
 import io.prometheus.metrics.model.snapshots.CounterSnapshot;
@@ -36,7 +36,7 @@ record Metrics(OpenPool volumes, String version) {
     var pool = volumes.pool();
     var list = volumes.list();
     var details = volumes.volumes().details();
-    ToDoubleFunction<Volume> mapped =
+    ToDoubleFunction<ThinVolume> mapped =
         volume ->
             details.containsKey(volume.name())
                 ? details.get(volume.name()).mappedBlocks() * pool.dataBlockSizeBytes()
@@ -61,7 +61,7 @@ record Metrics(OpenPool volumes, String version) {
           out,
           ofVolumes.gauge(
               "mapped_bytes", "Pool space mapped by the volume, including shared blocks.", mapped));
-      write(out, ofVolumes.gauge("size_bytes", "Size of the volume.", Volume::sizeBytes));
+      write(out, ofVolumes.gauge("size_bytes", "Size of the volume.", ThinVolume::sizeBytes));
     };
   }
 

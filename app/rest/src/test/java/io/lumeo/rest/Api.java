@@ -17,7 +17,7 @@ import io.lumeo.state.Database;
 import io.lumeo.testing.Timeouts;
 import io.lumeo.thin.PoolOptions;
 import io.lumeo.thin.volume.PoolFiles;
-import io.lumeo.thin.volume.Volumes;
+import io.lumeo.thin.volume.ThinVolumeManager;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -61,12 +61,12 @@ final class Api implements AutoCloseable {
   Api(Path directory, UnaryOperator<OpenPool> pool, UnaryOperator<RestServer.Builder> more)
       throws IOException {
     var files = PoolFiles.in(directory);
-    var format = new Volumes.Format(64 << 10, 64 * MIB, 0, PoolOptions.DEFAULT);
+    var format = new ThinVolumeManager.FormatOptions(64 << 10, 64 * MIB, 0, PoolOptions.DEFAULT);
     volumes =
         new OpenPool(
             files.metadata().toFile().exists()
-                ? Volumes.open(files, null)
-                : Volumes.create(files, format),
+                ? ThinVolumeManager.open(files, null)
+                : ThinVolumeManager.create(files, format),
             () -> List.of(EXPORT));
     database = Database.open(directory.resolve("state.db"));
     accounts = Accounts.open(database, Clock.systemUTC());

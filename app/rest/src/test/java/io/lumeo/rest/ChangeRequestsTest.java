@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.lumeo.block.StorageException;
 import io.lumeo.http.Caller;
 import io.lumeo.http.Role;
-import io.lumeo.thin.Progress;
-import io.lumeo.thin.volume.Volume;
+import io.lumeo.thin.PoolProgressMonitor;
+import io.lumeo.thin.volume.ThinVolume;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -50,7 +50,7 @@ class ChangeRequestsTest {
     var other = VOLUME.replace("\"v\"", "\"w\"");
     var reused = api.own("POST", "/api/v1/systems/local/volumes", other, "Idempotency-Key", "k1");
     assertThat(reused.statusCode()).isEqualTo(422);
-    assertThat(api.volumes.list()).extracting(Volume::name).containsExactly("v");
+    assertThat(api.volumes.list()).extracting(ThinVolume::name).containsExactly("v");
   }
 
   /// A rejected request may succeed later.
@@ -134,7 +134,7 @@ class ChangeRequestsTest {
       ((List<?>) Api.tree(page)).forEach(item -> names.add(((Map<?, ?>) item).get("name")));
       next =
           page.headers().firstValue("Link").orElse("").replaceFirst("^<(.*)>; rel=\"next\"$", "$1");
-      api.volumes.volumes().delete("b", Progress.NONE);
+      api.volumes.volumes().delete("b", PoolProgressMonitor.NONE);
       api.volumes.volumes().createVolume("b", Api.MIB, Set.of(), null, null);
     }
 

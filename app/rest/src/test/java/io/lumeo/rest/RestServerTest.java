@@ -22,7 +22,7 @@ import io.lumeo.storage.plan.Outcome;
 import io.lumeo.storage.plan.Plan;
 import io.lumeo.testing.Repository;
 import io.lumeo.testing.Timeouts;
-import io.lumeo.thin.Progress;
+import io.lumeo.thin.PoolProgressMonitor;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.io.UncheckedIOException;
@@ -147,7 +147,7 @@ class RestServerTest extends RestServerTestBase {
     assertProblem(none, 409, "'a'");
 
     assertThat(local.list())
-        .extracting(io.lumeo.thin.volume.Volume::name)
+        .extracting(io.lumeo.thin.volume.ThinVolume::name)
         .containsExactly("a", "b", "v");
     assertThat(send("GET", "/api/v1/systems/local/snapshots?origin=x", "").body()).isEqualTo("[]");
   }
@@ -262,7 +262,7 @@ class RestServerTest extends RestServerTestBase {
 
     remote.apply(forged, io.lumeo.common.ProgressMonitor.none());
 
-    assertThat(local.list()).extracting(io.lumeo.thin.volume.Volume::name).containsExactly("v");
+    assertThat(local.list()).extracting(io.lumeo.thin.volume.ThinVolume::name).containsExactly("v");
     assertProblem(send("POST", "/api/v1/systems/local/plans/other/apply", ""), 409, "plan again");
   }
 
@@ -276,7 +276,7 @@ class RestServerTest extends RestServerTestBase {
     serve(
         new Lent() {
           @Override
-          public void relabel(io.lumeo.thin.volume.Volume volume, String name, Set<String> tags)
+          public void relabel(io.lumeo.thin.volume.ThinVolume volume, String name, Set<String> tags)
               throws IOException {
             if (changes.getAndIncrement() == 0) {
               throw new IllegalStateException("cut, as by a crash");
@@ -535,7 +535,7 @@ class RestServerTest extends RestServerTestBase {
 
   /// Long work of a test.
   private interface Work {
-    long run(Progress progress) throws IOException;
+    long run(PoolProgressMonitor progress) throws IOException;
   }
 
   /// Serves the same pool, where trimming is `work`.
@@ -543,7 +543,7 @@ class RestServerTest extends RestServerTestBase {
     serve(
         new Lent() {
           @Override
-          public long trim(io.lumeo.thin.volume.Volume volume, Progress progress)
+          public long trim(io.lumeo.thin.volume.ThinVolume volume, PoolProgressMonitor progress)
               throws IOException {
             return work.run(progress);
           }

@@ -13,7 +13,7 @@ import io.lumeo.service.client.Token;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.thin.PoolOptions;
 import io.lumeo.thin.volume.PoolFiles;
-import io.lumeo.thin.volume.Volumes;
+import io.lumeo.thin.volume.ThinVolumeManager;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -41,7 +41,7 @@ abstract class RestServerTestBase {
 
   @BeforeEach
   void serve() throws IOException {
-    var format = new Volumes.Format(64 << 10, GIB, 0, PoolOptions.DEFAULT);
+    var format = new ThinVolumeManager.FormatOptions(64 << 10, GIB, 0, PoolOptions.DEFAULT);
     var export =
         new ExportView(
             "v",
@@ -52,7 +52,7 @@ abstract class RestServerTestBase {
             3,
             List.of("a", "b", "c"),
             new IoView(4096, 512, 2, 1));
-    local = new OpenPool(Volumes.create(PoolFiles.in(directory), format), () -> List.of(export));
+    local = new OpenPool(ThinVolumeManager.create(PoolFiles.in(directory), format), () -> List.of(export));
     token = Token.in(directory);
     server = start(0);
     remote = remote();

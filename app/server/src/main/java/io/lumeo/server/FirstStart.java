@@ -3,7 +3,7 @@ package io.lumeo.server;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.TrustedDirectory;
 import io.lumeo.thin.volume.PoolFiles;
-import io.lumeo.thin.volume.Volumes;
+import io.lumeo.thin.volume.ThinVolumeManager;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -42,7 +42,7 @@ final class FirstStart {
   }
 
   /// Creates the pool and its first volume, or whichever is missing.
-  Volumes make() throws IOException {
+  ThinVolumeManager make() throws IOException {
     if (options.format().isReadOnly()) {
       throw new StorageException.NotFound(
           "no pool in %s; omit --read-only to create one"
@@ -54,7 +54,7 @@ final class FirstStart {
     }
   }
 
-  private Volumes make(TrustedDirectory directory) throws IOException {
+  private ThinVolumeManager make(TrustedDirectory directory) throws IOException {
     if (!directory.exists(MARK)) {
       directory.create(MARK, TrustedDirectory.READABLE).close();
     }
@@ -72,11 +72,11 @@ final class FirstStart {
     }
   }
 
-  private Volumes makeOrOpen(TrustedDirectory directory) throws IOException {
+  private ThinVolumeManager makeOrOpen(TrustedDirectory directory) throws IOException {
     try {
-      return Volumes.create(files, options.format().spec().format(files));
+      return ThinVolumeManager.create(files, options.format().spec().format(files));
     } catch (StorageException.AlreadyExists _) {
-      return Volumes.open(files, null); // only the volume is missing
+      return ThinVolumeManager.open(files, null); // only the volume is missing
     } catch (IOException | RuntimeException e) {
       if (isNothingThere()) {
         directory.delete(MARK);

@@ -13,8 +13,8 @@ import io.lumeo.storage.naming.OwnTags;
 import io.lumeo.storage.naming.VolumeRef;
 import io.lumeo.storage.plan.IncompleteCopies;
 import io.lumeo.thin.ThinId;
-import io.lumeo.thin.volume.Volume;
-import io.lumeo.thin.volume.Volumes;
+import io.lumeo.thin.volume.ThinVolume;
+import io.lumeo.thin.volume.ThinVolumeManager;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.time.Duration;
@@ -38,12 +38,12 @@ public final class PoolExports implements Exports {
   /// For a connection that has no client any more: closing it may have to wait for the disk.
   private static final Duration CLOSING = Duration.ofSeconds(30);
 
-  private final Volumes volumes;
+  private final ThinVolumeManager volumes;
   private final Map<ThinId, Integer> open = new HashMap<>(); // guarded by this
   private final Set<ThinId> reserved = new HashSet<>(); // guarded by this
 
   /// Exports of a pool that the caller owns and closes after the server.
-  public PoolExports(Volumes volumes) {
+  public PoolExports(ThinVolumeManager volumes) {
     this.volumes = volumes;
   }
 
@@ -74,7 +74,7 @@ public final class PoolExports implements Exports {
     }
   }
 
-  private Volume find(String name) throws IOException {
+  private ThinVolume find(String name) throws IOException {
     if (name.startsWith(OpenPool.INCOMPLETE_EXPORT_PREFIX)) {
       var copy = volumes.get(name.substring(OpenPool.INCOMPLETE_EXPORT_PREFIX.length()));
       if (OwnTags.isArriving(copy.tags())) {
@@ -101,7 +101,7 @@ public final class PoolExports implements Exports {
   }
 
   /// Whether a volume is offered to clients that do not name one.
-  static boolean isListed(Volume volume) {
+  static boolean isListed(ThinVolume volume) {
     return !volume.isSnapshot()
         && !OwnTags.isInTrash(volume.tags())
         && !OwnTags.isArriving(volume.tags());
@@ -116,14 +116,14 @@ public final class PoolExports implements Exports {
     return names.getFirst().name();
   }
 
-  private static String description(Volume volume) {
+  private static String description(ThinVolume volume) {
     if (volume.origin() == null) {
       return volume.isSnapshot() ? "snapshot" : "volume";
     }
     return "%s of %s".formatted(volume.isSnapshot() ? "snapshot" : "clone", volume.origin());
   }
 
-  private synchronized void enter(Volume volume) throws StorageException {
+  private synchronized void enter(ThinVolume volume) throws StorageException {
     if (reserved.contains(volume.id())) {
       throw new StorageException.Busy(
           "'%s' is being changed; connect again in a moment".formatted(volume.name()));
@@ -139,7 +139,7 @@ public final class PoolExports implements Exports {
   /// Applies `change` while the volume has no clients and accepts none.
   ///
   /// @param clients lists the clients, for the error message
-  <T> T undisturbed(Volume volume, Function<ThinId, List<String>> clients, Serving.Change<T> change)
+  <T> T undisturbed(ThinVolume volume, Function<ThinId, List<String>> clients, Serving.Change<T> change)
       throws IOException {
     reserve(volume, clients);
     try {
@@ -149,7 +149,7 @@ public final class PoolExports implements Exports {
     }
   }
 
-  private synchronized void reserve(Volume volume, Function<ThinId, List<String>> clients)
+  private synchronized void reserve(ThinVolume volume, Function<ThinId, List<String>> clients)
       throws IOException {
     var id = volume.id();
     long begunNanos = System.nanoTime();

@@ -17,8 +17,8 @@ import io.lumeo.thin.PoolEvent;
 import io.lumeo.thin.PoolMode;
 import io.lumeo.thin.ThinId;
 import io.lumeo.thin.volume.PoolFiles;
-import io.lumeo.thin.volume.Volume;
-import io.lumeo.thin.volume.Volumes;
+import io.lumeo.thin.volume.ThinVolume;
+import io.lumeo.thin.volume.ThinVolumeManager;
 import java.io.Closeable;
 import java.io.IOException;
 import java.lang.System.Logger;
@@ -41,7 +41,7 @@ public final class ServedPool implements Closeable {
   private static final Logger LOG = System.getLogger(ServedPool.class.getName());
 
   private final ServerOptions options;
-  private final Volumes volumes;
+  private final ThinVolumeManager volumes;
   private final boolean isNew;
   private final PoolExports exports;
   private final OpenPool service;
@@ -54,11 +54,11 @@ public final class ServedPool implements Closeable {
   private volatile boolean closing;
 
   /// Takes over a pool that is open; the caller closes it if this fails.
-  private ServedPool(ServerOptions options, Volumes volumes, boolean isNew) throws IOException {
+  private ServedPool(ServerOptions options, ThinVolumeManager volumes, boolean isNew) throws IOException {
     this.options = options;
     this.volumes = volumes;
     this.isNew = isNew;
-    volumes.listen(ServedPool::log);
+    volumes.addListener(ServedPool::log);
     this.exports = new PoolExports(volumes);
     this.service = new OpenPool(volumes, new NbdClients());
     this.nbd = startNbd();
@@ -68,7 +68,7 @@ public final class ServedPool implements Closeable {
             .map(InetSocketAddress.class::cast)
             .findFirst();
     if (volumes.status().mode() == PoolMode.WRITE) {
-      leftovers.execute(() -> volumes.giveBack((_, _) -> !closing));
+      leftovers.execute(() -> volumes.reclaim((_, _) -> !closing));
     }
   }
 
@@ -98,7 +98,7 @@ public final class ServedPool implements Closeable {
     }
   }
 
-  private static Volumes openThere(ServerOptions options) throws IOException {
+  private static ThinVolumeManager openThere(ServerOptions options) throws IOException {
     var first = RunningServer.find(options.directory());
     if (first.isPresent()) {
       throw new StorageException.Busy(
@@ -107,8 +107,8 @@ public final class ServedPool implements Closeable {
     }
     return Turn.await(() ->
         options.format().isReadOnly()
-            ? Volumes.openReadOnly(options.files())
-            : Volumes.openAtOnce(options.files()));
+            ? ThinVolumeManager.openReadOnly(options.files())
+            : ThinVolumeManager.openWithoutReclaim(options.files()));
   }
 
   private NbdServer startNbd() throws IOException {
@@ -179,7 +179,7 @@ public final class ServedPool implements Closeable {
     }
 
     @Override
-    public <T> T undisturbed(Volume volume, Change<T> change) throws IOException {
+    public <T> T undisturbed(ThinVolume volume, Change<T> change) throws IOException {
       var made = exports.undisturbed(volume, id -> clients().getOrDefault(id, List.of()), change);
       forgetIfGone(volume.name());
       return made;
@@ -217,7 +217,7 @@ public final class ServedPool implements Closeable {
     return new IoView(read.bytes(), written.bytes(), read.requests(), written.requests());
   }
 
-  private ExportView view(Volume volume, List<String> clients, IoView io) {
+  private ExportView view(ThinVolume volume, List<String> clients, IoView io) {
     // A snapshot's name alone may be ambiguous.
     var export = volume.isSnapshot() ? volumes.uuid(volume) : volume.name();
     return new ExportView(
@@ -280,7 +280,7 @@ public final class ServedPool implements Closeable {
 
   /// Stops writes from waiting for space, which would block the shutdown.
   void refuseWaiting() {
-    volumes.refuseWaiting();
+    volumes.failWaitingWrites();
   }
 
   /// Finishes requests in flight, commits, and closes the pool.

@@ -5,7 +5,7 @@ import io.lumeo.cli.pools.PoolFormat;
 import io.lumeo.common.text.UnitFormat;
 import io.lumeo.service.client.RunningServer;
 import io.lumeo.thin.volume.PoolFiles;
-import io.lumeo.thin.volume.Volumes;
+import io.lumeo.thin.volume.ThinVolumeManager;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -73,7 +73,7 @@ public record ServerOptions(
     if (nbd.socket() != null) {
       requireFits(nbd.socket().toAbsolutePath().toString());
     }
-    Volumes.checkName(firstVolume);
+    ThinVolumeManager.checkName(firstVolume);
     if (firstVolumeBytes <= 0 || firstVolumeBytes % UnitFormat.SECTOR_BYTES != 0) {
       throw new StorageException.InvalidArgument(
           ("invalid volume size of %d bytes; --volume-size must be a positive multiple of"

@@ -4,7 +4,7 @@ import io.lumeo.cli.Size;
 import io.lumeo.nbd.SocketAddresses;
 import io.lumeo.pools.PoolView;
 import io.lumeo.thin.volume.PoolFiles;
-import io.lumeo.thin.volume.Volume;
+import io.lumeo.thin.volume.ThinVolume;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -30,7 +30,7 @@ final class StartupBanner {
     var volume =
         server.volumes().list().stream()
             .filter(PoolExports::isListed)
-            .map(Volume::name)
+            .map(ThinVolume::name)
             .findFirst();
     return pool(pool)
         + "\n"

@@ -24,7 +24,7 @@ class LogLineTest {
     var record = new LoggingEvent();
     record.setLevel(level);
     record.setMessage(message);
-    record.setLoggerName("io.lumeo.thin.Pool");
+    record.setLoggerName("io.lumeo.thin.ThinPool");
     record.setThreadName("main");
     record.setMDCPropertyMap(about);
     record.setInstant(Instant.parse("2026-11-27T12:00:00.123456Z"));
@@ -49,7 +49,7 @@ class LogLineTest {
     assertThat(line(record))
         .isEqualTo(
             "{\"time\":\"2026-11-27T12:00:00.123Z\",\"level\":\"warning\","
-                + "\"logger\":\"io.lumeo.thin.Pool\",\"thread\":\"main\",\"request\":\"17\","
+                + "\"logger\":\"io.lumeo.thin.ThinPool\",\"thread\":\"main\",\"request\":\"17\","
                 + "\"message\":\"the pool 'a \\\"b\\\"' is full\"}\n");
     assertThat(fields(record(Level.ERROR, "x")).get("level")).isEqualTo("error");
     assertThat(fields(record(Level.DEBUG, "x")).get("level")).isEqualTo("debug");

@@ -40,7 +40,7 @@ class LoggingTest {
 
   @Test
   void whatWeSayIsToldFromInfoUpAndWhatLibrariesSayFromWarnings() {
-    var ours = System.getLogger("io.lumeo.thin.Pool");
+    var ours = System.getLogger("io.lumeo.thin.ThinPool");
     var theirs = System.getLogger("io.helidon.webserver");
 
     ours.log(System.Logger.Level.INFO, "{0} of {1} blocks", 1, 2);
@@ -52,7 +52,7 @@ class LoggingTest {
         .satisfiesExactly(
             line ->
                 assertThat(line)
-                    .contains("\"level\":\"info\",\"logger\":\"io.lumeo.thin.Pool\"")
+                    .contains("\"level\":\"info\",\"logger\":\"io.lumeo.thin.ThinPool\"")
                     .contains("\"message\":\"1 of 2 blocks\"}"),
             line ->
                 assertThat(line)

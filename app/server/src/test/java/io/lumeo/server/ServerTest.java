@@ -28,10 +28,10 @@ import io.lumeo.testing.InMemory;
 import io.lumeo.testing.Timeouts;
 import io.lumeo.thin.PoolMode;
 import io.lumeo.thin.PoolOptions;
-import io.lumeo.thin.Progress;
+import io.lumeo.thin.PoolProgressMonitor;
 import io.lumeo.thin.volume.PoolFiles;
-import io.lumeo.thin.volume.Volume;
-import io.lumeo.thin.volume.Volumes;
+import io.lumeo.thin.volume.ThinVolume;
+import io.lumeo.thin.volume.ThinVolumeManager;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.foreign.Arena;
@@ -59,8 +59,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class ServerTest extends ServerTestBase {
-  private static final Volumes.Format FORMAT =
-      new Volumes.Format(64 << 10, 16 << 20, 0, PoolOptions.DEFAULT);
+  private static final ThinVolumeManager.FormatOptions FORMAT =
+      new ThinVolumeManager.FormatOptions(64 << 10, 16 << 20, 0, PoolOptions.DEFAULT);
 
   private static NbdClient connect(Server server, String volume) throws IOException {
     return NbdClient.connect(socket(server), volume);
@@ -150,7 +150,7 @@ class ServerTest extends ServerTestBase {
   void aNewPoolBeginsWithAVolumeThatIsThereAgain() throws Exception {
     try (var server = start()) {
       assertThat(server.madePool()).isTrue();
-      assertThat(server.volumes().list()).extracting(Volume::name).containsExactly("vol0");
+      assertThat(server.volumes().list()).extracting(ThinVolume::name).containsExactly("vol0");
       assertThat(server.volumes().volumes().get("vol0").sizeBytes()).isEqualTo(10L << 30);
       write(server, "vol0", 7);
     }
@@ -164,8 +164,8 @@ class ServerTest extends ServerTestBase {
   void nobodyWaitsForWhatADeletedVolumeStillHolds(@TempDir(factory = InMemory.class) Path dir)
       throws IOException {
     var blocks = 17_000; // more than are given back in one step
-    var format = new Volumes.Format(64 << 10, 2L << 30, 0, PoolOptions.DEFAULT);
-    try (var volumes = Volumes.create(PoolFiles.in(dir), format)) {
+    var format = new ThinVolumeManager.FormatOptions(64 << 10, 2L << 30, 0, PoolOptions.DEFAULT);
+    try (var volumes = ThinVolumeManager.create(PoolFiles.in(dir), format)) {
       volumes.createVolume("large", 2L << 30, Set.of(), null, null);
       try (var large = volumes.open("large")) {
         for (long block = 0; block < blocks; block++) {
@@ -189,7 +189,7 @@ class ServerTest extends ServerTestBase {
     var files = PoolFiles.in(directory);
     Files.createFile(directory.resolve("first-start"));
     if (!last.equals("nothing")) {
-      Volumes.create(files, FORMAT).close();
+      ThinVolumeManager.create(files, FORMAT).close();
     }
     if (!last.equals("catalog")) {
       Files.deleteIfExists(files.catalog());
@@ -200,7 +200,7 @@ class ServerTest extends ServerTestBase {
       Files.delete(files.metadata());
     }
     try (var server = start()) {
-      assertThat(server.volumes().list()).extracting(Volume::name).containsExactly("vol0");
+      assertThat(server.volumes().list()).extracting(ThinVolume::name).containsExactly("vol0");
       write(server, "vol0", 7);
     }
     try (var server = start()) {
@@ -279,7 +279,7 @@ class ServerTest extends ServerTestBase {
         Thread.onSpinWait();
       }
       assertThat(server.volumes().exports().getFirst().io().writtenBytes()).isEqualTo(65536);
-      server.volumes().delete(vol0(server), Progress.NONE);
+      server.volumes().delete(vol0(server), PoolProgressMonitor.NONE);
       server.volumes().volumes().createVolume("vol0", 1 << 20, Set.of(), null, null);
       assertThat(server.volumes().exports().getFirst().io()).isEqualTo(IoView.NONE);
     }
@@ -291,12 +291,12 @@ class ServerTest extends ServerTestBase {
       try (var client = connect(server, "vol0")) {
         client.flush(); // answered, so the server has counted the connection
         assertThat(server.volumes().exports().getFirst().connectionCount()).isEqualTo(1);
-        assertThatThrownBy(() -> server.volumes().delete(vol0(server), Progress.NONE))
+        assertThatThrownBy(() -> server.volumes().delete(vol0(server), PoolProgressMonitor.NONE))
             .isInstanceOf(StorageException.Busy.class);
       }
     }
     try (var server = start()) {
-      server.volumes().delete(vol0(server), Progress.NONE);
+      server.volumes().delete(vol0(server), PoolProgressMonitor.NONE);
       assertThatThrownBy(() -> connectAndClose(server, "vol0")).hasMessageContaining("vol0");
     }
   }
@@ -314,7 +314,7 @@ class ServerTest extends ServerTestBase {
         assertBusy(() ->
             server
                 .volumes()
-                .rollBack(vol0(server), server.volumes().volumes().get("s"), Progress.NONE));
+                .rollBack(vol0(server), server.volumes().volumes().get("s"), PoolProgressMonitor.NONE));
         assertBusy(() -> server.volumes().resize(vol0(server), 1 << 20));
         server.volumes().resize(vol0(server), 11L << 30);
         assertThat(server.volumes().exports().getFirst().clients())
@@ -322,12 +322,12 @@ class ServerTest extends ServerTestBase {
             .anyMatch(address -> address.startsWith("127.0.0.1:"));
       }
       assertThat(read(server, "vol0")).isEqualTo(2);
-      server.volumes().rollBack(vol0(server), server.volumes().volumes().get("s"), Progress.NONE);
+      server.volumes().rollBack(vol0(server), server.volumes().volumes().get("s"), PoolProgressMonitor.NONE);
       assertThat(read(server, "vol0")).isEqualTo(1);
     }
   }
 
-  private static Volume vol0(Server server) throws IOException {
+  private static ThinVolume vol0(Server server) throws IOException {
     return server.volumes().volumes().get("vol0");
   }
 
@@ -341,7 +341,7 @@ class ServerTest extends ServerTestBase {
 
   @Test
   void nobodyConnectsToAVolumeWhileItIsChanged() throws Exception {
-    try (var volumes = Volumes.create(PoolFiles.in(directory), FORMAT)) {
+    try (var volumes = ThinVolumeManager.create(PoolFiles.in(directory), FORMAT)) {
       volumes.createVolume("v", 1 << 20, Set.of(), null, null);
       var exports = new PoolExports(volumes);
 
@@ -363,7 +363,7 @@ class ServerTest extends ServerTestBase {
 
   @Test
   void whoConnectsGetsTheVolumeThatHadTheNameWhateverIsRenamedMeanwhile() throws Exception {
-    try (var volumes = Volumes.create(PoolFiles.in(directory), FORMAT)) {
+    try (var volumes = ThinVolumeManager.create(PoolFiles.in(directory), FORMAT)) {
       volumes.createVolume("v", 1 << 20, Set.of(), null, null);
       volumes.createVolume("other", 2 << 20, Set.of(), null, null);
       var exports = new PoolExports(volumes);
@@ -390,7 +390,7 @@ class ServerTest extends ServerTestBase {
 
   @Test
   void whatIsInTheTrashIsNotServed() throws Exception {
-    try (var volumes = Volumes.create(PoolFiles.in(directory), FORMAT)) {
+    try (var volumes = ThinVolumeManager.create(PoolFiles.in(directory), FORMAT)) {
       volumes.createVolume("v", 1 << 20, Set.of(), null, null);
       volumes.createVolume("gone", 1 << 20, Set.of(OwnTags.trash("was")), null, null);
       var exports = new PoolExports(volumes);
@@ -414,7 +414,7 @@ class ServerTest extends ServerTestBase {
 
   @Test
   void aChangeActsOnTheVolumeThatHadTheNameWhateverIsRenamedMeanwhile() throws Exception {
-    var volumes = Volumes.create(PoolFiles.in(directory), FORMAT);
+    var volumes = ThinVolumeManager.create(PoolFiles.in(directory), FORMAT);
     try (var service = new OpenPool(volumes, new RenamingServing(volumes))) {
       service.volumes().createVolume("v", 1 << 20, Set.of(), null, null);
       service.volumes().createVolume("other", 4 << 20, Set.of(), null, null);
@@ -422,25 +422,25 @@ class ServerTest extends ServerTestBase {
 
       service.resize(volumes.get("v"), 512 << 10);
       assertThat(service.volumes().get("v-renamed").sizeBytes()).isEqualTo(512 << 10);
-      service.rollBack(volumes.get("v-renamed"), volumes.get("s"), Progress.NONE);
+      service.rollBack(volumes.get("v-renamed"), volumes.get("s"), PoolProgressMonitor.NONE);
       assertThat(service.volumes().get("v-renamed-renamed").sizeBytes()).isEqualTo(1 << 20);
-      service.delete(volumes.get("v-renamed-renamed"), Progress.NONE);
+      service.delete(volumes.get("v-renamed-renamed"), PoolProgressMonitor.NONE);
       assertThat(service.list())
           .filteredOn(volume -> !volume.isSnapshot())
-          .extracting(Volume::name, Volume::sizeBytes)
+          .extracting(ThinVolume::name, ThinVolume::sizeBytes)
           .containsExactly(tuple("v-renamed-renamed", 4L << 20));
     }
   }
 
   /// Gives the volume's name to another one just before it is changed.
-  private record RenamingServing(Volumes volumes) implements Serving {
+  private record RenamingServing(ThinVolumeManager volumes) implements Serving {
     @Override
     public List<ExportView> exports() {
       return List.of();
     }
 
     @Override
-    public <T> T undisturbed(Volume volume, Change<T> change) throws IOException {
+    public <T> T undisturbed(ThinVolume volume, Change<T> change) throws IOException {
       var other =
           volumes.list().stream()
               .filter(each -> !each.isSnapshot() && !each.id().equals(volume.id()))
@@ -462,7 +462,7 @@ class ServerTest extends ServerTestBase {
       assertThat(RunningServer.find(directory)).isPresent();
     }
     assertThat(directory.resolve("pool.meta")).doesNotExist();
-    try (var volumes = Volumes.open(files, null)) {
+    try (var volumes = ThinVolumeManager.open(files, null)) {
       assertThat(volumes.details().get("vol0").mappedBlocks()).isOne();
     }
     assertThat(elsewhere).isDirectoryNotContaining("glob:**.served");
@@ -525,7 +525,7 @@ class ServerTest extends ServerTestBase {
     assertThatThrownBy(() -> Server.start(in(elsewhere, socket, freePort()), failing))
         .isInstanceOf(UnsupportedOperationException.class);
     assertThat(socket).doesNotExist();
-    Volumes.open(PoolFiles.in(directory), null).close();
+    ThinVolumeManager.open(PoolFiles.in(directory), null).close();
   }
 
   @Test
@@ -541,7 +541,7 @@ class ServerTest extends ServerTestBase {
     try (var again = new ServerSocket()) {
       again.bind(rest);
     }
-    Volumes.open(PoolFiles.in(directory), null).close();
+    ThinVolumeManager.open(PoolFiles.in(directory), null).close();
   }
 
   @ParameterizedTest
@@ -706,7 +706,7 @@ class ServerTest extends ServerTestBase {
           .isInstanceOf(StorageException.Busy.class)
           .hasMessageContaining("REST cannot listen on 127.0.0.1:");
       assertThat(other.resolve("server.json")).doesNotExist();
-      Volumes.open(PoolFiles.in(other), null).close();
+      ThinVolumeManager.open(PoolFiles.in(other), null).close();
     }
   }
 
@@ -766,7 +766,7 @@ class ServerTest extends ServerTestBase {
   void aWriteThatWaitsForSpaceDoesNotKeepItFromStopping() throws Exception {
     var files = PoolFiles.in(directory);
     var patient = PoolOptions.DEFAULT.withNoSpaceTimeout(Duration.ZERO);
-    try (var volumes = Volumes.create(files, new Volumes.Format(64 << 10, 4 << 20, 0, patient))) {
+    try (var volumes = ThinVolumeManager.create(files, new ThinVolumeManager.FormatOptions(64 << 10, 4 << 20, 0, patient))) {
       volumes.createVolume("vol0", 8 << 20, Set.of(), null, null);
     }
     var server = start();
@@ -792,7 +792,7 @@ class ServerTest extends ServerTestBase {
     } finally {
       server.close();
     }
-    assertThat(Volumes.check(files, Progress.NONE).isSound()).isTrue();
+    assertThat(ThinVolumeManager.check(files, PoolProgressMonitor.NONE).isClean()).isTrue();
     try (var again = start()) {
       assertThat(read(again, "vol0")).isEqualTo(7);
     }

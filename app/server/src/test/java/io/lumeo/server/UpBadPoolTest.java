@@ -8,7 +8,7 @@ import io.lumeo.service.local.ProcessEnvironment;
 import io.lumeo.testing.MetadataFile;
 import io.lumeo.thin.PoolOptions;
 import io.lumeo.thin.volume.PoolFiles;
-import io.lumeo.thin.volume.Volumes;
+import io.lumeo.thin.volume.ThinVolumeManager;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -41,8 +41,8 @@ class UpBadPoolTest {
   void makeAPool() throws IOException {
     files = PoolFiles.in(directory);
     metadata = new MetadataFile(files.metadata());
-    var format = new Volumes.Format(64 << 10, 8L * MIB, 0, PoolOptions.DEFAULT);
-    try (var volumes = Volumes.create(files, format)) {
+    var format = new ThinVolumeManager.FormatOptions(64 << 10, 8L * MIB, 0, PoolOptions.DEFAULT);
+    try (var volumes = ThinVolumeManager.create(files, format)) {
       volumes.createVolume("v", 1L << 30, Set.of("kept"), null, null);
       try (var device = volumes.open("v");
           var arena = Arena.ofConfined()) {

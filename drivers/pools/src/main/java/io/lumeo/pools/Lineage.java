@@ -1,6 +1,6 @@
 package io.lumeo.pools;
 
-import io.lumeo.thin.volume.Volume;
+import io.lumeo.thin.volume.ThinVolume;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.Set;
@@ -15,7 +15,7 @@ record Lineage(Set<Ancestor> ancestors, boolean endsOutside) {
   /// @param gone whether it was deleted, and only its name is known
   record Ancestor(String name, boolean gone) {}
 
-  static Lineage of(PoolState state, Volume volume) {
+  static Lineage of(PoolState state, ThinVolume volume) {
     var line = new HashSet<Ancestor>();
     var at = volume;
     while (line.add(new Ancestor(at.name(), false)) && at.origin() != null) {

@@ -7,10 +7,10 @@ import io.lumeo.common.text.UnitFormat;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.naming.ExportNames;
 import io.lumeo.storage.naming.OwnTags;
-import io.lumeo.thin.Progress;
+import io.lumeo.thin.PoolProgressMonitor;
 import io.lumeo.thin.volume.PoolFiles;
-import io.lumeo.thin.volume.Volume;
-import io.lumeo.thin.volume.Volumes;
+import io.lumeo.thin.volume.ThinVolume;
+import io.lumeo.thin.volume.ThinVolumeManager;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -22,7 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/// A handle to a pool that is open in this process: the engine's [Volumes] and their NBD server.
+/// A handle to a pool that is open in this process: the engine's [ThinVolumeManager] and their NBD server.
 ///
 /// Its mutators are neither planned nor audited, so only plan steps may call them. They identify
 /// volumes by thin ID, since names can be reused at any time. Not final, so that tests can inject
@@ -35,11 +35,11 @@ public class OpenPool implements Closeable {
   /// More than any screen shows; each costs a metadata block read.
   private static final int MOST_PARTS = 4096;
 
-  private final Volumes volumes;
+  private final ThinVolumeManager volumes;
   private final Serving serving;
 
   /// Takes ownership of the pool and closes it with this handle.
-  public OpenPool(Volumes volumes, Serving serving) {
+  public OpenPool(ThinVolumeManager volumes, Serving serving) {
     this.volumes = volumes;
     this.serving = serving;
   }
@@ -49,9 +49,9 @@ public class OpenPool implements Closeable {
   /// @throws IOException if the pool is missing, in use or damaged
   public static OpenPool open(PoolFiles files) throws IOException {
     try {
-      return new OpenPool(Volumes.open(files, null), Serving.NOBODY);
+      return new OpenPool(ThinVolumeManager.open(files, null), Serving.NOBODY);
     } catch (StorageException.ReadOnly _) {
-      return new OpenPool(Volumes.openReadOnly(files), Serving.NOBODY);
+      return new OpenPool(ThinVolumeManager.openReadOnly(files), Serving.NOBODY);
     }
   }
 
@@ -63,19 +63,19 @@ public class OpenPool implements Closeable {
     };
   }
 
-  public Volumes volumes() {
+  public ThinVolumeManager volumes() {
     return volumes;
   }
 
   /// Volumes, clones and snapshots, by name.
-  public List<Volume> list() {
-    return volumes.list().stream().sorted(Comparator.comparing(Volume::name)).toList();
+  public List<ThinVolume> list() {
+    return volumes.list().stream().sorted(Comparator.comparing(ThinVolume::name)).toList();
   }
 
   /// The NBD export names of a pool. Takes time in proportion to the number of volumes.
   ///
   /// @throws IOException if the pool cannot be read
-  public static ExportNames exportNames(Volumes volumes) throws IOException {
+  public static ExportNames exportNames(ThinVolumeManager volumes) throws IOException {
     var index = new PoolState.Index(volumes.list(), volumes::uuid, Map.of());
     return new PoolState(
             new OpenPool(volumes, Serving.NOBODY).summary(), index, List.of(), Instant.EPOCH)
@@ -174,7 +174,7 @@ public class OpenPool implements Closeable {
   /// Runs one action, resolving its UUIDs in `state`.
   ///
   /// @return the bytes reclaimed by a trim, otherwise 0
-  long run(PoolAction action, PoolState state, Progress progress) throws IOException {
+  long run(PoolAction action, PoolState state, PoolProgressMonitor progress) throws IOException {
     switch (action) {
       case PoolAction.CreateVolume a ->
           volumes.createVolume(
@@ -183,7 +183,7 @@ public class OpenPool implements Closeable {
           volumes.createSnapshots(
               a.snapshots().stream()
                   .map(one ->
-                      new Volumes.SnapshotRequest(
+                      new ThinVolumeManager.SnapshotRequest(
                           one.name(), state.get(one.originUuid()).id(), one.tags()))
                   .toList());
       case PoolAction.Clone a ->
@@ -208,7 +208,7 @@ public class OpenPool implements Closeable {
       case PoolAction.Configure a ->
           volumes.setOptions(
               PoolOptionChanges.apply(
-                  a.options(), volumes.keptOptions(), volumes.status().dataBlockBytes()));
+                  a.options(), volumes.storedOptions(), volumes.status().dataBlockBytes()));
       case PoolAction.Message a -> volumes.message(a.text());
     }
     return 0;
@@ -218,7 +218,7 @@ public class OpenPool implements Closeable {
   ///
   /// @throws StorageException.Busy if it would shrink while it has clients, or if its size has
   ///     changed since `volume` was read, so that an extension never shrinks it
-  public void resize(Volume volume, long sizeBytes) throws IOException {
+  public void resize(ThinVolume volume, long sizeBytes) throws IOException {
     if (sizeBytes < volume.sizeBytes()) {
       serving.undisturbed(volume, () -> volumes.resize(volume.id(), volume.sizeBytes(), sizeBytes));
     } else {
@@ -229,7 +229,7 @@ public class OpenPool implements Closeable {
   /// Sets the name and all tags atomically.
   ///
   /// @throws StorageException.Busy if this moves a volume with clients to the trash
-  public void relabel(Volume volume, String name, Set<String> tags) throws IOException {
+  public void relabel(ThinVolume volume, String name, Set<String> tags) throws IOException {
     if (OwnTags.isInTrash(tags) && !OwnTags.isInTrash(volume.tags())) {
       serving.undisturbed(volume, () -> volumes.relabel(volume.id(), name, tags));
     } else {
@@ -241,26 +241,26 @@ public class OpenPool implements Closeable {
   ///
   /// @throws StorageException.Busy if the volume has clients
   /// @throws InterruptedIOException if canceled before it starts
-  public void rollBack(Volume volume, Volume snapshot, Progress progress) throws IOException {
+  public void rollBack(ThinVolume volume, ThinVolume snapshot, PoolProgressMonitor progress) throws IOException {
     if (!progress.update(0, 1)) {
       throw new InterruptedIOException("the rollback was stopped before any change was made");
     }
     serving.undisturbed(volume, () -> volumes.rollback(volume.id(), snapshot.id()));
-    volumes.giveBack(progress);
+    volumes.reclaim(progress);
     progress.update(1, 1);
   }
 
   /// Unmaps whole blocks of zeroes. Returns the bytes unmapped.
   ///
   /// @throws IOException if the volume cannot be read or modified
-  public long trim(Volume volume, Progress progress) throws IOException {
+  public long trim(ThinVolume volume, PoolProgressMonitor progress) throws IOException {
     return volumes.trimZeroes(volume.id(), progress);
   }
 
   /// Deletes a volume. Holds are checked here too, because undo steps are not validated.
   ///
   /// @throws StorageException.Busy if it is held or has clients
-  public void delete(Volume volume, Progress progress) throws IOException {
+  public void delete(ThinVolume volume, PoolProgressMonitor progress) throws IOException {
     try {
       OwnTags.checkNotHeld(volume.name(), volumes.get(volume.id()).tags());
     } catch (StorageFailure.Refused e) {

@@ -15,7 +15,7 @@ import io.lumeo.pools.PoolAction.Resize;
 import io.lumeo.pools.PoolAction.RollBack;
 import io.lumeo.pools.PoolAction.Snapshots;
 import io.lumeo.pools.PoolAction.Trim;
-import io.lumeo.thin.volume.Volume;
+import io.lumeo.thin.volume.ThinVolume;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.SortedSet;
@@ -36,7 +36,7 @@ final class PoolActionChecks {
       case Delete a -> now.volume(a.uuid()).isEmpty();
       case Resize a -> now.has(a.uuid(), volume -> volume.sizeBytes() == a.sizeBytes());
       case Quota a -> now.has(a.uuid(), volume -> Objects.equals(volume.quotaBytes(), a.bytes()));
-      case Freeze a -> now.has(a.uuid(), Volume::isSnapshot);
+      case Freeze a -> now.has(a.uuid(), ThinVolume::isSnapshot);
       case Relabel a ->
           now.has(
               a.uuid(),

@@ -11,7 +11,7 @@ import io.lumeo.storage.StorageFailure.OutOfSpace;
 import io.lumeo.storage.StorageFailure.Refused;
 import io.lumeo.storage.naming.FlatNamespace;
 import io.lumeo.thin.PoolMode;
-import io.lumeo.thin.volume.Volume;
+import io.lumeo.thin.volume.ThinVolume;
 import org.jspecify.annotations.Nullable;
 
 /// Validates a pool change before it starts.
@@ -26,7 +26,7 @@ final class PoolGuards {
     }
   }
 
-  static Volume volume(PoolState state, String uuid) throws NotFound {
+  static ThinVolume volume(PoolState state, String uuid) throws NotFound {
     return state
         .volume(uuid)
         .orElseThrow(() ->
@@ -85,7 +85,7 @@ final class PoolGuards {
     return bytes == null || bytes == 0 ? null : bytes;
   }
 
-  static void notInUse(PoolState state, Volume volume) throws Busy {
+  static void notInUse(PoolState state, ThinVolume volume) throws Busy {
     var clients = state.clients(volume);
     if (!clients.isEmpty()) {
       throw new Busy(
@@ -95,7 +95,7 @@ final class PoolGuards {
   }
 
   /// A snapshot of the volume or of a relative. Any other would replace the content, not revert it.
-  static void isSnapshotOf(PoolState state, Volume snapshot, Volume volume) throws Refused {
+  static void isSnapshotOf(PoolState state, ThinVolume snapshot, ThinVolume volume) throws Refused {
     if (!snapshot.isSnapshot() || !Lineage.of(state, volume).mayMeet(Lineage.of(state, snapshot))) {
       throw new Refused(
           "'%s' is not a snapshot of '%s'; clone it instead"

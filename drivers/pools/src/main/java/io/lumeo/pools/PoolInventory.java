@@ -173,7 +173,7 @@ final class PoolInventory {
     return can;
   }
 
-  private Volume volume(io.lumeo.thin.volume.Volume volume) {
+  private Volume volume(io.lumeo.thin.volume.ThinVolume volume) {
     var origin = state.origin(volume);
     return new Volume(
         state.uuid(volume),
@@ -204,7 +204,7 @@ final class PoolInventory {
 
   /// Snapshots are served by name but are not listed as exports. So every address is that of the
   /// first export with the volume's name as its path.
-  private @Nullable String address(io.lumeo.thin.volume.Volume volume) {
+  private @Nullable String address(io.lumeo.thin.volume.ThinVolume volume) {
     var served = state.exports().isEmpty() ? null : state.exports().getFirst().address();
     if (served == null || OwnTags.isInTrash(volume.tags())) {
       return null;
@@ -215,12 +215,12 @@ final class PoolInventory {
     return EXPORT_NAME.matcher(served).replaceFirst("$1" + exportNames.uriPath(state.ref(volume)));
   }
 
-  private Usage data(io.lumeo.thin.volume.Volume volume) {
+  private Usage data(io.lumeo.thin.volume.ThinVolume volume) {
     return usage(volume.sizeBytes(), state.mappedBytes(volume));
   }
 
   private Set<Capability> capabilities(
-      io.lumeo.thin.volume.Volume volume, @Nullable String origin) {
+      io.lumeo.thin.volume.ThinVolume volume, @Nullable String origin) {
     if (!state.pool().canBeChanged()) {
       return Set.of();
     }

@@ -5,7 +5,7 @@ import static java.util.Objects.requireNonNullElse;
 import io.lumeo.block.StorageException;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.storage.plan.Change.SetPoolOptions;
-import io.lumeo.thin.AutoExtension;
+import io.lumeo.thin.AutoExtendConfig;
 import io.lumeo.thin.DiscardMode;
 import io.lumeo.thin.PoolOptions;
 import java.time.Duration;
@@ -100,8 +100,8 @@ public final class PoolOptionChanges {
     }
   }
 
-  private static @Nullable AutoExtension autoExtension(
-      SetPoolOptions change, @Nullable AutoExtension now) throws StorageException {
+  private static @Nullable AutoExtendConfig autoExtension(
+      SetPoolOptions change, @Nullable AutoExtendConfig now) throws StorageException {
     var step = change.autoExtendStepBytes();
     if (step == null && now != null) {
       step = now.stepBytes();
@@ -121,6 +121,6 @@ public final class PoolOptionChanges {
       throw new StorageException.InvalidArgument(
           "an auto-extend step requires an auto-extend maximum");
     }
-    return new AutoExtension(step, maximum);
+    return new AutoExtendConfig(step, maximum);
   }
 }

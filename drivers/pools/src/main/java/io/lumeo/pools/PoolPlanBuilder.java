@@ -7,8 +7,8 @@ import io.lumeo.storage.naming.VolumeRef;
 import io.lumeo.storage.plan.PlanBuilder;
 import io.lumeo.storage.plan.PlanId;
 import io.lumeo.storage.plan.VolumeUpdate;
-import io.lumeo.thin.volume.Volume;
-import io.lumeo.thin.volume.Volumes;
+import io.lumeo.thin.volume.ThinVolume;
+import io.lumeo.thin.volume.ThinVolumeManager;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedSet;
@@ -40,7 +40,7 @@ final class PoolPlanBuilder extends PlanBuilder<PoolStep, PoolPlanBuilder> {
   @Override
   protected void checkName(String name, @Nullable String renamed) throws StorageFailure {
     if (renamed == null || !name.equals("thin-" + state.get(renamed).id().value())) {
-      PoolGuards.isValid(() -> Volumes.checkNewName(name));
+      PoolGuards.isValid(() -> ThinVolumeManager.checkNewName(name));
     }
   }
 
@@ -73,7 +73,7 @@ final class PoolPlanBuilder extends PlanBuilder<PoolStep, PoolPlanBuilder> {
         .note("this cannot be undone");
   }
 
-  PoolPlanBuilder touching(Volume volume) {
+  PoolPlanBuilder touching(ThinVolume volume) {
     addVolume(state.uuid(volume));
     return require("'%s' has UUID %s", volume.name(), state.uuid(volume));
   }
@@ -103,7 +103,7 @@ final class PoolPlanBuilder extends PlanBuilder<PoolStep, PoolPlanBuilder> {
 
   /// Adds the step that creates a clone.
   PoolPlanBuilder cloneOf(
-      Volume source, String name, SortedSet<String> tags, @Nullable Long quotaBytes) {
+      ThinVolume source, String name, SortedSet<String> tags, @Nullable Long quotaBytes) {
     return step(
         "clone '%s' as '%s'".formatted(source.name(), name),
         new PoolAction.Clone(
@@ -112,7 +112,7 @@ final class PoolPlanBuilder extends PlanBuilder<PoolStep, PoolPlanBuilder> {
   }
 
   /// Adds the step that gives a volume this name and these tags.
-  PoolPlanBuilder relabel(String title, Volume volume, String name, SortedSet<String> tags) {
+  PoolPlanBuilder relabel(String title, ThinVolume volume, String name, SortedSet<String> tags) {
     var uuid = state.uuid(volume);
     return step(
         title,
@@ -120,7 +120,7 @@ final class PoolPlanBuilder extends PlanBuilder<PoolStep, PoolPlanBuilder> {
         new PoolAction.Relabel(uuid, name, tags, volume.name(), volume.tags()));
   }
 
-  PoolPlanBuilder retag(Volume volume, SortedSet<String> tags) {
+  PoolPlanBuilder retag(ThinVolume volume, SortedSet<String> tags) {
     return relabel("change the tags of '%s'".formatted(volume.name()), volume, volume.name(), tags);
   }
 }

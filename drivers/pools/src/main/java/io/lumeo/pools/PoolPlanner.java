@@ -29,8 +29,8 @@ import io.lumeo.storage.plan.Change.WithFileSystem;
 import io.lumeo.storage.plan.PlanId;
 import io.lumeo.storage.plan.TrashPlanner;
 import io.lumeo.thin.PoolMode;
-import io.lumeo.thin.volume.Volume;
-import io.lumeo.thin.volume.Volumes;
+import io.lumeo.thin.volume.ThinVolume;
+import io.lumeo.thin.volume.ThinVolumeManager;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -173,7 +173,7 @@ final class PoolPlanner {
     PoolGuards.isThisPool(state, change.pool());
     PoolGuards.hasRoom(pool);
     var tags = draft.newVolume(change.name(), change.tags()).tags();
-    PoolGuards.isValid(() -> Volumes.checkSize(change.sizeBytes()));
+    PoolGuards.isValid(() -> ThinVolumeManager.checkSize(change.sizeBytes()));
     long size = change.sizeBytes();
     var name = change.name();
     return draft
@@ -210,7 +210,7 @@ final class PoolPlanner {
     return take(snapshots);
   }
 
-  private PoolAction.Snapshot snapshot(Volume origin, String name, Collection<String> tags)
+  private PoolAction.Snapshot snapshot(ThinVolume origin, String name, Collection<String> tags)
       throws StorageFailure {
     var uuid = state.uuid(origin);
     var naming = draft.newSnapshot(uuid, name, tags);
@@ -262,7 +262,7 @@ final class PoolPlanner {
     if (title.isEmpty()) {
       return draft;
     }
-    PoolGuards.isValid(() -> Volumes.checkSize(change.sizeBytes()));
+    PoolGuards.isValid(() -> ThinVolumeManager.checkSize(change.sizeBytes()));
     var resize =
         new PoolAction.Resize(
             change.volume(), volume.name(), volume.sizeBytes(), change.sizeBytes());
@@ -276,7 +276,7 @@ final class PoolPlanner {
 
     long size = change.sizeBytes();
     var from = HumanFormat.bytes(volume.sizeBytes());
-    PoolGuards.isValid(() -> Volumes.checkSize(size));
+    PoolGuards.isValid(() -> ThinVolumeManager.checkSize(size));
     if (size > volume.sizeBytes()) {
       throw new InvalidArgument(
           "cannot shrink '%s' from %s to the larger size %s; extend it instead"
@@ -334,10 +334,10 @@ final class PoolPlanner {
     PoolGuards.isThisPool(state, change.pool());
     PoolGuards.isGrowth(
         "the pool's metadata", pool.status().metadataTotalBytes(), change.sizeBytes());
-    if (change.sizeBytes() > Volumes.maxMetadataBytes()) {
+    if (change.sizeBytes() > ThinVolumeManager.maxMetadataBytes()) {
       throw new Refused(
           "cannot extend the pool's metadata to %s: the format limit is %s"
-              .formatted(HumanFormat.bytes(change.sizeBytes()), HumanFormat.bytes(Volumes.maxMetadataBytes())));
+              .formatted(HumanFormat.bytes(change.sizeBytes()), HumanFormat.bytes(ThinVolumeManager.maxMetadataBytes())));
     }
     if (change.sizeBytes() == pool.status().metadataTotalBytes()) {
       return draft.note("the pool's metadata already has that size");
@@ -555,7 +555,7 @@ final class PoolPlanner {
     return draft.touching(volume).note("'%s' is already active", volume.name());
   }
 
-  private Volume writable(String uuid) throws StorageFailure {
+  private ThinVolume writable(String uuid) throws StorageFailure {
     draft.checkWritable(uuid);
     return state.get(uuid);
   }

@@ -4,9 +4,9 @@ import io.lumeo.block.StorageException;
 import io.lumeo.storage.naming.ExportNames;
 import io.lumeo.storage.naming.OwnTags;
 import io.lumeo.storage.naming.VolumeRef;
-import io.lumeo.thin.DeviceDetails;
+import io.lumeo.thin.ThinDeviceDetails;
 import io.lumeo.thin.ThinId;
-import io.lumeo.thin.volume.Volume;
+import io.lumeo.thin.volume.ThinVolume;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -36,14 +36,14 @@ record PoolState(
   /// The volumes by uuid and by name: a pool can have 100,000, and an inventory looks up the origin
   /// of each.
   static final class Index {
-    private final List<Volume> volumes;
-    private final Map<String, DeviceDetails> details;
+    private final List<ThinVolume> volumes;
+    private final Map<String, ThinDeviceDetails> details;
     private final Map<ThinId, String> uuids = new HashMap<>();
-    private final Map<String, Volume> byUuid = new HashMap<>();
-    private final Map<String, Volume> byName = new HashMap<>();
+    private final Map<String, ThinVolume> byUuid = new HashMap<>();
+    private final Map<String, ThinVolume> byName = new HashMap<>();
 
     /// @param details by name; a volume that was deleted a moment ago has none
-    Index(List<Volume> volumes, Function<Volume, String> uuid, Map<String, DeviceDetails> details) {
+    Index(List<ThinVolume> volumes, Function<ThinVolume, String> uuid, Map<String, ThinDeviceDetails> details) {
       this.volumes = volumes;
       this.details = details;
       for (var volume : volumes) {
@@ -88,7 +88,7 @@ record PoolState(
   static PoolState readNamed(Collection<String> names, OpenPool open, Instant now)
       throws IOException {
     var pool = open.summary();
-    var volumes = new ArrayList<Volume>();
+    var volumes = new ArrayList<ThinVolume>();
     for (var name : names) {
       try {
         volumes.add(open.volumes().get(name));
@@ -111,35 +111,35 @@ record PoolState(
     return new PoolState(current, index, withClients ? open.exports() : List.of(), now);
   }
 
-  List<Volume> volumes() {
+  List<ThinVolume> volumes() {
     return index.volumes;
   }
 
-  Optional<Volume> volume(String uuid) {
+  Optional<ThinVolume> volume(String uuid) {
     return Optional.ofNullable(index.byUuid.get(uuid));
   }
 
   /// Returns a volume that is known to exist in this state.
-  Volume get(String uuid) {
+  ThinVolume get(String uuid) {
     return Objects.requireNonNull(index.byUuid.get(uuid), uuid);
   }
 
   /// Whether the volume exists and meets the condition.
-  boolean has(String uuid, Predicate<Volume> condition) {
+  boolean has(String uuid, Predicate<ThinVolume> condition) {
     return volume(uuid).filter(condition).isPresent();
   }
 
-  Optional<Volume> named(String name) {
+  Optional<ThinVolume> named(String name) {
     return Optional.ofNullable(index.byName.get(name));
   }
 
   /// Finds the volume with this name if the given plan created it.
-  Optional<Volume> made(String name, String plan) {
+  Optional<ThinVolume> made(String name, String plan) {
     return named(name)
         .filter(volume -> OwnTags.runIn(volume.tags()).filter(plan::equals).isPresent());
   }
 
-  VolumeRef ref(Volume volume) {
+  VolumeRef ref(ThinVolume volume) {
     return new VolumeRef(
         uuid(volume), volume.name(), volume.isSnapshot(), origin(volume), volume.tags());
   }
@@ -148,35 +148,35 @@ record PoolState(
     return new ExportNames(volumes().stream().map(this::ref).toList());
   }
 
-  String uuid(Volume volume) {
+  String uuid(ThinVolume volume) {
     return Objects.requireNonNull(index.uuids.get(volume.id()), volume.name());
   }
 
   /// Returns the mapped size, including shared blocks.
-  long mappedBytes(Volume volume) {
+  long mappedBytes(ThinVolume volume) {
     var details = index.details.get(volume.name());
     return details == null ? 0 : details.mappedBlocks() * pool.status().dataBlockBytes();
   }
 
   /// The pool's snapshot clock when it last took part in a snapshot or a rollback.
-  long snapshotTime(Volume volume) {
+  long snapshotTime(ThinVolume volume) {
     var details = index.details.get(volume.name());
     return details == null ? 0 : details.snapshotTime();
   }
 
   /// The pool's snapshot counter when a snapshot was taken; null for other volumes.
-  @Nullable Long sequence(Volume volume) {
+  @Nullable Long sequence(ThinVolume volume) {
     var details = index.details.get(volume.name());
     return details == null || !volume.isSnapshot() ? null : Long.valueOf(details.creationTime());
   }
 
-  List<String> clients(Volume volume) {
+  List<String> clients(ThinVolume volume) {
     return clients.getOrDefault(volume.name(), List.of());
   }
 
   /// Returns the UUID of a volume's origin, or null if there is none or it is unknown. The origin
   /// of a replicated snapshot is the volume on the source system.
-  @Nullable String origin(Volume volume) {
+  @Nullable String origin(ThinVolume volume) {
     var tagged = OwnTags.originIn(volume.tags());
     if (volume.origin() == null) {
       return tagged.orElse(null);
@@ -189,14 +189,14 @@ record PoolState(
 
   /// Returns the origin recorded in the catalog, if it still exists. A newer volume merely reuses
   /// the name of a deleted origin, unless the origin tag shows that the clock was wrong.
-  Optional<Volume> parent(Volume volume) {
+  Optional<ThinVolume> parent(ThinVolume volume) {
     return Optional.ofNullable(volume.origin())
         .flatMap(this::named)
         .filter(
             one -> !isYounger(one, volume) || volume.tags().contains(OwnTags.origin(uuid(one))));
   }
 
-  private static boolean isYounger(Volume one, Volume other) {
+  private static boolean isYounger(ThinVolume one, ThinVolume other) {
     var born = one.createdAt();
     var otherBorn = other.createdAt();
     return born != null && otherBorn != null && born.isAfter(otherBorn);

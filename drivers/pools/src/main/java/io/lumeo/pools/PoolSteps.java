@@ -15,7 +15,7 @@ import io.lumeo.storage.plan.Outcome;
 import io.lumeo.storage.plan.PlanId;
 import io.lumeo.storage.plan.StepFailed;
 import io.lumeo.storage.plan.StepRunner;
-import io.lumeo.thin.volume.Volume;
+import io.lumeo.thin.volume.ThinVolume;
 import java.io.IOException;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -75,7 +75,7 @@ final class PoolSteps implements StepRunner<PoolStep> {
   }
 
   /// Rereads the pool and only the volumes affected by the action.
-  private void lookAt(List<Volume> touched, PoolAction action) throws StorageFailure {
+  private void lookAt(List<ThinVolume> touched, PoolAction action) throws StorageFailure {
     var names = new ArrayList<>(action.newNames());
     if (action instanceof PoolAction.Relabel relabel) {
       names.add(relabel.newName());
@@ -145,7 +145,7 @@ final class PoolSteps implements StepRunner<PoolStep> {
     }
   }
 
-  private static io.lumeo.thin.Progress watched(PoolStep step, ProgressMonitor progress) {
+  private static io.lumeo.thin.PoolProgressMonitor watched(PoolStep step, ProgressMonitor progress) {
     return (done, total) -> {
       progress.report(step.title(), done, total);
       return !progress.isCancelled();
@@ -176,7 +176,7 @@ final class PoolSteps implements StepRunner<PoolStep> {
       throw new AssertionError("step '%s' of plan %s cannot be undone".formatted(step.title(), plan));
     }
     try {
-      pool.run(undo, now, io.lumeo.thin.Progress.NONE);
+      pool.run(undo, now, io.lumeo.thin.PoolProgressMonitor.NONE);
     } catch (IOException e) {
       throw new Partial(
           "plan %s is partially applied: cannot undo the step to %s: %s; the plan can be resumed"
@@ -213,7 +213,7 @@ final class PoolSteps implements StepRunner<PoolStep> {
     return Difference.between(sizes(before, before.volumes()), sizes(now, now.volumes()));
   }
 
-  private static SortedMap<String, Long> sizes(PoolState look, List<Volume> volumes) {
+  private static SortedMap<String, Long> sizes(PoolState look, List<ThinVolume> volumes) {
     var sizes = new TreeMap<String, Long>();
     var pool = look.pool();
     sizes.put(Difference.SEQUENCE, pool.sequence());

@@ -32,7 +32,7 @@ import io.lumeo.storage.plan.PlanExecution;
 import io.lumeo.storage.plan.PlanId;
 import io.lumeo.storage.plan.PlanJournal;
 import io.lumeo.storage.plan.UnfinishedPlan;
-import io.lumeo.thin.volume.Volume;
+import io.lumeo.thin.volume.ThinVolume;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -153,7 +153,7 @@ public final class PoolSystem implements StorageSystem {
     return with(service -> {
       var state = look(service);
       PoolGuards.isThisPool(state, pool);
-      var snapshots = state.volumes().stream().filter(Volume::isSnapshot).toList();
+      var snapshots = state.volumes().stream().filter(ThinVolume::isSnapshot).toList();
       return count(service, state, snapshots, ProgressMonitor.none()).entrySet().stream()
           .map(one -> new SnapshotSpace(one.getKey(), one.getValue(), one.getValue()))
           .toList();
@@ -171,12 +171,12 @@ public final class PoolSystem implements StorageSystem {
   }
 
   private static Map<String, Long> count(
-      OpenPool pool, PoolState state, List<Volume> volumes, ProgressMonitor progress)
+      OpenPool pool, PoolState state, List<ThinVolume> volumes, ProgressMonitor progress)
       throws StorageFailure {
     var bytes = new LinkedHashMap<String, Long>();
     for (var volume : volumes) {
       var what = "compute the exclusive space of '%s'".formatted(volume.name());
-      io.lumeo.thin.Progress watched =
+      io.lumeo.thin.PoolProgressMonitor watched =
           (done, total) -> {
             if (volumes.size() == 1) {
               progress.report(what, done, total);

@@ -1,6 +1,6 @@
 package io.lumeo.pools;
 
-import io.lumeo.thin.volume.Volume;
+import io.lumeo.thin.volume.ThinVolume;
 import java.io.IOException;
 import java.util.List;
 
@@ -20,7 +20,7 @@ public interface Serving {
   /// any time.
   ///
   /// @throws io.lumeo.block.StorageException.Busy naming the clients, if there are any
-  default <T> T undisturbed(Volume volume, Change<T> change) throws IOException {
+  default <T> T undisturbed(ThinVolume volume, Change<T> change) throws IOException {
     return change.make();
   }
 

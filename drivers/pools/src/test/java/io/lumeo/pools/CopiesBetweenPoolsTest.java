@@ -19,7 +19,7 @@ import io.lumeo.storage.plan.Outcome;
 import io.lumeo.testing.SeededTest;
 import io.lumeo.thin.PoolOptions;
 import io.lumeo.thin.volume.PoolFiles;
-import io.lumeo.thin.volume.Volumes;
+import io.lumeo.thin.volume.ThinVolumeManager;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
@@ -57,8 +57,8 @@ class CopiesBetweenPoolsTest {
     Place(String name, int dataBytes) throws IOException {
       directory = Files.createDirectory(dir.resolve(name));
       var options = PoolOptions.DEFAULT.withErrorIfNoSpace(true);
-      Volumes.create(
-              PoolFiles.in(directory), new Volumes.Format(BLOCK, dataBytes, 2 * MIB, options))
+      ThinVolumeManager.create(
+              PoolFiles.in(directory), new ThinVolumeManager.FormatOptions(BLOCK, dataBytes, 2 * MIB, options))
           .close();
       system = new PoolSystem(name, this, dir.resolve("state"), () -> now, new Random(1));
     }
@@ -67,7 +67,7 @@ class CopiesBetweenPoolsTest {
     public OpenPool connect() throws IOException {
       var files = PoolFiles.in(directory);
       return readOnly
-          ? new OpenPool(Volumes.openReadOnly(files), Serving.NOBODY)
+          ? new OpenPool(ThinVolumeManager.openReadOnly(files), Serving.NOBODY)
           : OpenPool.open(files);
     }
 

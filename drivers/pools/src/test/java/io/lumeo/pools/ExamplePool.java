@@ -9,7 +9,7 @@ import io.lumeo.storage.plan.Outcome;
 import io.lumeo.storage.plan.Plan;
 import io.lumeo.thin.PoolOptions;
 import io.lumeo.thin.volume.PoolFiles;
-import io.lumeo.thin.volume.Volumes;
+import io.lumeo.thin.volume.ThinVolumeManager;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
@@ -57,7 +57,7 @@ final class ExamplePool implements PoolAccess, AutoCloseable {
     }
   }
 
-  final Volumes volumes;
+  final ThinVolumeManager volumes;
   final List<ExportView> exports = new ArrayList<>();
   private final Path directory;
   private Trouble trouble = Trouble.FAILS;
@@ -78,8 +78,8 @@ final class ExamplePool implements PoolAccess, AutoCloseable {
     Files.createDirectories(directory);
     var options = PoolOptions.DEFAULT.withErrorIfNoSpace(true);
     volumes =
-        Volumes.create(
-            PoolFiles.in(directory), new Volumes.Format(BLOCK, 16 * MIB, 2 * MIB, options));
+        ThinVolumeManager.create(
+            PoolFiles.in(directory), new ThinVolumeManager.FormatOptions(BLOCK, 16 * MIB, 2 * MIB, options));
     system = another();
   }
 
@@ -118,13 +118,13 @@ final class ExamplePool implements PoolAccess, AutoCloseable {
       }
 
       @Override
-      public List<io.lumeo.thin.volume.Volume> list() {
+      public List<io.lumeo.thin.volume.ThinVolume> list() {
         listings++;
         return super.list();
       }
 
       @Override
-      long run(PoolAction action, PoolState state, io.lumeo.thin.Progress progress)
+      long run(PoolAction action, PoolState state, io.lumeo.thin.PoolProgressMonitor progress)
           throws IOException {
         boolean troubled = changes++ == troubleAt;
         if (troubled) {

@@ -3,9 +3,9 @@ package io.lumeo.pools;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.thin.PoolOptions;
-import io.lumeo.thin.Progress;
+import io.lumeo.thin.PoolProgressMonitor;
 import io.lumeo.thin.volume.PoolFiles;
-import io.lumeo.thin.volume.Volumes;
+import io.lumeo.thin.volume.ThinVolumeManager;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Set;
@@ -19,12 +19,12 @@ class LineageTest {
 
   @TempDir Path directory;
 
-  private Volumes volumes;
+  private ThinVolumeManager volumes;
 
   @BeforeEach
   void makeAPool() throws IOException {
-    var format = new Volumes.Format(64 << 10, 64 * MIB, 0, PoolOptions.DEFAULT);
-    volumes = Volumes.create(PoolFiles.in(directory), format);
+    var format = new ThinVolumeManager.FormatOptions(64 << 10, 64 * MIB, 0, PoolOptions.DEFAULT);
+    volumes = ThinVolumeManager.create(PoolFiles.in(directory), format);
   }
 
   @AfterEach
@@ -79,7 +79,7 @@ class LineageTest {
     volume("v");
     snapshot("v", "s");
     copy("v", "c");
-    volumes.delete("v", Progress.NONE);
+    volumes.delete("v", PoolProgressMonitor.NONE);
 
     assertRelated("c", "s");
   }
@@ -88,7 +88,7 @@ class LineageTest {
   void aVolumeThatOnlyHasTheNameOfAnOriginIsAStranger() throws Exception {
     volume("v");
     snapshot("v", "s");
-    volumes.delete("v", Progress.NONE);
+    volumes.delete("v", PoolProgressMonitor.NONE);
     volume("v");
 
     assertStrange("v", "s");

@@ -5,13 +5,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.storage.plan.Change.SetPoolOptions;
-import io.lumeo.thin.AutoExtension;
+import io.lumeo.thin.AutoExtendConfig;
 import io.lumeo.thin.DiscardMode;
 import io.lumeo.thin.PoolOptions;
-import io.lumeo.thin.Progress;
+import io.lumeo.thin.PoolProgressMonitor;
 import io.lumeo.thin.volume.PoolFiles;
-import io.lumeo.thin.volume.Volume;
-import io.lumeo.thin.volume.Volumes;
+import io.lumeo.thin.volume.ThinVolume;
+import io.lumeo.thin.volume.ThinVolumeManager;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.file.Path;
@@ -32,13 +32,13 @@ class OpenPoolTest {
 
   @TempDir Path directory;
 
-  private Volumes volumes;
+  private ThinVolumeManager volumes;
   private OpenPool pool;
 
   @BeforeEach
   void make() throws IOException {
-    var format = new Volumes.Format(BLOCK, 16 * MIB, 2 * MIB, PoolOptions.DEFAULT);
-    volumes = Volumes.create(PoolFiles.in(directory), format);
+    var format = new ThinVolumeManager.FormatOptions(BLOCK, 16 * MIB, 2 * MIB, PoolOptions.DEFAULT);
+    volumes = ThinVolumeManager.create(PoolFiles.in(directory), format);
     pool = new OpenPool(volumes, Serving.NOBODY);
     volumes.createVolume("v", MIB, Set.of(), null, null);
   }
@@ -58,7 +58,7 @@ class OpenPoolTest {
   }
 
   private void run(PoolAction action) throws IOException {
-    pool.run(action, state(), Progress.NONE);
+    pool.run(action, state(), PoolProgressMonitor.NONE);
   }
 
   private PoolState state() throws IOException {
@@ -68,7 +68,7 @@ class OpenPoolTest {
   @Test
   void theKernelsWordsAreTakenAndGiven() throws IOException {
     volumes.message("create_thin 7");
-    assertThat(volumes.get("thin-7").kind()).isEqualTo(Volume.Kind.VOLUME);
+    assertThat(volumes.get("thin-7").kind()).isEqualTo(ThinVolume.Kind.VOLUME);
     assertThat(pool.status().statusLine()).startsWith("0 32768 thin-pool 0 ");
     assertThat(pool.exports()).isEmpty();
   }
@@ -109,11 +109,11 @@ class OpenPoolTest {
   @Test
   void whatSomebodyHoldsIsNotDeleted() throws IOException {
     pool.relabel(volumes.get("v"), "v", Set.of("lumeo.hold=ann"));
-    assertThatThrownBy(() -> pool.delete(volumes.get("v"), Progress.NONE))
+    assertThatThrownBy(() -> pool.delete(volumes.get("v"), PoolProgressMonitor.NONE))
         .isInstanceOf(StorageException.Busy.class)
         .hasMessageContaining("v is held by ann");
     pool.relabel(volumes.get("v"), "v", Set.of());
-    pool.delete(volumes.get("v"), Progress.NONE);
+    pool.delete(volumes.get("v"), PoolProgressMonitor.NONE);
     assertThat(pool.list()).isEmpty();
   }
 
@@ -147,7 +147,7 @@ class OpenPoolTest {
     assertThat(changed.metadataSizeBytes()).isEqualTo(4 * MIB);
     assertThat(changed.lowWaterBytes()).isEqualTo(2 * BLOCK);
     assertThat(changed.sequence()).isGreaterThan(before);
-    assertThat(volumes.keptOptions())
+    assertThat(volumes.storedOptions())
         .isEqualTo(
             PoolOptions.DEFAULT
                 .withLowWaterBlocks(2)
@@ -156,7 +156,7 @@ class OpenPoolTest {
                 .withErrorIfNoSpace(true)
                 .withNoSpaceTimeout(Duration.ofSeconds(5))
                 .withCommitPeriod(Duration.ofSeconds(30))
-                .withAutoExtension(new AutoExtension(MIB, 64 * MIB)));
+                .withAutoExtension(new AutoExtendConfig(MIB, 64 * MIB)));
   }
 
   @Test
@@ -203,7 +203,7 @@ class OpenPoolTest {
   @Test
   void aVolumeOfOthersIsListedByItsNumber() throws IOException {
     volumes.message("create_thin 3");
-    assertThat(pool.list()).extracting(Volume::name).containsExactly("thin-3", "v");
+    assertThat(pool.list()).extracting(ThinVolume::name).containsExactly("thin-3", "v");
     volumes.setTags("v", Set.of("b", "a"));
     assertThat(volumes.get("v").tags()).containsExactly("a", "b");
   }

@@ -157,7 +157,7 @@ class PoolPlansUnderTroubleTest {
     seen.add(
         "%d %d %s"
             .formatted(
-                status.dataTotalBytes(), status.metadataTotalBytes(), pool.volumes.keptOptions()));
+                status.dataTotalBytes(), status.metadataTotalBytes(), pool.volumes.storedOptions()));
     return seen;
   }
 
@@ -313,7 +313,7 @@ class PoolPlansUnderTroubleTest {
           pool.system.plan(new Change.RollBack(pool.uuid("v"), pool.uuid("s"), true, "before"));
       pool.troubleAt(1, Trouble.DIES_BEFORE);
       assertThatThrownBy(() -> pool.apply(plan)).isInstanceOf(Killed.class);
-      pool.volumes.delete("s", io.lumeo.thin.Progress.NONE);
+      pool.volumes.delete("s", io.lumeo.thin.PoolProgressMonitor.NONE);
       var restarted = pool.another();
       var outcome = restarted.finish(restarted.unfinished().getFirst(), ProgressMonitor.none());
       assertThat(outcome.result()).isEqualTo(Result.UNDONE);

@@ -3,7 +3,7 @@ package io.lumeo.pools;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.thin.ThinId;
-import io.lumeo.thin.volume.Volume;
+import io.lumeo.thin.volume.ThinVolume;
 import java.nio.file.Path;
 import java.util.AbstractList;
 import java.util.List;
@@ -40,7 +40,7 @@ class PoolStateTest {
   @Test
   void howOftenAVolumeIsLookedAtDoesNotDependOnHowManyThereAre(@TempDir Path directory)
       throws Exception {
-    var volumes = new Counted<Volume>(PoolStateTest::snapshot);
+    var volumes = new Counted<ThinVolume>(PoolStateTest::snapshot);
     var exports =
         new Counted<ExportView>(i ->
             new ExportView(
@@ -63,12 +63,12 @@ class PoolStateTest {
     assertThat(exports.taken).isLessThan(10 * MANY);
   }
 
-  private static Volume snapshot(int i) {
-    return new Volume(
+  private static ThinVolume snapshot(int i) {
+    return new ThinVolume(
         "v" + i,
         new ThinId(i),
         512,
-        Volume.Kind.SNAPSHOT,
+        ThinVolume.Kind.SNAPSHOT,
         "v" + (i - 1),
         ExamplePool.NOW,
         ExamplePool.tags(),

@@ -39,7 +39,7 @@ import io.lumeo.thin.DiscardMode;
 import io.lumeo.thin.PoolMode;
 import io.lumeo.thin.PoolStatus;
 import io.lumeo.thin.volume.PoolFiles;
-import io.lumeo.thin.volume.Volumes;
+import io.lumeo.thin.volume.ThinVolumeManager;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.file.Files;
@@ -155,7 +155,7 @@ class PoolSystemTest {
     assertThat(pool.volume("s").origin()).isEqualTo(origin);
     pool.volumes.rename("v", "w");
     assertThat(pool.volume("s").origin()).isEqualTo(origin);
-    pool.volumes.delete("w", io.lumeo.thin.Progress.NONE);
+    pool.volumes.delete("w", io.lumeo.thin.PoolProgressMonitor.NONE);
     assertThat(pool.volume("s").origin()).isNull();
     pool.foreign("w");
     assertThat(pool.volume("s").origin()).isNull();
@@ -196,8 +196,8 @@ class PoolSystemTest {
     assertThatThrownBy(nowhere::usage).isInstanceOf(NotFound.class);
   }
 
-  private static Volumes open(Path directory) throws IOException {
-    return Volumes.open(PoolFiles.in(directory), null);
+  private static ThinVolumeManager open(Path directory) throws IOException {
+    return ThinVolumeManager.open(PoolFiles.in(directory), null);
   }
 
   @FunctionalInterface
@@ -942,8 +942,8 @@ class PoolSystemTest {
     pool = new ExamplePool(directory.resolve("another"));
   }
 
-  private Volumes readOnly() throws IOException {
-    return Volumes.openReadOnly(PoolFiles.in(directory));
+  private ThinVolumeManager readOnly() throws IOException {
+    return ThinVolumeManager.openReadOnly(PoolFiles.in(directory));
   }
 
   // --- plans that no longer hold

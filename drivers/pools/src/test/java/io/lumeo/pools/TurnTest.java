@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.lumeo.block.StorageException;
 import io.lumeo.thin.PoolOptions;
 import io.lumeo.thin.volume.PoolFiles;
-import io.lumeo.thin.volume.Volumes;
+import io.lumeo.thin.volume.ThinVolumeManager;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -18,7 +18,7 @@ class TurnTest {
   void whoFindsAPoolOpenForAMomentGetsItAfterwards(@TempDir Path directory) throws IOException {
     var files = PoolFiles.in(directory);
     var other =
-        Volumes.create(files, new Volumes.Format(64 << 10, 16 << 20, 2 << 20, PoolOptions.DEFAULT));
+        ThinVolumeManager.create(files, new ThinVolumeManager.FormatOptions(64 << 10, 16 << 20, 2 << 20, PoolOptions.DEFAULT));
     var tries = new AtomicInteger();
 
     var opened =
@@ -26,7 +26,7 @@ class TurnTest {
           if (tries.incrementAndGet() == 3) {
             other.close();
           }
-          return Volumes.open(files, null);
+          return ThinVolumeManager.open(files, null);
         });
 
     opened.close();

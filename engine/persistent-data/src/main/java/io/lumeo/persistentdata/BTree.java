@@ -11,24 +11,24 @@ import java.util.OptionalLong;
 /// one instance serves all trees of a value type.
 ///
 /// Nodes are shared between trees (a snapshot is an additional reference to a root) and shadowed on
-/// write; see [TransactionManager]. Keys are `0 ≤ key < Long.MAX_VALUE`. [BTreeInsertion] and
-/// [BTreeRemoval] keep every non-root node at least one third full.
+/// write; see [TransactionManager]. Keys are `0 ≤ key < Long.MAX_VALUE`. [BTreeInserter] and
+/// [BTreeRemover] keep every non-root node at least one third full.
 ///
 /// **Thread safety.** As for [TransactionManager]: one writer, any number of readers.
 public final class BTree {
   private final TransactionManager transaction;
   private final int valueBytes;
-  private final ShadowPath path;
-  private final BTreeInsertion insertion;
-  private final BTreeRemoval removal;
+  private final BTreeShadowPath path;
+  private final BTreeInserter insertion;
+  private final BTreeRemover removal;
 
   /// Creates an accessor for trees whose values are of `type`.
-  public BTree(TransactionManager transaction, ValueType type) {
+  public BTree(TransactionManager transaction, BTreeValueType type) {
     this.transaction = transaction;
     this.valueBytes = type.sizeBytes();
-    this.path = new ShadowPath(transaction, type);
-    this.insertion = new BTreeInsertion(transaction, path);
-    this.removal = new BTreeRemoval(transaction, type, path);
+    this.path = new BTreeShadowPath(transaction, type);
+    this.insertion = new BTreeInserter(transaction, path);
+    this.removal = new BTreeRemover(transaction, type, path);
   }
 
   /// Creates an empty tree and returns its root.
@@ -54,10 +54,10 @@ public final class BTree {
   /// Like [#lookup], but returns `unknown` unless all nodes on the path are cached. Never blocks.
   ///
   /// @throws IOException if the tree is damaged
-  public long lookupAtOnce(long root, long key, long absent, long unknown) throws IOException {
+  public long lookupCached(long root, long key, long absent, long unknown) throws IOException {
     long block = root;
-    for (int depth = 0; depth < ShadowPath.MAX_DEPTH; depth++) {
-      var node = transaction.nodeAtOnce(block);
+    for (int depth = 0; depth < BTreeShadowPath.MAX_DEPTH; depth++) {
+      var node = transaction.cachedNode(block);
       if (node == null) {
         return unknown;
       }
@@ -88,7 +88,7 @@ public final class BTree {
   /// Returns the leaf whose key range covers `key`.
   byte[] leaf(long root, long key) throws IOException {
     long block = root;
-    for (int depth = 0; depth < ShadowPath.MAX_DEPTH; depth++) {
+    for (int depth = 0; depth < BTreeShadowPath.MAX_DEPTH; depth++) {
       var node = transaction.node(block);
       if (BTreeNode.isLeaf(node)) {
         BTreeNode.requireValueSize(node, block, valueBytes);
@@ -106,8 +106,8 @@ public final class BTree {
   /// @throws IOException if a metadata block is unreadable or damaged
   public boolean isPathShared(long root, long key) throws IOException {
     long block = root;
-    for (int depth = 0; depth < ShadowPath.MAX_DEPTH; depth++) {
-      if (transaction.isSharedOrWas(block)) {
+    for (int depth = 0; depth < BTreeShadowPath.MAX_DEPTH; depth++) {
+      if (transaction.isOrWasShared(block)) {
         return true;
       }
       var node = transaction.node(block);
@@ -129,12 +129,12 @@ public final class BTree {
   }
 
   /// Returns an upper bound on the entry count, derived from the root and the tree's height.
-  long maxEntries(long root, TreeCost cost) throws IOException {
+  long maxEntries(long root, BTreeCostModel cost) throws IOException {
     var node = transaction.node(root);
     int rootEntries = BTreeNode.entryCount(node);
-    for (int levels = 0; levels < ShadowPath.MAX_DEPTH; levels++) {
+    for (int levels = 0; levels < BTreeShadowPath.MAX_DEPTH; levels++) {
       if (BTreeNode.isLeaf(node)) {
-        return cost.entriesUnder(rootEntries, levels);
+        return cost.maxEntriesUnder(rootEntries, levels);
       }
       node = transaction.node(BTreeNode.longValue(node, 0));
     }
@@ -147,7 +147,7 @@ public final class BTree {
   ///
   /// @throws IOException if a metadata block is unreadable or damaged
   public KeyRange exclusiveKeys(long root, long begin, long maxKeys) throws IOException {
-    return new ExclusiveLeaves(transaction, begin, maxKeys).find(root);
+    return new ExclusiveLeafFinder(transaction, begin, maxKeys).find(root);
   }
 
   // Traversal
@@ -168,8 +168,8 @@ public final class BTree {
   /// Visits the entries with keys in `[begin, end)` in ascending order.
   ///
   /// @throws IOException if a node is unreadable or damaged, or the visitor fails
-  public void forEach(long root, long begin, long end, EntryVisitor visitor) throws IOException {
-    new BTreeWalk(transaction, valueBytes, begin, end).forEachEntry(root, visitor);
+  public void forEach(long root, long begin, long end, BTreeEntryVisitor visitor) throws IOException {
+    new BTreeWalker(transaction, valueBytes, begin, end).forEachEntry(root, visitor);
   }
 
   /// Visits, in ascending order, the keys in `[begin, end)` at which two trees with 8-byte values
@@ -178,23 +178,23 @@ public final class BTree {
   /// @param absent the value reported for a missing entry; must differ from all real values
   /// @throws IOException if a node is unreadable or damaged, or the visitor fails
   public void forEachDifference(
-      long olderRoot, long newerRoot, long begin, long end, long absent, DifferenceVisitor visitor)
+      long olderRoot, long newerRoot, long begin, long end, long absent, BTreeDiffVisitor visitor)
       throws IOException {
-    new BTreeDifference(transaction, begin, end, absent).forEach(olderRoot, newerRoot, visitor);
+    new BTreeDiff(transaction, begin, end, absent).forEach(olderRoot, newerRoot, visitor);
   }
 
   /// Visits all nodes of the tree, and reports damaged nodes to `visitor`.
   ///
   /// @throws IOException if the visitor fails
-  public void walk(long root, NodeVisitor visitor) throws IOException {
+  public void walk(long root, BTreeNodeVisitor visitor) throws IOException {
     walk(root, 0, Long.MAX_VALUE, visitor);
   }
 
   /// Visits the nodes that can hold keys in `[begin, end)`, and reports damaged nodes to `visitor`.
   ///
   /// @throws IOException if the visitor fails
-  public void walk(long root, long begin, long end, NodeVisitor visitor) throws IOException {
-    new BTreeWalk(transaction, valueBytes, begin, end).forEachNode(root, visitor);
+  public void walk(long root, long begin, long end, BTreeNodeVisitor visitor) throws IOException {
+    new BTreeWalker(transaction, valueBytes, begin, end).forEachNode(root, visitor);
   }
 
   // Insertion
@@ -203,7 +203,7 @@ public final class BTree {
   ///
   /// @throws IOException if the metadata is full, unreadable or damaged
   public long insert(long root, long key, long value) throws IOException {
-    int index = makeEntry(root, key);
+    int index = ensureEntry(root, key);
     BTreeNode.setLongValue(path.leaf(), index, value);
     return path.root();
   }
@@ -214,7 +214,7 @@ public final class BTree {
   ///
   /// @throws IOException if the metadata is full, unreadable or damaged
   public long insert(long root, long key, MemorySegment value) throws IOException {
-    int index = makeEntry(root, key);
+    int index = ensureEntry(root, key);
     var leaf = path.leaf();
     MemorySegment.copy(
         value, ValueLayout.JAVA_BYTE, 0, leaf, BTreeNode.valueOffset(leaf, index), valueBytes);
@@ -223,7 +223,7 @@ public final class BTree {
 
   /// Shadows and returns the leaf that covers `key`, for in-place updates. [#changedRoot] returns
   /// the new root.
-  byte[] leafToChange(long root, long key) throws IOException {
+  byte[] writableLeaf(long root, long key) throws IOException {
     path.follow(root, key);
     return path.leaf();
   }
@@ -232,8 +232,8 @@ public final class BTree {
     return path.root();
   }
 
-  private int makeEntry(long root, long key) throws IOException {
-    return insertion.makeEntry(root, Objects.checkIndex(key, Long.MAX_VALUE));
+  private int ensureEntry(long root, long key) throws IOException {
+    return insertion.ensureEntry(root, Objects.checkIndex(key, Long.MAX_VALUE));
   }
 
   // Removal
@@ -241,24 +241,24 @@ public final class BTree {
   /// Removes the entry of `key`, if present, and decrements its value.
   ///
   /// @throws IOException if the metadata is full, unreadable or damaged
-  public Removal remove(long root, long key) throws IOException {
+  public BTreeRemovalResult remove(long root, long key) throws IOException {
     if (BTreeNode.find(leaf(root, key), key) < 0) {
-      return new Removal(root, 0);
+      return new BTreeRemovalResult(root, 0);
     }
-    return new Removal(removal.removeKey(root, key), 1);
+    return new BTreeRemovalResult(removal.removeKey(root, key), 1);
   }
 
   /// Removes the entries with keys in `[begin, end)` and decrements their values. Subtrees entirely
   /// within the range are dropped as a unit, but are still read to count their entries.
   ///
   /// @throws IOException if the metadata is full, unreadable or damaged
-  public Removal removeRange(long root, long begin, long end) throws IOException {
-    var done = new Removal(root, 0);
+  public BTreeRemovalResult removeRange(long root, long begin, long end) throws IOException {
+    var done = new BTreeRemovalResult(root, 0);
     for (var first = firstKey(root, begin, end);
         first.isPresent();
         first = firstKey(done.root(), begin, end)) {
-      var step = removal.removeSome(done.root(), begin, first.getAsLong(), end);
-      done = new Removal(step.root(), done.count() + step.count());
+      var step = removal.removeBatch(done.root(), begin, first.getAsLong(), end);
+      done = new BTreeRemovalResult(step.root(), done.count() + step.count());
     }
     return done;
   }

@@ -20,7 +20,7 @@ public final class BTreeLoader {
   private static final int MIN = MAX / 3;
 
   private final TransactionManager transaction;
-  private final ValueType type;
+  private final BTreeValueType type;
 
   /// A hash table of all nodes, with linear probing: a checksum in the high half, the block in the
   /// low one.
@@ -35,7 +35,7 @@ public final class BTreeLoader {
   public record Node(long block, long firstKey, long lastKey, int entryCount) {}
 
   /// @param type increments the targets of the values, once per stored leaf
-  public BTreeLoader(TransactionManager transaction, ValueType type) {
+  public BTreeLoader(TransactionManager transaction, BTreeValueType type) {
     this.transaction = transaction;
     this.type = type;
     this.stored = new long[(int) (transaction.blockCount() * 3 / 2 + 1)];
@@ -50,7 +50,7 @@ public final class BTreeLoader {
   /// reference to the root.
   ///
   /// @throws IOException if the metadata is full, unreadable or damaged
-  public long tree(List<Node> leaves) throws IOException {
+  public long buildTree(List<Node> leaves) throws IOException {
     if (leaves.isEmpty()) {
       return new BTree(transaction, type).createEmpty();
     }

@@ -115,7 +115,7 @@ final class BTreeNode {
   }
 
   /// Verifies that two nodes can exchange entries, as siblings in a consistent tree can.
-  static void verifyAlike(byte[] node, byte[] sibling) throws StorageException.Damaged {
+  static void verifyCompatible(byte[] node, byte[] sibling) throws StorageException.Damaged {
     if (flags(node) != flags(sibling) || valueBytes(node) != valueBytes(sibling)) {
       throw damaged(
           BlockHeader.blockNumber(sibling),
@@ -123,14 +123,14 @@ final class BTreeNode {
     }
   }
 
-  static StorageException.Damaged damaged(long block, String why) {
+  static StorageException.Damaged damaged(long block, String reason) {
     return new StorageException.Damaged(
-        "B-tree node in metadata block %d is damaged: %s".formatted(block, why),
+        "B-tree node in metadata block %d is damaged: %s".formatted(block, reason),
         Remedy.manual("check the metadata"));
   }
 
   static StorageException.Damaged tooDeep(long root) {
-    return damaged(root, "its subtree is deeper than %d levels".formatted(ShadowPath.MAX_DEPTH));
+    return damaged(root, "its subtree is deeper than %d levels".formatted(BTreeShadowPath.MAX_DEPTH));
   }
 
   /// Checks that the leaf's value size is `valueBytes`.

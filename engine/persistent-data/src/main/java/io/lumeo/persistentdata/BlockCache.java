@@ -44,11 +44,11 @@ final class BlockCache {
 
   /// Reads and verifies one block.
   @FunctionalInterface
-  interface Source {
-    Frame read(long block, BlockKind kind) throws IOException;
+  interface BlockLoader {
+    CacheFrame read(long block, BlockKind kind) throws IOException;
   }
 
-  private final Source source;
+  private final BlockLoader loader;
   private final int sets;
 
   /// A hint of the block in each way. A hit is confirmed against the block's own header, so tags,
@@ -57,25 +57,25 @@ final class BlockCache {
 
   private final byte[][] bytes;
   private final boolean[] used;
-  private final AtomicReferenceArray<@Nullable Frame> frames;
+  private final AtomicReferenceArray<@Nullable CacheFrame> frames;
 
   /// The tag of the block that each set last rejected. Guarded by the set's lock.
-  private final int[] turnedAway;
+  private final int[] lastRejected;
 
   private final Object[] locks;
-  private volatile Map<Long, Frame> dirty = new ConcurrentHashMap<>();
-  private volatile Map<Long, Frame> sealed = Map.of();
+  private volatile Map<Long, CacheFrame> dirty = new ConcurrentHashMap<>();
+  private volatile Map<Long, CacheFrame> sealed = Map.of();
 
   /// A cache of about `capacityBytes`, at least one set.
-  BlockCache(Source source, long capacityBytes) {
-    this.source = source;
+  BlockCache(BlockLoader loader, long capacityBytes) {
+    this.loader = loader;
     long ways = Math.clamp(capacityBytes / FRAME_BYTES, WAYS, Integer.MAX_VALUE - WAYS);
     this.sets = (int) (ways / WAYS);
     this.tags = new int[sets * WAYS];
     this.bytes = new byte[sets * WAYS][];
     this.used = new boolean[sets * WAYS];
     this.frames = new AtomicReferenceArray<>(sets * WAYS);
-    this.turnedAway = new int[sets];
+    this.lastRejected = new int[sets];
     this.locks = new Object[Math.min(sets, MAX_LOCKS)];
     for (int i = 0; i < locks.length; i++) {
       locks[i] = new Object();
@@ -86,12 +86,12 @@ final class BlockCache {
   ///
   /// @throws StorageException.Damaged if the block is of another kind
   byte[] bytes(long block, BlockKind kind) throws IOException {
-    var cached = bytesAtOnce(block, kind);
+    var cached = cachedBytes(block, kind);
     return cached == null ? load(block, kind).bytes() : cached;
   }
 
   /// Returns the block's bytes if cached, otherwise null. Never blocks.
-  byte @Nullable [] bytesAtOnce(long block, BlockKind kind) {
+  byte @Nullable [] cachedBytes(long block, BlockKind kind) {
     int tag = tag(block, kind);
     int first = set(block) * WAYS;
     for (int way = first; way < first + WAYS; way++) {
@@ -117,12 +117,12 @@ final class BlockCache {
   }
 
   /// Like [#bytes], for the writer, which needs to know the transaction that created the frame.
-  Frame frame(long block, BlockKind kind) throws IOException {
+  CacheFrame frame(long block, BlockKind kind) throws IOException {
     var frame = find(block);
     return frame != null && frame.kind() == kind ? frame : load(block, kind);
   }
 
-  private @Nullable Frame find(long block) {
+  private @Nullable CacheFrame find(long block) {
     int first = set(block) * WAYS;
     for (int way = first; way < first + WAYS; way++) {
       if ((tags[way] & ((1 << KIND_SHIFT) - 1)) == (int) block) {
@@ -136,7 +136,7 @@ final class BlockCache {
     return null;
   }
 
-  private Frame load(long block, BlockKind kind) throws IOException {
+  private CacheFrame load(long block, BlockKind kind) throws IOException {
     synchronized (lock(block)) {
       var frame = find(block);
       if (frame == null) {
@@ -146,9 +146,9 @@ final class BlockCache {
           frame = sealed.get(block);
         }
         if (frame == null) {
-          frame = source.read(block, kind);
+          frame = loader.read(block, kind);
         }
-        if (isWelcome(frame)) {
+        if (admit(frame)) {
           publish(frame);
         }
       }
@@ -162,7 +162,7 @@ final class BlockCache {
   }
 
   /// Adds a frame of the running transaction, in place of any older frame of its block.
-  void add(Frame frame) {
+  void add(CacheFrame frame) {
     synchronized (lock(frame.block())) {
       dirty.put(frame.block(), frame);
       publish(frame);
@@ -191,7 +191,7 @@ final class BlockCache {
   }
 
   /// Seals the dirty frames, which are immutable from then on, and returns them.
-  Collection<Frame> seal() {
+  Collection<CacheFrame> seal() {
     sealed = dirty;
     dirty = new ConcurrentHashMap<>();
     return sealed.values();
@@ -203,13 +203,13 @@ final class BlockCache {
   }
 
   /// Decides whether a loaded frame enters the table. Requires the set's lock.
-  private boolean isWelcome(Frame frame) {
+  private boolean admit(CacheFrame frame) {
     int set = set(frame.block());
     int tag = tag(frame.block(), frame.kind());
-    if (turnedAway[set] == tag || hasEmptyWay(set)) {
+    if (lastRejected[set] == tag || hasEmptyWay(set)) {
       return true;
     }
-    turnedAway[set] = tag;
+    lastRejected[set] = tag;
     return false;
   }
 
@@ -224,7 +224,7 @@ final class BlockCache {
 
   /// Stores the frame in the way that holds the block's older frame, in an empty way, or in one not
   /// used since the last pass. Requires the set's lock.
-  private void publish(Frame frame) {
+  private void publish(CacheFrame frame) {
     int first = set(frame.block()) * WAYS;
     int free = -1;
     for (int way = first; way < first + WAYS; way++) {
@@ -242,8 +242,8 @@ final class BlockCache {
 
   /// Picks the way to evict. Starting from the incoming block's number works as well as keeping a
   /// clock hand.
-  private int victim(int first, Frame newcomer) {
-    for (int i = (int) newcomer.block(); ; i++) {
+  private int victim(int first, CacheFrame incoming) {
+    for (int i = (int) incoming.block(); ; i++) {
       int way = first + i % WAYS;
       if (!used[way]) {
         return way;
@@ -252,7 +252,7 @@ final class BlockCache {
     }
   }
 
-  private void put(int way, Frame frame) {
+  private void put(int way, CacheFrame frame) {
     tags[way] = tag(frame.block(), frame.kind());
     used[way] = false;
     BYTES.setRelease(bytes, way, frame.bytes());

@@ -9,11 +9,11 @@ public enum BlockKind {
   BITMAP(240779, "a space-map bitmap");
 
   private final int salt;
-  private final String words;
+  private final String description;
 
-  BlockKind(int salt, String words) {
+  BlockKind(int salt, String description) {
     this.salt = salt;
-    this.words = words;
+    this.description = description;
   }
 
   /// The number that is XORed into the checksum of such a block.
@@ -23,6 +23,6 @@ public enum BlockKind {
 
   @Override
   public String toString() {
-    return words;
+    return description;
   }
 }

@@ -13,7 +13,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /// The reference counts of a pool's data blocks. It consists of bitmaps, a B-tree of [index
-/// entries][IndexEntry] that locates them, and a B-tree for counts of three or more.
+/// entries][SpaceMapIndexEntry] that locates them, and a B-tree for counts of three or more.
 ///
 /// The index entries are kept in memory, 16 bytes per 16,320 blocks, and written to the tree by
 /// [#commit].
@@ -21,15 +21,15 @@ import org.jspecify.annotations.Nullable;
 /// **Thread safety.** One writer, as for [TransactionManager]. Any thread may call [#count]; a call
 /// that races with an update of the same block may return the old or the new count, or throw.
 public final class DiskSpaceMap {
-  private static final int ENTRIES = Bitmap.ENTRIES;
-  private static final TreeCost INDEX_COST = TreeCost.ofValues(IndexEntry.BYTES);
+  private static final int ENTRIES = SpaceMapBitmap.ENTRIES;
+  private static final BTreeCostModel INDEX_COST = BTreeCostModel.ofValues(SpaceMapIndexEntry.BYTES);
   private static final int MAX_BITMAPS = Integer.MAX_VALUE - 8;
-  private static final VarHandle PLACE = MethodHandles.arrayElementVarHandle(long[].class);
+  private static final VarHandle BITMAP_BLOCK = MethodHandles.arrayElementVarHandle(long[].class);
 
   private final TransactionManager transaction;
   private final BTree indexTree;
-  private final OverflowTree overflow;
-  private final MemorySegment indexEntry = MemorySegment.ofArray(new byte[IndexEntry.BYTES]);
+  private final RefCountOverflowTree overflow;
+  private final MemorySegment indexEntry = MemorySegment.ofArray(new byte[SpaceMapIndexEntry.BYTES]);
 
   private long indexRoot;
   private volatile long blockCount;
@@ -44,28 +44,28 @@ public final class DiskSpaceMap {
   private final BitSet changed = new BitSet();
 
   /// The bitmap last modified in this transaction. The next update often hits the same one.
-  private @Nullable Frame lastShadow;
+  private @Nullable CacheFrame lastShadow;
 
   /// The blocks freed since the last seal, and the unreleased blocks freed by sealed transactions.
-  private FreedBlocks freed = new FreedBlocks();
+  private FreedBlockSet freed = new FreedBlockSet();
 
-  private final List<FreedBlocks> sealedFreed = new ArrayList<>();
+  private final List<FreedBlockSet> sealedFreed = new ArrayList<>();
 
   /// Blocks that lost a reference but still have others, in the running and in the sealed
   /// transaction. The last commit may still share them.
-  private volatile FreedBlocks dropped = new FreedBlocks();
+  private volatile FreedBlockSet dropped = new FreedBlockSet();
 
-  private volatile FreedBlocks sealedDropped = new FreedBlocks();
+  private volatile FreedBlockSet sealedDropped = new FreedBlockSet();
 
   /// [Reserved][#reserve] blocks: free on disk, but skipped by the allocator.
-  private final FreedBlocks reserved = new FreedBlocks();
+  private final FreedBlockSet reserved = new FreedBlockSet();
 
   private long cursor;
 
   private DiskSpaceMap(TransactionManager transaction) {
     this.transaction = transaction;
-    this.indexTree = new BTree(transaction, ValueType.plain(IndexEntry.BYTES));
-    this.overflow = new OverflowTree(transaction, "data");
+    this.indexTree = new BTree(transaction, BTreeValueType.plain(SpaceMapIndexEntry.BYTES));
+    this.overflow = new RefCountOverflowTree(transaction, "data");
   }
 
   /// Creates a space map of `blockCount` free blocks.
@@ -114,11 +114,11 @@ public final class DiskSpaceMap {
         0,
         bitmapCount,
         (bitmap, node, offset) -> {
-          var entry = IndexEntry.read(node, offset);
+          var entry = SpaceMapIndexEntry.read(node, offset);
           bitmaps[(int) bitmap] = entry.block();
           zeroes[(int) bitmap] = Math.clamp(entry.freeCount(), 0, ENTRIES);
           noneFreeBefore[(int) bitmap] = Math.clamp(entry.noneFreeBefore(), 0, ENTRIES);
-          changed.set((int) bitmap, entry.misleads(indexEntry((int) bitmap)));
+          changed.set((int) bitmap, entry.contradicts(indexEntry((int) bitmap)));
           found[0]++;
           return true;
         });
@@ -131,7 +131,7 @@ public final class DiskSpaceMap {
       // Old tools count the last bitmap's free entries only up to the last block.
       recount(bitmapCount - 1);
     }
-    sumFree();
+    updateFreeCount();
     if (allocatedCount() != root.allocatedCount()) {
       rebuildHints();
     }
@@ -145,11 +145,11 @@ public final class DiskSpaceMap {
     for (int bitmap = 0; bitmap < zeroes.length; bitmap++) {
       recount(bitmap);
     }
-    sumFree();
+    updateFreeCount();
   }
 
-  private IndexEntry indexEntry(int bitmap) {
-    return new IndexEntry(bitmaps[bitmap], zeroes[bitmap], noneFreeBefore[bitmap]);
+  private SpaceMapIndexEntry indexEntry(int bitmap) {
+    return new SpaceMapIndexEntry(bitmaps[bitmap], zeroes[bitmap], noneFreeBefore[bitmap]);
   }
 
   private static int bitmapCount(long blockCount) {
@@ -165,15 +165,15 @@ public final class DiskSpaceMap {
   /// Recomputes an index entry from its bitmap.
   private void recount(int bitmap) throws IOException {
     var bytes = transaction.bytes(bitmaps[bitmap], BlockKind.BITMAP);
-    var counted = IndexEntry.of(bitmaps[bitmap], bytes);
-    if (indexEntry(bitmap).misleads(counted)) {
+    var counted = SpaceMapIndexEntry.of(bitmaps[bitmap], bytes);
+    if (indexEntry(bitmap).contradicts(counted)) {
       changed.set(bitmap);
     }
     zeroes[bitmap] = counted.freeCount();
     noneFreeBefore[bitmap] = counted.noneFreeBefore();
   }
 
-  private void sumFree() {
+  private void updateFreeCount() {
     freeCount = 0;
     for (int bitmap = 0; bitmap < zeroes.length; bitmap++) {
       freeCount += freeIn(bitmap);
@@ -210,8 +210,8 @@ public final class DiskSpaceMap {
   public int count(long block) throws IOException {
     requireExisting(block, block + 1);
     var bytes = transaction.bytes(bitmaps[(int) (block / ENTRIES)], BlockKind.BITMAP);
-    int count = Bitmap.get(bytes, (int) (block % ENTRIES));
-    return count < Bitmap.OVERFLOW ? count : overflow.count(block);
+    int count = SpaceMapBitmap.get(bytes, (int) (block % ENTRIES));
+    return count < SpaceMapBitmap.OVERFLOW ? count : overflow.count(block);
   }
 
   /// Returns the number of blocks in `[begin, end)` with a non-zero count. Reads only the first and
@@ -233,7 +233,7 @@ public final class DiskSpaceMap {
     var bytes = transaction.bytes(bitmaps[bitmap], BlockKind.BITMAP);
     int free = 0;
     for (long block = from; block < to; block++) {
-      free += Bitmap.get(bytes, (int) (block % ENTRIES)) == 0 ? 1 : 0;
+      free += SpaceMapBitmap.get(bytes, (int) (block % ENTRIES)) == 0 ? 1 : 0;
     }
     return free;
   }
@@ -244,7 +244,7 @@ public final class DiskSpaceMap {
   /// Thread-safe: it reads two bits of a bitmap and no tree.
   ///
   /// @throws StorageException.Damaged if the block is out of range or its bitmap is damaged
-  public boolean isSharedOrWas(long block) throws IOException {
+  public boolean isOrWasShared(long block) throws IOException {
     requireExisting(block, block + 1);
     int bitmap = (int) (block / ENTRIES);
     int entry = (int) (block % ENTRIES);
@@ -261,14 +261,14 @@ public final class DiskSpaceMap {
   /// the read, so the result or error is valid only if its location is unchanged afterwards.
   private int storedCount(int bitmap, int entry) throws IOException {
     while (true) {
-      long place = (long) PLACE.getAcquire(bitmaps, bitmap);
+      long location = (long) BITMAP_BLOCK.getAcquire(bitmaps, bitmap);
       try {
-        int count = Bitmap.get(transaction.bytes(place, BlockKind.BITMAP), entry);
-        if ((long) PLACE.getAcquire(bitmaps, bitmap) == place) {
+        int count = SpaceMapBitmap.get(transaction.bytes(location, BlockKind.BITMAP), entry);
+        if ((long) BITMAP_BLOCK.getAcquire(bitmaps, bitmap) == location) {
           return count;
         }
       } catch (StorageException.Damaged e) {
-        if ((long) PLACE.getAcquire(bitmaps, bitmap) == place) {
+        if ((long) BITMAP_BLOCK.getAcquire(bitmaps, bitmap) == location) {
           throw e;
         }
       }
@@ -301,11 +301,11 @@ public final class DiskSpaceMap {
 
   private byte[] shadow(int bitmap) throws IOException {
     var last = lastShadow;
-    if (last != null && last.block() == bitmaps[bitmap] && transaction.isOwn(last)) {
+    if (last != null && last.block() == bitmaps[bitmap] && transaction.isExclusive(last)) {
       return last.bytes();
     }
     var frame = transaction.shadow(bitmaps[bitmap], BlockKind.BITMAP);
-    PLACE.setRelease(bitmaps, bitmap, frame.block());
+    BITMAP_BLOCK.setRelease(bitmaps, bitmap, frame.block());
     changed.set(bitmap);
     lastShadow = frame;
     return frame.bytes();
@@ -313,23 +313,23 @@ public final class DiskSpaceMap {
 
   private void increment(byte[] bytes, int bitmap, int entry) throws IOException {
     long block = (long) bitmap * ENTRIES + entry;
-    int count = Bitmap.get(bytes, entry);
+    int count = SpaceMapBitmap.get(bytes, entry);
     switch (count) {
       case 0 -> {
         freed.removeIfPresent(bitmap, entry);
-        take(bytes, bitmap, entry);
+        claim(bytes, bitmap, entry);
       }
-      case 1 -> Bitmap.set(bytes, entry, 2);
+      case 1 -> SpaceMapBitmap.set(bytes, entry, 2);
       case 2 -> {
         overflow.add(block);
-        Bitmap.set(bytes, entry, Bitmap.OVERFLOW);
+        SpaceMapBitmap.set(bytes, entry, SpaceMapBitmap.OVERFLOW);
       }
       default -> overflow.increment(block);
     }
   }
 
-  private void take(byte[] bytes, int bitmap, int entry) {
-    Bitmap.set(bytes, entry, 1);
+  private void claim(byte[] bytes, int bitmap, int entry) {
+    SpaceMapBitmap.set(bytes, entry, 1);
     zeroes[bitmap]--;
     freeCount--;
     if (noneFreeBefore[bitmap] == entry) {
@@ -354,13 +354,13 @@ public final class DiskSpaceMap {
 
   private void decrement(byte[] bytes, int bitmap, int entry) throws IOException {
     long block = (long) bitmap * ENTRIES + entry;
-    switch (Bitmap.get(bytes, entry)) {
+    switch (SpaceMapBitmap.get(bytes, entry)) {
       case 0 ->
           throw new StorageException.Damaged(
               "data block %d is in use but its reference count is 0".formatted(block),
               Remedy.manual("check the metadata"));
       case 1 -> {
-        Bitmap.set(bytes, entry, 0);
+        SpaceMapBitmap.set(bytes, entry, 0);
         zeroes[bitmap]++;
         freeCount++;
         noneFreeBefore[bitmap] = Math.min(noneFreeBefore[bitmap], entry);
@@ -368,13 +368,13 @@ public final class DiskSpaceMap {
       }
       case 2 -> {
         markWasShared(bitmap, entry);
-        Bitmap.set(bytes, entry, 1);
+        SpaceMapBitmap.set(bytes, entry, 1);
       }
       default -> {
         markWasShared(bitmap, entry);
         int count = overflow.decrement(block);
-        if (count < Bitmap.OVERFLOW) {
-          Bitmap.set(bytes, entry, count);
+        if (count < SpaceMapBitmap.OVERFLOW) {
+          SpaceMapBitmap.set(bytes, entry, count);
         }
       }
     }
@@ -399,13 +399,13 @@ public final class DiskSpaceMap {
   public long allocate() throws IOException {
     long block = reserve();
     if (block >= 0) {
-      take(block);
+      claim(block);
     }
     return block;
   }
 
   /// Reserves a free block so that it can be filled before it is referenced. Its count stays zero,
-  /// also on disk, but the allocator skips it until it is [claimed][#take] or the reservation is
+  /// also on disk, but the allocator skips it until it is [claimed][#claim] or the reservation is
   /// [canceled][#cancelReservation]. Returns -1 if no block is available.
   ///
   /// @throws IOException if a metadata block is unreadable or damaged
@@ -429,11 +429,11 @@ public final class DiskSpaceMap {
   /// Sets the reference count of a reserved block to one.
   ///
   /// @throws IOException if the metadata is full, unreadable or damaged
-  public void take(long block) throws IOException {
+  public void claim(long block) throws IOException {
     int bitmap = (int) (block / ENTRIES);
     int entry = (int) (block % ENTRIES);
     reserved.removeIfPresent(bitmap, entry);
-    take(shadow(bitmap), bitmap, entry);
+    claim(shadow(bitmap), bitmap, entry);
   }
 
   /// Returns a reserved block to the allocator.
@@ -462,10 +462,10 @@ public final class DiskSpaceMap {
     }
     int first = (int) (cursor / ENTRIES);
     // The first bitmap is searched twice: first from the cursor, and finally from its start.
-    for (int turn = 0; turn <= zeroes.length; turn++) {
-      int bitmap = (first + turn) % zeroes.length;
+    for (int pass = 0; pass <= zeroes.length; pass++) {
+      int bitmap = (first + pass) % zeroes.length;
       if (freeIn(bitmap) > 0) {
-        int from = turn == 0 ? (int) (cursor % ENTRIES) : 0;
+        int from = pass == 0 ? (int) (cursor % ENTRIES) : 0;
         int entry = findFree(bitmap, Math.max(from, noneFreeBefore[bitmap]));
         if (entry >= 0) {
           long block = (long) bitmap * ENTRIES + entry;
@@ -485,10 +485,10 @@ public final class DiskSpaceMap {
       addBits(held, sealed, bitmap);
     }
     var bytes = transaction.bytes(bitmaps[bitmap], BlockKind.BITMAP);
-    return Bitmap.findZero(bytes, from, entriesOf(bitmap), held);
+    return SpaceMapBitmap.findZero(bytes, from, entriesOf(bitmap), held);
   }
 
-  private static void addBits(List<long[]> held, FreedBlocks freed, int bitmap) {
+  private static void addBits(List<long[]> held, FreedBlockSet freed, int bitmap) {
     var bits = freed.bits(bitmap);
     if (bits != null) {
       held.add(bits);
@@ -497,8 +497,8 @@ public final class DiskSpaceMap {
 
   /// Returns the worst-case metadata blocks needed for `up` increments and `down` decrements of
   /// arbitrary blocks.
-  public long blocksToCount(long up, long down) {
-    return Math.min(up + down, bitmaps.length) + overflow.blocksToCount(up, down, blockCount);
+  public long blocksToUpdateCounts(long up, long down) {
+    return Math.min(up + down, bitmaps.length) + overflow.blocksToUpdateCounts(up, down, blockCount);
   }
 
   /// Returns the worst-case metadata blocks that [#commit] needs for a map of `blocks` blocks.
@@ -561,11 +561,11 @@ public final class DiskSpaceMap {
 
   /// Returns the blocks freed since the last call that are still free. They cannot be allocated
   /// until they are [released][#release].
-  public FreedBlocks sealFreed() {
+  public FreedBlockSet sealFreed() {
     var result = freed;
-    freed = new FreedBlocks();
+    freed = new FreedBlockSet();
     sealedDropped = dropped;
-    dropped = new FreedBlocks();
+    dropped = new FreedBlockSet();
     if (!result.isEmpty()) {
       sealedFreed.add(result);
     }
@@ -575,11 +575,11 @@ public final class DiskSpaceMap {
   /// Clears the was-shared marks of the sealed transaction once it is durable. Its freed blocks are
   /// [released][#release] separately.
   public void complete() {
-    sealedDropped = new FreedBlocks();
+    sealedDropped = new FreedBlockSet();
   }
 
   /// Returns blocks to the allocator once the transaction that freed them is durable.
-  public void release(FreedBlocks released) {
+  public void release(FreedBlockSet released) {
     sealedFreed.remove(released);
   }
 }

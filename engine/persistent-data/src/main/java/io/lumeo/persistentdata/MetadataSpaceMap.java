@@ -18,7 +18,7 @@ import java.util.concurrent.ConcurrentHashMap;
 /// overflow tree immediately; its nodes are never shared, so updating it never creates another such
 /// count.
 final class MetadataSpaceMap {
-  private static final int ENTRIES = Bitmap.ENTRIES;
+  private static final int ENTRIES = SpaceMapBitmap.ENTRIES;
 
   /// The mask of the count in [#counts]: 0, 1, 2, or 3 if the real count is in [#overflow].
   private static final int COUNT = 3;
@@ -31,7 +31,7 @@ final class MetadataSpaceMap {
   private static final int SEALED_WAS_SHARED = 8;
 
   private final TransactionManager transaction;
-  private final OverflowTree overflowTree;
+  private final RefCountOverflowTree overflowTree;
 
   /// One byte per block: the count and the marks.
   private volatile byte[] counts;
@@ -39,7 +39,7 @@ final class MetadataSpaceMap {
   private final Map<Long, Integer> overflow = new ConcurrentHashMap<>();
 
   private long indexBlock;
-  private IndexEntry[] index;
+  private SpaceMapIndexEntry[] index;
 
   /// Whether the index on the device has hints that the next commit has to correct.
   private boolean hasStaleHints;
@@ -71,15 +71,15 @@ final class MetadataSpaceMap {
 
   MetadataSpaceMap(TransactionManager transaction, long blockCount) {
     this.transaction = transaction;
-    this.overflowTree = new OverflowTree(transaction, "metadata");
+    this.overflowTree = new RefCountOverflowTree(transaction, "metadata");
     this.counts = new byte[(int) blockCount];
     this.index = newIndex(blockCount);
     this.zeroes = zeroes(0, blockCount);
   }
 
-  private static IndexEntry[] newIndex(long blockCount) {
-    var index = new IndexEntry[(int) Math.ceilDiv(blockCount, ENTRIES)];
-    Arrays.fill(index, new IndexEntry(0, ENTRIES, 0));
+  private static SpaceMapIndexEntry[] newIndex(long blockCount) {
+    var index = new SpaceMapIndexEntry[(int) Math.ceilDiv(blockCount, ENTRIES)];
+    Arrays.fill(index, new SpaceMapIndexEntry(0, ENTRIES, 0));
     return index;
   }
 
@@ -97,7 +97,7 @@ final class MetadataSpaceMap {
   /// Initializes a map in which only the superblock is allocated.
   void create() throws IOException {
     changed.set(0, index.length);
-    take(0);
+    claim(0);
     cursor = 1;
     overflowTree.create();
   }
@@ -107,14 +107,14 @@ final class MetadataSpaceMap {
     var counts = this.counts;
     indexBlock = root.bitmapRoot();
     overflowTree.open(root.refCountRoot());
-    var indexBytes = transaction.readOnce(indexBlock, BlockKind.INDEX);
+    var indexBytes = transaction.readUncached(indexBlock, BlockKind.INDEX);
     for (int bitmap = 0; bitmap < index.length; bitmap++) {
       index[bitmap] =
-          IndexEntry.read(MemorySegment.ofArray(indexBytes), IndexEntry.offsetInBlock(bitmap));
-      var bytes = transaction.readOnce(index[bitmap].block(), BlockKind.BITMAP);
-      Bitmap.unpack(bytes, counts, bitmap * ENTRIES);
-      var counted = IndexEntry.of(index[bitmap].block(), bytes);
-      hasStaleHints |= index[bitmap].misleads(counted);
+          SpaceMapIndexEntry.read(MemorySegment.ofArray(indexBytes), SpaceMapIndexEntry.offsetInBlock(bitmap));
+      var bytes = transaction.readUncached(index[bitmap].block(), BlockKind.BITMAP);
+      SpaceMapBitmap.unpack(bytes, counts, bitmap * ENTRIES);
+      var counted = SpaceMapIndexEntry.of(index[bitmap].block(), bytes);
+      hasStaleHints |= index[bitmap].contradicts(counted);
       index[bitmap] = counted;
     }
     overflowTree.forEach(counts.length, overflow::put);
@@ -125,14 +125,14 @@ final class MetadataSpaceMap {
         if (counts[block] > 1) {
           sharedCount++;
         }
-        if (counts[block] == Bitmap.OVERFLOW && !overflow.containsKey((long) block)) {
+        if (counts[block] == SpaceMapBitmap.OVERFLOW && !overflow.containsKey((long) block)) {
           throw new StorageException.Damaged(
               "the count of metadata block %d is not in the overflow tree".formatted(block),
               Remedy.manual("repair the metadata"));
         }
       }
     }
-    overflow.keySet().removeIf(block -> counts[block.intValue()] != Bitmap.OVERFLOW);
+    overflow.keySet().removeIf(block -> counts[block.intValue()] != SpaceMapBitmap.OVERFLOW);
   }
 
   long blockCount() {
@@ -162,17 +162,17 @@ final class MetadataSpaceMap {
       return 0;
     }
     int count = counts[(int) block] & COUNT;
-    return count < Bitmap.OVERFLOW ? count : overflow.getOrDefault(block, Bitmap.OVERFLOW);
+    return count < SpaceMapBitmap.OVERFLOW ? count : overflow.getOrDefault(block, SpaceMapBitmap.OVERFLOW);
   }
 
-  boolean isSharedOrWas(long block) {
+  boolean isOrWasShared(long block) {
     var counts = this.counts;
     // A count of two or three, or a mark.
     return block >= 0 && block < counts.length && counts[(int) block] > 1;
   }
 
   /// Whether the block has a count of one and no mark.
-  boolean isOwn(long block) {
+  boolean isExclusive(long block) {
     return counts[(int) block] == 1;
   }
 
@@ -183,7 +183,7 @@ final class MetadataSpaceMap {
     }
   }
 
-  void forgetWasShared(long block) {
+  void clearWasShared(long block) {
     counts[(int) block] &= ~WAS_SHARED;
     wasShared.clear((int) block);
   }
@@ -199,7 +199,7 @@ final class MetadataSpaceMap {
           } else if ((counts[cursor] & COUNT) == 0
               && !freed.get(cursor)
               && !sealedFreed.get(cursor)) {
-            take(cursor);
+            claim(cursor);
             return cursor++;
           }
         }
@@ -214,7 +214,7 @@ final class MetadataSpaceMap {
                 .formatted(freeCount()));
   }
 
-  private void take(int block) {
+  private void claim(int block) {
     counts[block] = 1;
     zeroes[block / ENTRIES]--;
     allocatedCount++;
@@ -226,11 +226,11 @@ final class MetadataSpaceMap {
     if (count == 2) {
       sharedCount++;
     }
-    setCount(block, Math.min(count, Bitmap.OVERFLOW), 0);
+    setCount(block, Math.min(count, SpaceMapBitmap.OVERFLOW), 0);
     changed.set((int) block / ENTRIES);
-    if (count >= Bitmap.OVERFLOW) {
+    if (count >= SpaceMapBitmap.OVERFLOW) {
       overflow.put(block, count);
-      if (count == Bitmap.OVERFLOW) {
+      if (count == SpaceMapBitmap.OVERFLOW) {
         overflowTree.add(block);
       } else {
         overflowTree.increment(block);
@@ -247,14 +247,14 @@ final class MetadataSpaceMap {
     if (count == 1) {
       sharedCount--;
     }
-    setCount(block, Math.min(count, Bitmap.OVERFLOW), count > 0 ? WAS_SHARED : 0);
-    if (count >= Bitmap.OVERFLOW) {
+    setCount(block, Math.min(count, SpaceMapBitmap.OVERFLOW), count > 0 ? WAS_SHARED : 0);
+    if (count >= SpaceMapBitmap.OVERFLOW) {
       overflow.put(block, count);
       overflowTree.decrement(block);
       return false;
     }
     changed.set((int) block / ENTRIES);
-    if (count == Bitmap.OVERFLOW - 1) {
+    if (count == SpaceMapBitmap.OVERFLOW - 1) {
       overflow.remove(block);
       overflowTree.decrement(block);
     } else if (count == 0) {
@@ -282,8 +282,8 @@ final class MetadataSpaceMap {
 
   /// Returns the worst-case blocks needed for `up` increments and `down` decrements of arbitrary
   /// blocks.
-  long blocksToCount(long up, long down) {
-    return overflowTree.blocksToCount(up, down, counts.length);
+  long blocksToUpdateCounts(long up, long down) {
+    return overflowTree.blocksToUpdateCounts(up, down, counts.length);
   }
 
   /// Returns the worst-case blocks that [#seal] needs: one per bitmap, plus the index.
@@ -314,11 +314,11 @@ final class MetadataSpaceMap {
   /// dirty another, which is then relocated too. Each bitmap moves at most once.
   SpaceMapRoot seal() throws IOException {
     if (isChanged() || hasStaleHints) {
-      long newIndexBlock = moved(indexBlock);
+      long newIndexBlock = relocate(indexBlock);
       var moved = new BitSet();
       for (int bitmap; (bitmap = firstMissing(moved)) >= 0; ) {
         moved.set(bitmap);
-        index[bitmap] = new IndexEntry(moved(index[bitmap].block()), 0, 0);
+        index[bitmap] = new SpaceMapIndexEntry(relocate(index[bitmap].block()), 0, 0);
       }
       moved.stream().forEach(this::writeBitmap);
       writeIndex(newIndexBlock);
@@ -351,25 +351,25 @@ final class MetadataSpaceMap {
 
   /// Allocates a replacement for `block` and frees it. A `block` of 0 means that there is no
   /// previous location.
-  private long moved(long block) throws IOException {
-    long place = allocate();
+  private long relocate(long block) throws IOException {
+    long newBlock = allocate();
     if (block != 0) {
       transaction.decrement(block);
     }
-    return place;
+    return newBlock;
   }
 
   private void writeBitmap(int bitmap) {
     long block = index[bitmap].block();
     var bytes = transaction.newFrame(block, BlockKind.BITMAP).bytes();
-    Bitmap.pack(bytes, counts, bitmap * ENTRIES);
-    index[bitmap] = IndexEntry.of(block, bytes);
+    SpaceMapBitmap.pack(bytes, counts, bitmap * ENTRIES);
+    index[bitmap] = SpaceMapIndexEntry.of(block, bytes);
   }
 
   private void writeIndex(long block) {
     var bytes = transaction.newFrame(block, BlockKind.INDEX).segment();
     for (int bitmap = 0; bitmap < index.length; bitmap++) {
-      index[bitmap].write(bytes, IndexEntry.offsetInBlock(bitmap));
+      index[bitmap].write(bytes, SpaceMapIndexEntry.offsetInBlock(bitmap));
     }
     indexBlock = block;
   }

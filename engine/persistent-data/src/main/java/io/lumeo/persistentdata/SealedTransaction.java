@@ -15,14 +15,14 @@ public final class SealedTransaction {
   private final TransactionManager manager;
   private final BlockDevice device;
   private final SpaceMapRoot metadataRoot;
-  private final List<Frame> frames;
+  private final List<CacheFrame> frames;
 
   /// @param frames sorted by block number
   SealedTransaction(
       TransactionManager manager,
       BlockDevice device,
       SpaceMapRoot metadataRoot,
-      List<Frame> frames) {
+      List<CacheFrame> frames) {
     this.manager = manager;
     this.device = device;
     this.metadataRoot = metadataRoot;
@@ -58,13 +58,13 @@ public final class SealedTransaction {
 
   /// Writes the frames in ascending order, coalescing adjacent blocks.
   private void writeFrames() throws IOException {
-    int longest = Math.min(frames.size(), MAX_RUN);
+    int maxRun = Math.min(frames.size(), MAX_RUN);
     try (var arena = Arena.ofConfined()) {
-      var run = arena.allocate((long) longest * TransactionManager.BLOCK_BYTES);
+      var run = arena.allocate((long) maxRun * TransactionManager.BLOCK_BYTES);
       for (int begin = 0, end; begin < frames.size(); begin = end) {
         end = begin + 1;
         while (end < frames.size()
-            && end - begin < longest
+            && end - begin < maxRun
             && frames.get(end).block() == frames.get(end - 1).block() + 1) {
           end++;
         }
@@ -73,7 +73,7 @@ public final class SealedTransaction {
     }
   }
 
-  private void writeRun(List<Frame> neighbors, MemorySegment run) throws IOException {
+  private void writeRun(List<CacheFrame> neighbors, MemorySegment run) throws IOException {
     long length = 0;
     for (var frame : neighbors) {
       BlockChecksum.seal(frame.segment(), frame.block(), frame.kind());

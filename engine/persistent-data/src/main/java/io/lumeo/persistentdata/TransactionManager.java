@@ -33,12 +33,12 @@ public final class TransactionManager {
   public static final int BLOCK_BYTES = 4096;
 
   /// The maximum number of metadata blocks (15.875 GiB), limited by the single index block.
-  public static final long MAX_BLOCKS = (long) IndexEntry.PER_BLOCK * Bitmap.ENTRIES;
+  public static final long MAX_BLOCKS = (long) SpaceMapIndexEntry.PER_BLOCK * SpaceMapBitmap.ENTRIES;
 
   private final BlockDevice device;
   private final BlockCache cache;
   private final MetadataSpaceMap space;
-  private long transaction = Frame.COMMITTED + 1;
+  private long transaction = CacheFrame.COMMITTED + 1;
   private @Nullable SealedTransaction sealed;
 
   private TransactionManager(BlockDevice device, long blockCount, long cacheBytes)
@@ -60,7 +60,7 @@ public final class TransactionManager {
   ///     small
   public static TransactionManager create(BlockDevice device, long blockCount, long cacheBytes)
       throws IOException {
-    requireRoom(device, blockCount);
+    requireCapacity(device, blockCount);
     var manager = new TransactionManager(device, blockCount, cacheBytes);
     manager.space.create();
     return manager;
@@ -96,13 +96,13 @@ public final class TransactionManager {
   /// Opens metadata for reading without loading the space map, for check and repair tools.
   ///
   /// @throws StorageException.InvalidArgument if the device has fewer than `blockCount` blocks
-  public static TransactionManager openUncounted(
+  public static TransactionManager openWithoutSpaceMap(
       BlockDevice device, long blockCount, long cacheBytes) throws IOException {
-    requireRoom(device, blockCount);
+    requireCapacity(device, blockCount);
     return new TransactionManager(device, blockCount, cacheBytes);
   }
 
-  private static void requireRoom(BlockDevice device, long blockCount) throws StorageException {
+  private static void requireCapacity(BlockDevice device, long blockCount) throws StorageException {
     if (device.sizeBytes() / BLOCK_BYTES < blockCount) {
       throw new StorageException.InvalidArgument(
           "the metadata device holds %d blocks, but %d are needed; extend it"
@@ -124,8 +124,8 @@ public final class TransactionManager {
   }
 
   /// Like [#node], but returns null if the node is not cached. Never blocks.
-  byte @Nullable [] nodeAtOnce(long block) {
-    return cache.bytesAtOnce(block, BlockKind.BTREE_NODE);
+  byte @Nullable [] cachedNode(long block) {
+    return cache.cachedBytes(block, BlockKind.BTREE_NODE);
   }
 
   /// Like [#node], for any kind of block.
@@ -142,7 +142,7 @@ public final class TransactionManager {
     }
   }
 
-  private Frame readVerified(long block, BlockKind kind) throws IOException {
+  private CacheFrame readVerified(long block, BlockKind kind) throws IOException {
     requireExisting(block, space.blockCount());
     var bytes = new byte[BLOCK_BYTES];
     device.read(block * BLOCK_BYTES, MemorySegment.ofArray(bytes));
@@ -150,11 +150,11 @@ public final class TransactionManager {
     if (kind == BlockKind.BTREE_NODE) {
       BTreeNode.verify(bytes, block);
     }
-    return new Frame(block, kind, bytes, Frame.COMMITTED);
+    return new CacheFrame(block, kind, bytes, CacheFrame.COMMITTED);
   }
 
   /// Reads a block that will not be needed again soon, bypassing the cache.
-  byte[] readOnce(long block, BlockKind kind) throws IOException {
+  byte[] readUncached(long block, BlockKind kind) throws IOException {
     return readVerified(block, kind).bytes();
   }
 
@@ -162,23 +162,23 @@ public final class TransactionManager {
   ///
   /// @throws StorageException.OutOfSpace if no block is free, other than those freed since the last
   ///     completed commit
-  public NewBlock newBlock(BlockKind kind) throws IOException {
+  public AllocatedBlock newBlock(BlockKind kind) throws IOException {
     var frame = newFrame(kind);
-    return new NewBlock(frame.block(), frame.segment());
+    return new AllocatedBlock(frame.block(), frame.segment());
   }
 
-  Frame newFrame(BlockKind kind) throws IOException {
+  CacheFrame newFrame(BlockKind kind) throws IOException {
     return newFrame(space.allocate(), kind);
   }
 
   /// Creates the frame for a block that is already allocated.
-  Frame newFrame(long block, BlockKind kind) {
+  CacheFrame newFrame(long block, BlockKind kind) {
     return add(block, kind, new byte[BLOCK_BYTES]);
   }
 
-  private Frame add(long block, BlockKind kind, byte[] bytes) {
+  private CacheFrame add(long block, BlockKind kind, byte[] bytes) {
     BlockHeader.setBlockNumber(bytes, block);
-    var frame = new Frame(block, kind, bytes, transaction);
+    var frame = new CacheFrame(block, kind, bytes, transaction);
     cache.add(frame);
     return frame;
   }
@@ -187,7 +187,7 @@ public final class TransactionManager {
   /// transaction created it and it is unshared, otherwise a copy that takes over that reference. If
   /// the block [was shared][#isShared], the caller must increment the counts of the copy's
   /// children.
-  Frame shadow(long block, BlockKind kind) throws IOException {
+  CacheFrame shadow(long block, BlockKind kind) throws IOException {
     var original = cache.frame(block, kind);
     if (original.transaction() == transaction && count(block) == 1) {
       return original;
@@ -200,8 +200,8 @@ public final class TransactionManager {
 
   /// Returns whether the frame can be modified in place: this transaction created it, and it has
   /// never been shared.
-  boolean isOwn(Frame frame) {
-    return frame.transaction() == transaction && space.isOwn(frame.block());
+  boolean isExclusive(CacheFrame frame) {
+    return frame.transaction() == transaction && space.isExclusive(frame.block());
   }
 
   /// Returns the reference count of a block; 0 if the block is out of range.
@@ -216,8 +216,8 @@ public final class TransactionManager {
 
   /// Returns whether the block has more than one reference, or had in the last durable commit. A
   /// block unshared only by the running transaction is shared again after a crash.
-  public boolean isSharedOrWas(long block) {
-    return space.isSharedOrWas(block);
+  public boolean isOrWasShared(long block) {
+    return space.isOrWasShared(block);
   }
 
   /// Marks the block as shared in the last durable commit.
@@ -225,8 +225,8 @@ public final class TransactionManager {
     space.markWasShared(block);
   }
 
-  void forgetWasShared(long block) {
-    space.forgetWasShared(block);
+  void clearWasShared(long block) {
+    space.clearWasShared(block);
   }
 
   /// Increments the reference count of an allocated block.
@@ -268,8 +268,8 @@ public final class TransactionManager {
 
   /// Returns the worst-case blocks needed for `up` increments and `down` decrements of arbitrary
   /// blocks.
-  public long blocksToCount(long up, long down) {
-    return space.blocksToCount(up, down);
+  public long blocksToUpdateCounts(long up, long down) {
+    return space.blocksToUpdateCounts(up, down);
   }
 
   /// Returns the worst-case blocks that [#seal] needs.
@@ -288,7 +288,7 @@ public final class TransactionManager {
           "cannot resize the metadata from %d to %d blocks: expected %d to %d"
               .formatted(blockCount(), newBlockCount, blockCount(), MAX_BLOCKS));
     }
-    requireRoom(device, newBlockCount);
+    requireCapacity(device, newBlockCount);
     space.extend(newBlockCount);
   }
 
@@ -311,7 +311,7 @@ public final class TransactionManager {
     }
     var root = space.seal();
     var frames = new ArrayList<>(cache.seal());
-    frames.sort(Comparator.comparingLong(Frame::block));
+    frames.sort(Comparator.comparingLong(CacheFrame::block));
     var result = new SealedTransaction(this, device, root, frames);
     sealed = result;
     transaction++;

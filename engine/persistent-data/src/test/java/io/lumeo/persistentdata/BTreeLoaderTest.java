@@ -21,11 +21,11 @@ import org.junit.jupiter.params.provider.ValueSource;
 /// Bulk-loads trees, reads them back and verifies their reference counts.
 class BTreeLoaderTest {
   private static final int BLOCKS = 1500;
-  private static final ValueType PLAIN = ValueType.plain(Long.BYTES);
+  private static final BTreeValueType PLAIN = BTreeValueType.plain(Long.BYTES);
 
   private final MemoryDevice device =
       new MemoryDevice((long) BLOCKS * TransactionManager.BLOCK_BYTES);
-  private final NodeReader reader = new NodeReader(device, BLOCKS);
+  private final BTreeNodeReader reader = new BTreeNodeReader(device, BLOCKS);
   private final ReferenceCounts seen = new ReferenceCounts(BLOCKS);
   private TransactionManager transaction;
   private BTreeLoader loader;
@@ -58,7 +58,7 @@ class BTreeLoaderTest {
     }
     var roots = new ArrayList<Long>();
     for (var level : levels) {
-      roots.add(loader.tree(level.finish()));
+      roots.add(loader.buildTree(level.finish()));
     }
     var spaceMap = commit();
 
@@ -72,10 +72,10 @@ class BTreeLoaderTest {
   @ValueSource(ints = {1, 3, 1000})
   void aTreeThatLacksItsFirstKeysSharesNearlyAllNodes(int gap) throws IOException {
     var keys = LongStream.range(0, 70_000).map(key -> key * gap).boxed().toList();
-    long first = loader.tree(leaves(keys));
+    long first = loader.buildTree(leaves(keys));
     long before = loader.nodeCount();
     var fewer = keys.subList(170, keys.size());
-    long second = loader.tree(leaves(fewer));
+    long second = loader.buildTree(leaves(fewer));
     var spaceMap = commit();
 
     assertThat(loader.nodeCount() - before).isLessThan(before / 10);
@@ -85,10 +85,10 @@ class BTreeLoaderTest {
   }
 
   @Test
-  void aCountOfHundredsThatIsOneOffIsFound() throws IOException {
+  void offByOneInALargeCountIsDetected() throws IOException {
     long root = 0;
     for (int i = 0; i < 300; i++) {
-      root = loader.tree(leaves(List.of(7L)));
+      root = loader.buildTree(leaves(List.of(7L)));
       seen.increment(root, root + 1);
     }
     transaction.increment(root);
@@ -99,8 +99,8 @@ class BTreeLoaderTest {
   }
 
   @Test
-  void aScanTellsNodesFromOtherBlocks() throws IOException {
-    long root = loader.tree(List.of());
+  void scanDistinguishesNodesFromOtherBlocks() throws IOException {
+    long root = loader.buildTree(List.of());
     var spaceMap = commit();
 
     assertThat(reader.kindOf(root)).isEqualTo(BlockKind.BTREE_NODE);
@@ -150,21 +150,21 @@ class BTreeLoaderTest {
   private List<String> miscounted(SpaceMapRoot spaceMap) throws IOException {
     var problems = new ArrayList<String>();
     var listener =
-        new StoredCounts.Listener() {
+        new SpaceMapChecker.Listener() {
           @Override
-          public void pointer(long block) {
+          public void onReference(long block) {
             seen.increment(block, block + 1);
           }
 
           @Override
-          public void problem(String problem) {
+          public void onProblem(String problem) {
             problems.add(problem);
           }
         };
-    listener.pointer(0);
+    listener.onReference(0);
     var counts =
-        StoredCounts.ofMetadata(
-            TransactionManager.openUncounted(device, BLOCKS, 1 << 20), spaceMap, listener);
+        SpaceMapChecker.ofMetadata(
+            TransactionManager.openWithoutSpaceMap(device, BLOCKS, 1 << 20), spaceMap, listener);
     counts.compare(seen, true);
     assertThat(counts.staleHints()).isZero();
     return problems;

@@ -28,7 +28,7 @@ class BTreeModelTest {
     private final Random random;
     private final MemoryDevice device =
         new MemoryDevice((long) BLOCKS * TransactionManager.BLOCK_BYTES);
-    private final MiniPool.Shape shape;
+    private final MiniPool.Geometry shape;
     private final int keyRange;
     private final List<TreeMap<Long, Long>> models = new ArrayList<>();
     private MiniPool pool;
@@ -36,7 +36,7 @@ class BTreeModelTest {
     History(Random random) throws IOException {
       this.random = random;
       int valueBytes = VALUE_BYTES[random.nextInt(VALUE_BYTES.length)];
-      this.shape = new MiniPool.Shape(BLOCKS, 1 << 20, valueBytes, 1 << 20);
+      this.shape = new MiniPool.Geometry(BLOCKS, 1 << 20, valueBytes, 1 << 20);
       this.keyRange = 1 + random.nextInt(120 * BTreeNode.maxEntries(valueBytes));
       this.pool = MiniPool.create(device, shape);
       pool.addTree();

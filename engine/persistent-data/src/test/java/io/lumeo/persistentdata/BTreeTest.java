@@ -16,7 +16,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class BTreeTest {
   private final TransactionManager transaction = transaction();
-  private final BTree tree = new BTree(transaction, ValueType.plain(Long.BYTES));
+  private final BTree tree = new BTree(transaction, BTreeValueType.plain(Long.BYTES));
 
   private static TransactionManager transaction() {
     try {
@@ -44,18 +44,18 @@ class BTreeTest {
 
   @ParameterizedTest
   @CsvSource({"4, 336", "8, 252", "16, 168", "24, 126"})
-  void aNodeHasTheRoomTheKernelGivesIt(int valueBytes, int entries) {
+  void nodeCapacityMatchesTheKernel(int valueBytes, int entries) {
     assertThat(BTreeNode.maxEntries(valueBytes)).isEqualTo(entries);
   }
 
   @Test
-  void anEmptyTreeHasNothing() throws IOException {
+  void emptyTreeHasNoEntries() throws IOException {
     long root = tree.createEmpty();
 
     assertThat(tree.lookup(root, 0, -7)).isEqualTo(-7);
     assertThat(tree.highestKey(root)).isEqualTo(OptionalLong.empty());
-    assertThat(tree.remove(root, 3)).isEqualTo(new Removal(root, 0));
-    assertThat(tree.removeRange(root, 0, Long.MAX_VALUE)).isEqualTo(new Removal(root, 0));
+    assertThat(tree.remove(root, 3)).isEqualTo(new BTreeRemovalResult(root, 0));
+    assertThat(tree.removeRange(root, 0, Long.MAX_VALUE)).isEqualTo(new BTreeRemovalResult(root, 0));
   }
 
   @Test
@@ -64,9 +64,9 @@ class BTreeTest {
     var leaves = new ArrayList<Integer>();
     tree.walk(
         root,
-        new NodeVisitor() {
+        new BTreeNodeVisitor() {
           @Override
-          public boolean visit(NodeView node, int depth) {
+          public boolean visit(BTreeNodeView node, int depth) {
             assertThat(node.child(0)).isEqualTo(node.longValue(0));
             assertThat(node.entryCount()).isLessThanOrEqualTo(node.maxEntries());
             if (node.isLeaf()) {
@@ -76,7 +76,7 @@ class BTreeTest {
           }
 
           @Override
-          public void damaged(long block, long keyBegin, long keyEnd, IOException why) {
+          public void onDamage(long block, long keyBegin, long keyEnd, IOException why) {
             throw new AssertionError(why);
           }
         });
@@ -97,7 +97,7 @@ class BTreeTest {
   }
 
   @Test
-  void onlyPossibleKeysAreInserted() throws IOException {
+  void invalidKeysAreRejected() throws IOException {
     long root = tree.createEmpty();
 
     assertThatThrownBy(() -> tree.insert(root, -1, 0))
@@ -147,7 +147,7 @@ class BTreeTest {
   }
 
   @Test
-  void whatTheLastCommitSharesIsSharedUntilTheNextIsDurable() throws IOException {
+  void sharingPersistsUntilTheNextCommitIsDurable() throws IOException {
     long origin = filled(10_000);
     transaction.increment(origin);
     long snapshot = tree.insert(origin, 77, 0);
@@ -165,7 +165,7 @@ class BTreeTest {
   }
 
   @Test
-  void aCopyOfANodeThatWasSharedHandsThatDownToItsValues() throws IOException {
+  void copyPropagatesTheWasSharedMarkToItsValues() throws IOException {
     var recorder = new Recorder();
     var recorded = new BTree(transaction, recorder);
     long origin = recorded.insert(recorded.createEmpty(), 5, 105);
@@ -182,7 +182,7 @@ class BTreeTest {
   /// A tree whose root has a single child, which another tree refers to as well: the kernel leaves
   /// such roots.
   @Test
-  void aSharedNodeWithASingleChildStaysWhole() throws IOException {
+  void sharedNodeWithASingleChildStaysIntact() throws IOException {
     long leaf = filled(100);
     long shared = onlyChild(leaf);
     transaction.increment(shared);
@@ -210,7 +210,7 @@ class BTreeTest {
   }
 
   @Test
-  void deletionFreesWhatIsExclusiveAndReadsNoMore() throws IOException {
+  void deletionReadsAndFreesOnlyExclusiveNodes() throws IOException {
     long origin = filled(200_000);
     commit();
     long used = transaction.blockCount() - transaction.freeBlockCount();
@@ -260,7 +260,7 @@ class BTreeTest {
   }
 
   /// Records its calls.
-  private static final class Recorder implements ValueType {
+  private static final class Recorder implements BTreeValueType {
     private final List<String> calls = new ArrayList<>();
 
     @Override
@@ -314,7 +314,7 @@ class BTreeTest {
 
   @Test
   void aLeafOfAnotherValueSizeIsDamage() throws IOException {
-    long root = new BTree(transaction, ValueType.plain(24)).createEmpty();
+    long root = new BTree(transaction, BTreeValueType.plain(24)).createEmpty();
 
     for (var attempt :
         List.<ThrowingRunnable>of(
@@ -334,7 +334,7 @@ class BTreeTest {
   }
 
   /// An internal node whose only child is itself.
-  private long circle() throws IOException {
+  private long cycle() throws IOException {
     var node = transaction.newFrame(BlockKind.BTREE_NODE);
     BTreeNode.format(node.bytes(), BTreeNode.INTERNAL, BTreeNode.CHILD_BYTES);
     BTreeNode.insert(node.bytes(), 0, 0);
@@ -343,19 +343,19 @@ class BTreeTest {
   }
 
   @Test
-  void aCircleOfNodesEndsEveryWalk() throws IOException {
-    long root = circle();
+  void traversalsTerminateOnACycle() throws IOException {
+    long root = cycle();
     var damages = new ArrayList<String>();
     tree.walk(
         root,
-        new NodeVisitor() {
+        new BTreeNodeVisitor() {
           @Override
-          public boolean visit(NodeView node, int depth) {
+          public boolean visit(BTreeNodeView node, int depth) {
             return true;
           }
 
           @Override
-          public void damaged(long block, long keyBegin, long keyEnd, IOException why) {
+          public void onDamage(long block, long keyBegin, long keyEnd, IOException why) {
             damages.add(why.getMessage());
           }
         });
@@ -388,10 +388,10 @@ class BTreeTest {
   }
 
   @Test
-  void siblingsThatAreNotAlikeExchangeNothing() throws IOException {
+  void incompatibleSiblingsAreNotRebalanced() throws IOException {
     long root = filled(400);
     var node = transaction.shadow(root, BlockKind.BTREE_NODE).bytes();
-    BTreeNode.setLongValue(node, 0, new BTree(transaction, ValueType.plain(24)).createEmpty());
+    BTreeNode.setLongValue(node, 0, new BTree(transaction, BTreeValueType.plain(24)).createEmpty());
 
     assertThatThrownBy(
             () -> {
@@ -405,28 +405,28 @@ class BTreeTest {
   }
 
   @Test
-  void impossibleNodesAreNotRead() {
-    var sound = new byte[TransactionManager.BLOCK_BYTES];
-    BTreeNode.format(sound, BTreeNode.LEAF, 8);
-    BTreeNode.insert(sound, 0, 5);
-    BTreeNode.insert(sound, 1, 6);
+  void invalidNodesAreRejected() {
+    var valid = new byte[TransactionManager.BLOCK_BYTES];
+    BTreeNode.format(valid, BTreeNode.LEAF, 8);
+    BTreeNode.insert(valid, 0, 5);
+    BTreeNode.insert(valid, 1, 6);
 
-    assertDamaged(sound, 4, 3, "invalid flags 3");
-    assertDamaged(sound, 4, 0, "invalid flags 0");
-    assertDamaged(sound, 16, 253, "invalid entry count 253 (capacity 252)");
-    assertDamaged(sound, 16, -1, "invalid entry count -1 (capacity 252)");
-    assertDamaged(sound, 20, 255, "invalid capacity of 255 values of 8 bytes");
-    assertDamaged(sound, 24, 0, "invalid capacity of 252 values of 0 bytes");
-    assertDamaged(sound, 24, Integer.MAX_VALUE, "values of 2147483647 bytes");
-    assertDamaged(sound, 32, 6, "key 1 is out of order: 6 follows 6");
-    assertDamaged(sound, 36, -1, "key 0 is out of order: -4294967291 follows -1");
-    var childless = sound.clone();
+    assertDamaged(valid, 4, 3, "invalid flags 3");
+    assertDamaged(valid, 4, 0, "invalid flags 0");
+    assertDamaged(valid, 16, 253, "invalid entry count 253 (capacity 252)");
+    assertDamaged(valid, 16, -1, "invalid entry count -1 (capacity 252)");
+    assertDamaged(valid, 20, 255, "invalid capacity of 255 values of 8 bytes");
+    assertDamaged(valid, 24, 0, "invalid capacity of 252 values of 0 bytes");
+    assertDamaged(valid, 24, Integer.MAX_VALUE, "values of 2147483647 bytes");
+    assertDamaged(valid, 32, 6, "key 1 is out of order: 6 follows 6");
+    assertDamaged(valid, 36, -1, "key 0 is out of order: -4294967291 follows -1");
+    var childless = valid.clone();
     LittleEndian.setInt(childless, 16, 0);
     assertDamaged(childless, 4, 1, "invalid internal node with 0 children of 8 bytes");
   }
 
-  private static void assertDamaged(byte[] sound, int offset, int value, String why) {
-    var node = sound.clone();
+  private static void assertDamaged(byte[] valid, int offset, int value, String why) {
+    var node = valid.clone();
     LittleEndian.setInt(node, offset, value);
     assertThatThrownBy(() -> BTreeNode.verify(node, 9))
         .isInstanceOf(StorageException.Damaged.class)

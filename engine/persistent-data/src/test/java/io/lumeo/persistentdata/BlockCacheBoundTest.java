@@ -20,21 +20,21 @@ class BlockCacheBoundTest {
 
   private final BlockCache cache = new BlockCache(this::read, CAPACITY_BYTES);
 
-  private static final class Absent extends IOException {
+  private static final class CacheMissException extends IOException {
     private static final long serialVersionUID = 1;
   }
 
-  private Frame read(long block, BlockKind kind) throws IOException {
+  private CacheFrame read(long block, BlockKind kind) throws IOException {
     if (!readable) {
-      throw new Absent();
+      throw new CacheMissException();
     }
-    return frame(block, kind, Frame.COMMITTED);
+    return frame(block, kind, CacheFrame.COMMITTED);
   }
 
-  private static Frame frame(long block, BlockKind kind, long transaction) {
+  private static CacheFrame frame(long block, BlockKind kind, long transaction) {
     var bytes = new byte[BlockHeader.BYTES];
     BlockHeader.setBlockNumber(bytes, block);
-    return new Frame(block, kind, bytes, transaction);
+    return new CacheFrame(block, kind, bytes, transaction);
   }
 
   private void scan() throws IOException {
@@ -51,7 +51,7 @@ class BlockCacheBoundTest {
       try {
         cache.bytes(block, BlockKind.BTREE_NODE);
         held.set(block);
-      } catch (Absent _) {
+      } catch (CacheMissException _) {
         // Not cached, so not counted.
       }
     }
@@ -66,7 +66,7 @@ class BlockCacheBoundTest {
   }
 
   @Test
-  void whatIsNeededOnlyOnceTakesNobodysPlace() throws IOException {
+  void blocksReadOnceEvictNothing() throws IOException {
     scan();
     var held = held();
     scan();
@@ -74,18 +74,18 @@ class BlockCacheBoundTest {
   }
 
   @Test
-  void whatIsNeededAgainGetsAPlace() throws IOException {
+  void blocksReadTwiceAreAdmitted() throws IOException {
     scan();
     for (int block = 0; block < BLOCKS; block++) {
       cache.bytes(block, BlockKind.BTREE_NODE);
       cache.bytes(block, BlockKind.BTREE_NODE);
-      assertThat(cache.bytesAtOnce(block, BlockKind.BTREE_NODE)).isNotNull();
+      assertThat(cache.cachedBytes(block, BlockKind.BTREE_NODE)).isNotNull();
     }
     assertThat(held().cardinality()).isLessThanOrEqualTo(CAPACITY);
   }
 
   @Test
-  void whatATransactionMadeIsHeldOnlyUntilItIsWritten() throws IOException {
+  void dirtyBlocksArePinnedOnlyUntilWritten() throws IOException {
     for (long block = 0; block < BLOCKS; block++) {
       cache.add(frame(block, BlockKind.BTREE_NODE, 1));
     }
@@ -102,7 +102,7 @@ class BlockCacheBoundTest {
 
   /// Like a large discard, which frees the nodes that it copied and emptied.
   @Test
-  void whatIsFreedIsNotHeldAtAll() throws IOException {
+  void freedBlocksAreEvicted() throws IOException {
     for (long block = 0; block < BLOCKS; block++) {
       cache.add(frame(block, BlockKind.BTREE_NODE, 1));
       cache.drop(block);

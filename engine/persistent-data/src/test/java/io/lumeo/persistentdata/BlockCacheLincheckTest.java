@@ -32,15 +32,15 @@ public final class BlockCacheLincheckTest {
     }
   }
 
-  private Frame readDevice(long block, BlockKind kind) {
+  private CacheFrame readDevice(long block, BlockKind kind) {
     return frame(block, device.getOrDefault(block, 0));
   }
 
-  private static Frame frame(long block, int value) {
+  private static CacheFrame frame(long block, int value) {
     var bytes = new byte[VALUE + Integer.BYTES];
     BlockHeader.setBlockNumber(bytes, block);
     LittleEndian.setInt(bytes, VALUE, value);
-    return new Frame(block, BlockKind.BITMAP, bytes, Frame.COMMITTED);
+    return new CacheFrame(block, BlockKind.BITMAP, bytes, CacheFrame.COMMITTED);
   }
 
   @Operation

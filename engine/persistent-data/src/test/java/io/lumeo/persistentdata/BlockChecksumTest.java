@@ -41,7 +41,7 @@ class BlockChecksumTest {
   }
 
   @Test
-  void everyFlippedBitIsNoticed() {
+  void everyFlippedBitIsDetected() {
     BlockChecksum.seal(block, 5, BlockKind.BITMAP);
     for (int bit = 0; bit < TransactionManager.BLOCK_BYTES * 8; bit += 7) {
       flip(bit);
@@ -58,7 +58,7 @@ class BlockChecksumTest {
   }
 
   @Test
-  void aMisplacedBlockIsNoticed() {
+  void misplacedBlockIsDetected() {
     BlockChecksum.seal(block, 5, BlockKind.BTREE_NODE);
 
     assertThatThrownBy(() -> BlockChecksum.verify(block, 6, BlockKind.BTREE_NODE))
@@ -67,7 +67,7 @@ class BlockChecksumTest {
   }
 
   @Test
-  void aBlockOfAnotherKindIsNamed() {
+  void wrongKindIsReported() {
     BlockChecksum.seal(block, 5, BlockKind.INDEX);
 
     assertThatThrownBy(() -> BlockChecksum.verify(block, 5, BlockKind.BTREE_NODE))

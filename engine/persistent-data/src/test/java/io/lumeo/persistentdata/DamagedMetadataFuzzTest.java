@@ -17,7 +17,7 @@ import java.util.SortedMap;
 /// throws. With a forged one a result may be wrong, but every operation terminates and throws only
 /// [StorageException].
 class DamagedMetadataFuzzTest {
-  private static final MiniPool.Shape SHAPE = new MiniPool.Shape(1024, 40_000, 24, 1 << 18);
+  private static final MiniPool.Geometry SHAPE = new MiniPool.Geometry(1024, 40_000, 24, 1 << 18);
 
   private final MemoryDevice device =
       new MemoryDevice(SHAPE.metadataBlocks() * TransactionManager.BLOCK_BYTES);
@@ -68,7 +68,7 @@ class DamagedMetadataFuzzTest {
   }
 
   @SeededTest(seeds = 15, nightly = 60)
-  void everyAnswerIsRightOrTellsOfTheDamage(Random random) throws IOException {
+  void everyResultIsCorrectOrReportsDamage(Random random) throws IOException {
     var expected = pool(random);
     for (int i = random.nextInt(4); i >= 0; i--) {
       damage(random, false);
@@ -121,15 +121,15 @@ class DamagedMetadataFuzzTest {
     }
     pool.tree.walk(
         pool.roots.get(tree),
-        new NodeVisitor() {
+        new BTreeNodeVisitor() {
           @Override
-          public boolean visit(NodeView node, int depth) {
+          public boolean visit(BTreeNodeView node, int depth) {
             assertThat(depth).isLessThan(64);
             return true;
           }
 
           @Override
-          public void damaged(long block, long keyBegin, long keyEnd, IOException why) {
+          public void onDamage(long block, long keyBegin, long keyEnd, IOException why) {
             assertThat(why).isInstanceOf(StorageException.Damaged.class);
             assertThat(keyBegin).isLessThan(keyEnd);
           }

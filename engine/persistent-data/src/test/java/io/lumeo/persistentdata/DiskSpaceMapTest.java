@@ -16,8 +16,8 @@ class DiskSpaceMapTest {
   private final MemoryDevice device = new MemoryDevice(4096L * TransactionManager.BLOCK_BYTES);
 
   @Test
-  void allocationGoesForwardAndSkipsWhatIsInUse() throws IOException {
-    var data = MiniPool.create(device, MiniPool.Shape.of(4096, 100)).data;
+  void allocationAdvancesAndSkipsUsedBlocks() throws IOException {
+    var data = MiniPool.create(device, MiniPool.Geometry.of(4096, 100)).data;
     data.increment(3, 5);
 
     for (long expected : new long[] {0, 1, 2, 5, 6}) {
@@ -27,8 +27,8 @@ class DiskSpaceMapTest {
   }
 
   @Test
-  void whatIsAllocatedIsCountedInAnyPart() throws IOException {
-    var data = MiniPool.create(device, MiniPool.Shape.of(4096, 50_000)).data;
+  void allocatedCountIsCorrectForAnyRange() throws IOException {
+    var data = MiniPool.create(device, MiniPool.Geometry.of(4096, 50_000)).data;
     data.increment(10, 40);
     data.increment(20, 30);
     data.increment(20_000, 20_001);
@@ -44,7 +44,7 @@ class DiskSpaceMapTest {
 
   @Test
   void aFreedBlockIsNotReusedBeforeTheCommit() throws IOException {
-    var pool = MiniPool.create(device, MiniPool.Shape.of(4096, 2));
+    var pool = MiniPool.create(device, MiniPool.Geometry.of(4096, 2));
     assertThat(pool.data.allocate()).isZero();
     assertThat(pool.data.allocate()).isOne();
     pool.commit();
@@ -62,8 +62,8 @@ class DiskSpaceMapTest {
   }
 
   @Test
-  void aReservedBlockIsNobodyElsesAndNotInUse() throws IOException {
-    var pool = MiniPool.create(device, MiniPool.Shape.of(4096, 2));
+  void reservedBlockIsNeitherAllocatableNorCounted() throws IOException {
+    var pool = MiniPool.create(device, MiniPool.Geometry.of(4096, 2));
     long first = pool.data.reserve();
     assertThat(first).isZero();
     assertThat(pool.data.count(first)).isZero();
@@ -73,47 +73,47 @@ class DiskSpaceMapTest {
 
     pool.data.cancelReservation(first);
     assertThat(pool.data.reserve()).isZero();
-    pool.data.take(first);
+    pool.data.claim(first);
 
     assertThat(pool.data.count(first)).isOne();
     assertThat(pool.data.freeCount()).isZero();
   }
 
   @Test
-  void aBlockThatWasSharedInTheLastCommitIsSoUntilTheNextIsDurable() throws IOException {
-    var pool = MiniPool.create(device, MiniPool.Shape.of(4096, 100));
+  void blockStaysSharedUntilTheNextCommitIsDurable() throws IOException {
+    var pool = MiniPool.create(device, MiniPool.Geometry.of(4096, 100));
     pool.data.increment(0, 10);
     pool.data.increment(5, 8);
     pool.commit();
-    assertThat(pool.data.isSharedOrWas(4)).isFalse();
+    assertThat(pool.data.isOrWasShared(4)).isFalse();
     pool.data.decrement(5, 6);
     pool.data.markWereShared(1, 2);
 
     var commit = pool.seal();
     for (long block : new long[] {1, 5, 6}) {
-      assertThat(pool.data.isSharedOrWas(block)).isTrue();
+      assertThat(pool.data.isOrWasShared(block)).isTrue();
     }
     commit.write();
     commit.complete();
 
-    assertThat(pool.data.isSharedOrWas(1)).isFalse();
-    assertThat(pool.data.isSharedOrWas(5)).isFalse();
-    assertThat(pool.data.isSharedOrWas(6)).isTrue();
+    assertThat(pool.data.isOrWasShared(1)).isFalse();
+    assertThat(pool.data.isOrWasShared(5)).isFalse();
+    assertThat(pool.data.isOrWasShared(6)).isTrue();
   }
 
   /// Hints that another program got wrong must not hide space.
   @Test
-  void freeBlocksAreFoundEvenIfTheIndexDeniesThem() throws IOException {
-    var shape = MiniPool.Shape.of(4096, 20_000);
+  void freeBlocksAreFoundDespiteWrongHints() throws IOException {
+    var shape = MiniPool.Geometry.of(4096, 20_000);
     var pool = MiniPool.create(device, shape);
     pool.data.increment(0, 20_000);
     pool.data.decrement(100, 101);
     var root = pool.data.commit();
-    var index = new BTree(pool.transaction, ValueType.plain(IndexEntry.BYTES));
-    var entry = MemorySegment.ofArray(new byte[IndexEntry.BYTES]);
+    var index = new BTree(pool.transaction, BTreeValueType.plain(SpaceMapIndexEntry.BYTES));
+    var entry = MemorySegment.ofArray(new byte[SpaceMapIndexEntry.BYTES]);
     assertThat(index.get(root.bitmapRoot(), 0, entry)).isTrue();
-    assertThat(IndexEntry.read(entry, 0).noneFreeBefore()).isEqualTo(100);
-    new IndexEntry(IndexEntry.read(entry, 0).block(), 1, 5000).write(entry, 0);
+    assertThat(SpaceMapIndexEntry.read(entry, 0).noneFreeBefore()).isEqualTo(100);
+    new SpaceMapIndexEntry(SpaceMapIndexEntry.read(entry, 0).block(), 1, 5000).write(entry, 0);
     long wrong = index.insert(root.bitmapRoot(), 0, entry);
 
     var reopened =
@@ -125,8 +125,8 @@ class DiskSpaceMapTest {
   }
 
   @Test
-  void aSpaceMapThatIsNotWholeIsDamage() throws IOException {
-    var pool = MiniPool.create(device, MiniPool.Shape.of(4096, 20_000));
+  void incompleteSpaceMapIsDamage() throws IOException {
+    var pool = MiniPool.create(device, MiniPool.Geometry.of(4096, 20_000));
     var root = pool.data.commit();
 
     for (long blocks : new long[] {-1, 1L << 60}) {
@@ -144,8 +144,8 @@ class DiskSpaceMapTest {
   }
 
   @Test
-  void freedBlocksAreToldInRuns() throws IOException {
-    var pool = MiniPool.create(device, MiniPool.Shape.of(4096, 40_000));
+  void freedBlocksAreVisitedInRuns() throws IOException {
+    var pool = MiniPool.create(device, MiniPool.Geometry.of(4096, 40_000));
     pool.data.increment(0, 40_000);
     pool.data.decrement(10, 20);
     pool.data.decrement(16_000, 17_000);
@@ -163,7 +163,7 @@ class DiskSpaceMapTest {
 
   @Test
   void referringToABlockThatIsNotCountedIsDamage() throws IOException {
-    var data = MiniPool.create(device, MiniPool.Shape.of(4096, 100)).data;
+    var data = MiniPool.create(device, MiniPool.Geometry.of(4096, 100)).data;
 
     assertThatThrownBy(() -> data.decrement(7, 8))
         .isInstanceOf(StorageException.Damaged.class)
@@ -174,8 +174,8 @@ class DiskSpaceMapTest {
   }
 
   @SeededTest(seeds = 3, nightly = 10)
-  void countsAreThoseOfAnArray(Random random) throws IOException {
-    var pool = MiniPool.create(device, MiniPool.Shape.of(4096, 20_000));
+  void countsMatchAnArrayModel(Random random) throws IOException {
+    var pool = MiniPool.create(device, MiniPool.Geometry.of(4096, 20_000));
     var counts = new int[20_000];
     for (int step = 0; step < 300; step++) {
       int begin = random.nextInt(counts.length);
@@ -206,7 +206,7 @@ class DiskSpaceMapTest {
           var commit = pool.seal();
           commit.write();
           commit.complete();
-          pool = MiniPool.open(device, MiniPool.Shape.of(4096, 20_000));
+          pool = MiniPool.open(device, MiniPool.Geometry.of(4096, 20_000));
           assertCounts(pool.data, counts);
         }
         default -> {

@@ -52,10 +52,10 @@ class MetadataSpaceMapTest {
     var root = commit(transaction);
 
     var index = transaction.read(root.bitmapRoot(), BlockKind.INDEX);
-    assertThat(IndexEntry.read(index, IndexEntry.offsetInBlock(1)).freeCount())
-        .isEqualTo(Bitmap.ENTRIES);
-    assertThat(IndexEntry.read(index, IndexEntry.offsetInBlock(2)))
-        .isEqualTo(new IndexEntry(0, 0, 0));
+    assertThat(SpaceMapIndexEntry.read(index, SpaceMapIndexEntry.offsetInBlock(1)).freeCount())
+        .isEqualTo(SpaceMapBitmap.ENTRIES);
+    assertThat(SpaceMapIndexEntry.read(index, SpaceMapIndexEntry.offsetInBlock(2)))
+        .isEqualTo(new SpaceMapIndexEntry(0, 0, 0));
   }
 
   @Test
@@ -85,7 +85,7 @@ class MetadataSpaceMapTest {
   }
 
   @Test
-  void runningOutOfMetadataSaysWhatToDo() throws IOException {
+  void outOfMetadataErrorSuggestsARemedy() throws IOException {
     var transaction = TransactionManager.create(device(16), 16, CACHE_BYTES);
     var blocks = allocateAll(transaction, (int) transaction.allocatableBlockCount());
 
@@ -134,7 +134,7 @@ class MetadataSpaceMapTest {
   }
 
   @SeededTest(seeds = 4, nightly = 12)
-  void countsAreThoseOfAMap(Random random) throws IOException {
+  void countsMatchAMapModel(Random random) throws IOException {
     var device = device(60_000);
     var transaction = TransactionManager.create(device, 1000, CACHE_BYTES);
     Map<Long, Integer> counts = new HashMap<>();
@@ -198,7 +198,7 @@ class MetadataSpaceMapTest {
   }
 
   @Test
-  void metadataOfTheGreatestSizeIsPossibleAndNoLarger() throws IOException {
+  void maximumMetadataSizeIsEnforced() throws IOException {
     var device = device(TransactionManager.MAX_BLOCKS + 1);
     var transaction = TransactionManager.create(device, TransactionManager.MAX_BLOCKS, CACHE_BYTES);
     var reopened = TransactionManager.open(device, commit(transaction), CACHE_BYTES);
@@ -218,7 +218,7 @@ class MetadataSpaceMapTest {
     transaction.increment(block);
     transaction.increment(block);
     var root = commit(transaction);
-    var withoutOverflow = new BTree(transaction, ValueType.plain(Integer.BYTES)).createEmpty();
+    var withoutOverflow = new BTree(transaction, BTreeValueType.plain(Integer.BYTES)).createEmpty();
     commit(transaction);
 
     var wrong =
@@ -233,31 +233,31 @@ class MetadataSpaceMapTest {
   @Test
   void aBitmapKeepsEveryValueInEveryPlace() {
     var random = new Random(1);
-    var counts = new byte[Bitmap.ENTRIES];
+    var counts = new byte[SpaceMapBitmap.ENTRIES];
     var bitmap = new byte[TransactionManager.BLOCK_BYTES];
     for (int i = 0; i < 100_000; i++) {
-      int entry = random.nextInt(Bitmap.ENTRIES);
+      int entry = random.nextInt(SpaceMapBitmap.ENTRIES);
       counts[entry] = (byte) random.nextInt(4);
-      Bitmap.set(bitmap, entry, counts[entry]);
+      SpaceMapBitmap.set(bitmap, entry, counts[entry]);
     }
     var packed = new byte[TransactionManager.BLOCK_BYTES];
-    Bitmap.pack(packed, counts, 0);
-    var unpacked = new byte[Bitmap.ENTRIES];
-    Bitmap.unpack(bitmap, unpacked, 0);
+    SpaceMapBitmap.pack(packed, counts, 0);
+    var unpacked = new byte[SpaceMapBitmap.ENTRIES];
+    SpaceMapBitmap.unpack(bitmap, unpacked, 0);
 
     assertThat(packed).isEqualTo(bitmap);
     assertThat(unpacked).isEqualTo(counts);
-    for (int entry = 0; entry < Bitmap.ENTRIES; entry++) {
-      assertThat(Bitmap.get(bitmap, entry)).isEqualTo(counts[entry]);
+    for (int entry = 0; entry < SpaceMapBitmap.ENTRIES; entry++) {
+      assertThat(SpaceMapBitmap.get(bitmap, entry)).isEqualTo(counts[entry]);
     }
   }
 
   @Test
   void aCountOfOneIsStoredAsTheHighBitFirst() {
     var bitmap = new byte[TransactionManager.BLOCK_BYTES];
-    Bitmap.set(bitmap, 0, 1);
-    Bitmap.set(bitmap, 1, 2);
-    Bitmap.set(bitmap, 2, 3);
+    SpaceMapBitmap.set(bitmap, 0, 1);
+    SpaceMapBitmap.set(bitmap, 1, 2);
+    SpaceMapBitmap.set(bitmap, 2, 3);
 
     assertThat(bitmap[BlockHeader.BYTES]).isEqualTo((byte) 0b11_01_10);
     assertThat(Arrays.copyOfRange(bitmap, BlockHeader.BYTES + 1, bitmap.length)).containsOnly(0);

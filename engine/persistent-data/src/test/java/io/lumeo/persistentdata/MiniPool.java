@@ -23,9 +23,9 @@ final class MiniPool {
 
   /// A pool's dimensions. Values start with a data block number; large values make even a small
   /// tree deep.
-  record Shape(long metadataBlocks, long dataBlocks, int valueBytes, long cacheBytes) {
-    static Shape of(long metadataBlocks, long dataBlocks) {
-      return new Shape(metadataBlocks, dataBlocks, Long.BYTES, 1 << 20);
+  record Geometry(long metadataBlocks, long dataBlocks, int valueBytes, long cacheBytes) {
+    static Geometry of(long metadataBlocks, long dataBlocks) {
+      return new Geometry(metadataBlocks, dataBlocks, Long.BYTES, 1 << 20);
     }
   }
 
@@ -45,14 +45,14 @@ final class MiniPool {
       SpaceMapRoot dataRoot) {
     this.transaction = transaction;
     this.data = data;
-    this.tree = new BTree(transaction, new DataBlocks(data, valueBytes));
+    this.tree = new BTree(transaction, new DataBlockValueType(data, valueBytes));
     this.value = MemorySegment.ofArray(new byte[valueBytes]);
     this.metadataRoot = metadataRoot;
     this.dataRoot = dataRoot;
   }
 
   /// Each leaf counts the data blocks it refers to.
-  private record DataBlocks(DiskSpaceMap data, int sizeBytes) implements ValueType {
+  private record DataBlockValueType(DiskSpaceMap data, int sizeBytes) implements BTreeValueType {
     @Override
     public void increment(MemorySegment values, long offset, int count) throws IOException {
       for (int i = 0; i < count; i++) {
@@ -70,14 +70,14 @@ final class MiniPool {
     }
   }
 
-  static MiniPool create(BlockDevice device, Shape shape) throws IOException {
+  static MiniPool create(BlockDevice device, Geometry shape) throws IOException {
     var transaction = TransactionManager.create(device, shape.metadataBlocks(), shape.cacheBytes());
     var data = DiskSpaceMap.create(transaction, shape.dataBlocks());
     var none = new SpaceMapRoot(0, 0, 0, 0);
     return new MiniPool(transaction, data, shape.valueBytes(), none, none);
   }
 
-  static MiniPool open(BlockDevice device, Shape shape) throws IOException {
+  static MiniPool open(BlockDevice device, Geometry shape) throws IOException {
     var superblock = MemorySegment.ofArray(new byte[TransactionManager.BLOCK_BYTES]);
     device.read(0, superblock);
     BlockChecksum.verify(superblock, 0, BlockKind.SUPERBLOCK);
@@ -165,7 +165,7 @@ final class MiniPool {
 
   /// A sealed commit, to be written and then completed.
   final class Commit {
-    private final FreedBlocks freed;
+    private final FreedBlockSet freed;
     private final SealedTransaction sealed;
     private final MemorySegment superblock;
 
@@ -215,22 +215,22 @@ final class MiniPool {
     pointers.put(0L, 1);
     pointers.put(metadataRoot.bitmapRoot(), 1);
     var index = transaction.read(metadataRoot.bitmapRoot(), BlockKind.INDEX);
-    for (int i = 0; i < Math.ceilDiv(metadataRoot.blockCount(), Bitmap.ENTRIES); i++) {
-      var entry = IndexEntry.read(index, IndexEntry.offsetInBlock(i));
+    for (int i = 0; i < Math.ceilDiv(metadataRoot.blockCount(), SpaceMapBitmap.ENTRIES); i++) {
+      var entry = SpaceMapIndexEntry.read(index, SpaceMapIndexEntry.offsetInBlock(i));
       pointers.put(entry.block(), 1);
       assertEntryFits(entry);
     }
-    var counts = new BTree(transaction, ValueType.plain(Integer.BYTES));
+    var counts = new BTree(transaction, BTreeValueType.plain(Integer.BYTES));
     countPointers(counts, metadataRoot.refCountRoot(), pointers, _ -> {});
     countPointers(counts, dataRoot.refCountRoot(), pointers, _ -> {});
-    var bitmaps = new BTree(transaction, ValueType.plain(IndexEntry.BYTES));
+    var bitmaps = new BTree(transaction, BTreeValueType.plain(SpaceMapIndexEntry.BYTES));
     countPointers(bitmaps, dataRoot.bitmapRoot(), pointers, _ -> {});
     bitmaps.forEach(
         dataRoot.bitmapRoot(),
         0,
         Long.MAX_VALUE,
         (key, node, offset) -> {
-          var entry = IndexEntry.read(node, offset);
+          var entry = SpaceMapIndexEntry.read(node, offset);
           pointers.put(entry.block(), 1);
           assertEntryFits(entry);
           return true;
@@ -262,26 +262,26 @@ final class MiniPool {
     assertThat(dataRoot.allocatedCount()).isEqualTo(dataPointers.size());
   }
 
-  private void assertEntryFits(IndexEntry entry) throws IOException {
+  private void assertEntryFits(SpaceMapIndexEntry entry) throws IOException {
     var bitmap = transaction.bytes(entry.block(), BlockKind.BITMAP);
-    assertThat(entry.freeCount()).isEqualTo(Bitmap.zeroCount(bitmap));
-    int firstZero = Bitmap.findZero(bitmap, 0, Bitmap.ENTRIES, List.of());
+    assertThat(entry.freeCount()).isEqualTo(SpaceMapBitmap.zeroCount(bitmap));
+    int firstZero = SpaceMapBitmap.findZero(bitmap, 0, SpaceMapBitmap.ENTRIES, List.of());
     assertThat(entry.noneFreeBefore())
-        .isLessThanOrEqualTo(firstZero < 0 ? Bitmap.ENTRIES : firstZero);
+        .isLessThanOrEqualTo(firstZero < 0 ? SpaceMapBitmap.ENTRIES : firstZero);
   }
 
   /// Adds the pointers to the nodes of a tree, and those of its leaves to data blocks; and checks
   /// the shape of each node.
   private static void countPointers(
-      BTree tree, long root, Map<Long, Integer> pointers, Consumer<NodeView> leaves)
+      BTree tree, long root, Map<Long, Integer> pointers, Consumer<BTreeNodeView> leaves)
       throws IOException {
     tree.walk(
         root,
-        new NodeVisitor() {
+        new BTreeNodeVisitor() {
           private int leafDepth = -1;
 
           @Override
-          public boolean visit(NodeView node, int depth) {
+          public boolean visit(BTreeNodeView node, int depth) {
             if (depth > 0) {
               assertThat(node.isUnderfull()).as("block %d is underfull", node.block()).isFalse();
             } else if (!node.isLeaf()) {
@@ -299,7 +299,7 @@ final class MiniPool {
           }
 
           @Override
-          public void damaged(long block, long keyBegin, long keyEnd, IOException why)
+          public void onDamage(long block, long keyBegin, long keyEnd, IOException why)
               throws IOException {
             throw why;
           }

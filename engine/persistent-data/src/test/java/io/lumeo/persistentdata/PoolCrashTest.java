@@ -16,11 +16,11 @@ import java.util.Random;
 /// Simulates a power failure at every write and flush of a random history. Recovery must find the
 /// last completed commit, or the one in progress, intact.
 class PoolCrashTest {
-  private static final MiniPool.Shape SHAPE = new MiniPool.Shape(2048, 100_000, 500, 1 << 18);
+  private static final MiniPool.Geometry SHAPE = new MiniPool.Geometry(2048, 100_000, 500, 1 << 18);
   private static final long DISK_BYTES = SHAPE.metadataBlocks() * TransactionManager.BLOCK_BYTES;
 
   @SeededTest(seeds = 3, nightly = 10)
-  void aCrashLeavesTheLastCommitWhole(Random random) throws IOException {
+  void crashLeavesTheLastCommitIntact(Random random) throws IOException {
     long seed = random.nextLong();
     var uncut = new History(seed, new PowerSupply());
     uncut.run();

@@ -60,7 +60,7 @@ class TransactionManagerTest {
   }
 
   @Test
-  void whatWasCommittedIsReadAfterReopening() throws IOException {
+  void committedBlocksSurviveReopening() throws IOException {
     var transaction = create();
     var block = transaction.newBlock(BlockKind.SUPERBLOCK);
     block.bytes().set(LittleEndian.U64, 100, 42);
@@ -95,17 +95,17 @@ class TransactionManagerTest {
   void aSealedBlockIsCopiedBeforeItIsChanged() throws IOException {
     var transaction = create();
     var original = transaction.newFrame(BlockKind.BITMAP);
-    Bitmap.set(original.bytes(), 7, 1);
+    SpaceMapBitmap.set(original.bytes(), 7, 1);
     var sealed = transaction.seal();
 
     var shadow = transaction.shadow(original.block(), BlockKind.BITMAP);
-    Bitmap.set(shadow.bytes(), 7, 2);
+    SpaceMapBitmap.set(shadow.bytes(), 7, 2);
     sealed.write(superblock);
     sealed.complete();
 
     assertThat(shadow.block()).isNotEqualTo(original.block());
     var reopened = TransactionManager.open(disk, sealed.metadataRoot(), CACHE_BYTES);
-    assertThat(Bitmap.get(reopened.bytes(original.block(), BlockKind.BITMAP), 7)).isOne();
+    assertThat(SpaceMapBitmap.get(reopened.bytes(original.block(), BlockKind.BITMAP), 7)).isOne();
   }
 
   @Test

@@ -8,9 +8,9 @@ import java.util.concurrent.atomic.AtomicInteger;
 /// Thread-safe.
 final class CommitGroup {
   private final AtomicInteger size = new AtomicInteger(1);
-  private final CompletableFuture<Boolean> gathered = new CompletableFuture<>();
+  private final CompletableFuture<Boolean> filled = new CompletableFuture<>();
   private final CompletableFuture<Boolean> durable = new CompletableFuture<>();
-  private volatile int wantedSize = Integer.MAX_VALUE;
+  private volatile int targetSize = Integer.MAX_VALUE;
 
   int size() {
     return size.get();
@@ -18,25 +18,25 @@ final class CommitGroup {
 
   /// Waits for the end of the commit; returns whether it succeeded.
   boolean join() {
-    if (size.incrementAndGet() >= wantedSize) {
-      gathered.complete(true);
+    if (size.incrementAndGet() >= targetSize) {
+      filled.complete(true);
     }
     return durable.join();
   }
 
   /// Blocks the leader until the group has `members` callers, for at most `limit`.
-  void gather(int members, Duration limit, PoolClock clock) {
-    wantedSize = members;
+  void awaitMembers(int members, Duration limit, PoolClock clock) {
+    targetSize = members;
     if (size.get() < members && limit.isPositive()) {
-      var timeout = clock.schedule(limit, () -> gathered.complete(false));
-      if (gathered.join()) {
+      var timeout = clock.schedule(limit, () -> filled.complete(false));
+      if (filled.join()) {
         timeout.cancel();
       }
     }
   }
 
   /// Wakes all callers that joined.
-  void end(boolean succeeded) {
+  void complete(boolean succeeded) {
     durable.complete(succeeded);
   }
 }

@@ -11,10 +11,10 @@ public interface PoolClock {
 
   /// Runs `action` once after `delay`, on a thread owned by the clock. The action must not throw.
   /// Canceling does not stop an action that has started.
-  Scheduled schedule(Duration delay, Runnable action);
+  ScheduledTask schedule(Duration delay, Runnable action);
 
   /// A handle to a scheduled action.
-  interface Scheduled {
+  interface ScheduledTask {
     /// Cancels the action unless it has started.
     void cancel();
   }

@@ -5,7 +5,7 @@ import org.jspecify.annotations.Nullable;
 
 /// The runtime options of a pool: the kernel's table features plus Lumeo's extensions. As with the
 /// kernel, they are not stored in the pool's metadata but supplied on open
-/// ([io.lumeo.thin.volume.Volumes] keeps them in the catalog).
+/// ([io.lumeo.thin.volume.ThinVolumeManager] keeps them in the catalog).
 ///
 /// @param lowWaterBlocks free data blocks below which an event is raised, once per crossing
 /// @param zeroNewBlocks whether a partly written new block is zeroed first (the opposite of the
@@ -25,10 +25,10 @@ public record PoolOptions(
     boolean readOnly,
     boolean errorIfNoSpace,
     Duration noSpaceTimeout,
-    @Nullable AutoExtension autoExtension,
+    @Nullable AutoExtendConfig autoExtension,
     long metadataCacheBytes,
     Duration commitPeriod) {
-  private static final long LONGEST_COMMIT_PERIOD_SECONDS = 300;
+  private static final long MAX_COMMIT_PERIOD_SECONDS = 300;
 
   /// The kernel's defaults: zeroing on, discards passed down, queue for 60 seconds when space is
   /// out, commit every second.
@@ -51,10 +51,10 @@ public record PoolOptions(
               .formatted(lowWaterBlocks, metadataCacheBytes, noSpaceTimeout));
     }
     long seconds = commitPeriod.toSeconds();
-    if (seconds < 1 || seconds > LONGEST_COMMIT_PERIOD_SECONDS) {
+    if (seconds < 1 || seconds > MAX_COMMIT_PERIOD_SECONDS) {
       throw new IllegalArgumentException(
           "invalid commit period of %d s: expected 1 to %d"
-              .formatted(seconds, LONGEST_COMMIT_PERIOD_SECONDS));
+              .formatted(seconds, MAX_COMMIT_PERIOD_SECONDS));
     }
   }
 
@@ -136,7 +136,7 @@ public record PoolOptions(
         commitPeriod);
   }
 
-  public PoolOptions withAutoExtension(@Nullable AutoExtension extension) {
+  public PoolOptions withAutoExtension(@Nullable AutoExtendConfig extension) {
     return new PoolOptions(
         lowWaterBlocks,
         zeroNewBlocks,

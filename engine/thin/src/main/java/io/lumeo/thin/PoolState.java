@@ -23,12 +23,12 @@ import org.jspecify.annotations.Nullable;
 /// any   → fail                   the last commit is unreadable
 /// ```
 final class PoolState {
-  private static final System.Logger LOG = System.getLogger(Pool.class.getName());
+  private static final System.Logger LOG = System.getLogger(ThinPool.class.getName());
 
   final BlockDevice metadataDevice;
   final BlockDevice data;
   final long dataBlockBytes;
-  final PoolEvents events = new PoolEvents();
+  final PoolEventDispatcher events = new PoolEventDispatcher();
 
   /// Held for the duration of a commit. Acquired before the metadata lock.
   final ReentrantLock commitLock = new ReentrantLock();
@@ -37,7 +37,7 @@ final class PoolState {
   private final Condition changed = metadataLock.newCondition();
 
   /// The number of times that waiters have been signaled.
-  private long changes;
+  private long changeCount;
 
   private volatile PoolMetadata metadata;
   private volatile PoolOptions options;
@@ -76,9 +76,9 @@ final class PoolState {
   }
 
   /// Updates the options, except for the read-only flag and the cache size.
-  void setOptions(PoolOptions wanted) {
+  void setOptions(PoolOptions requested) {
     options =
-        wanted
+        requested
             .withReadOnly(options.readOnly())
             .withMetadataCacheBytes(options.metadataCacheBytes());
   }
@@ -98,7 +98,7 @@ final class PoolState {
     lock();
     try {
       closed = true;
-      noteChange();
+      signalChange();
     } finally {
       unlock();
       commitLock.unlock();
@@ -118,21 +118,21 @@ final class PoolState {
   }
 
   /// Wakes all waiters. Requires the lock.
-  void noteChange() {
-    changes++;
+  void signalChange() {
+    changeCount++;
     changed.signalAll();
   }
 
   /// Returns the change counter. Requires the lock.
-  long changes() {
-    return changes;
+  long changeCount() {
+    return changeCount;
   }
 
   /// Waits until the change counter differs from `seen`. Call without the lock.
   void awaitChange(long seen) throws InterruptedIOException {
     metadataLock.lock();
     try {
-      while (changes == seen) {
+      while (changeCount == seen) {
         changed.await();
       }
     } catch (InterruptedException e) {
@@ -176,7 +176,7 @@ final class PoolState {
   void requireWritable() throws StorageException {
     requireReadable();
     if (mode == PoolMode.READ_ONLY) {
-      throw readOnly();
+      throw readOnlyError();
     }
   }
 
@@ -190,11 +190,11 @@ final class PoolState {
               RemedyAction.EXTEND_POOL_METADATA
                   .of("", "+SIZE")
                   .withInstruction("extend its metadata with '{command}'"));
-      case READ_ONLY, FAIL -> throw readOnly();
+      case READ_ONLY, FAIL -> throw readOnlyError();
     }
   }
 
-  StorageException readOnly() {
+  StorageException readOnlyError() {
     return options.readOnly()
         ? new StorageException.ReadOnly("the pool was opened read-only; open it for writing")
         : new StorageException.ReadOnly(
@@ -204,29 +204,29 @@ final class PoolState {
                 .withInstruction("stop all users of the pool and run '{command}'"));
   }
 
-  void setMode(PoolMode wanted, String reason) {
-    if (mode == wanted || mode == PoolMode.FAIL) {
+  void setMode(PoolMode requested, String reason) {
+    if (mode == requested || mode == PoolMode.FAIL) {
       return;
     }
-    if (mode == PoolMode.READ_ONLY && wanted != PoolMode.FAIL) {
+    if (mode == PoolMode.READ_ONLY && requested != PoolMode.FAIL) {
       return;
     }
-    events.add(new PoolEvent.ModeChanged(mode, wanted, reason));
-    mode = wanted;
+    events.add(new PoolEvent.ModeChanged(mode, requested, reason));
+    mode = requested;
   }
 
   // Failure handling
 
   /// An operation whose failure may leave the transaction inconsistent.
-  interface Work<T extends @Nullable Object> {
+  interface MetadataOperation<T extends @Nullable Object> {
     T run() throws IOException;
   }
 
   /// Runs an operation under the lock. If it fails, the transaction is aborted and the pool becomes
   /// read-only. Invalid requests are exempt, because they are rejected before anything is modified.
-  <T extends @Nullable Object> T guarded(Work<T> work) throws IOException {
+  <T extends @Nullable Object> T runOrAbort(MetadataOperation<T> operation) throws IOException {
     try {
-      return work.run();
+      return operation.run();
     } catch (StorageException.NotFound
         | StorageException.AlreadyExists
         | StorageException.InvalidArgument
@@ -285,7 +285,7 @@ final class PoolState {
       lastFailure = broken;
       recover();
       broken = null;
-      noteChange();
+      signalChange();
     } finally {
       metadataLock.unlock();
       commitLock.unlock();
@@ -315,7 +315,7 @@ final class PoolState {
       sealed.write();
       sealed.complete();
     } catch (IOException | RuntimeException e) {
-      committed.doubt();
+      committed.markDurabilityUnknown();
       LOG.log(
           System.Logger.Level.ERROR,
           "cannot set the needs-check flag, so the pool rejects all writes: {0}",

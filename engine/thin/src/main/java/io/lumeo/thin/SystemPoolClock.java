@@ -23,7 +23,7 @@ final class SystemPoolClock implements PoolClock {
   }
 
   @Override
-  public Scheduled schedule(Duration delay, Runnable action) {
+  public ScheduledTask schedule(Duration delay, Runnable action) {
     var future =
         timer.schedule(
             () -> {

@@ -4,8 +4,8 @@ import io.lumeo.block.BlockDevice;
 import io.lumeo.block.ExtentVisitor;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.ZeroMode;
-import io.lumeo.thin.metadata.DeviceState;
-import io.lumeo.thin.metadata.Mapping;
+import io.lumeo.thin.metadata.ThinDeviceState;
+import io.lumeo.thin.metadata.BlockMapping;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -26,31 +26,31 @@ public final class ThinDevice implements BlockDevice {
   public static final long UNMAP_STEP_BLOCKS = 16_384;
 
   private static final MemorySegment ZEROES =
-      Arena.global().allocate(BlockBuffers.MAX_BYTES, 4096).asReadOnly();
+      Arena.global().allocate(BlockBufferPool.MAX_BYTES, 4096).asReadOnly();
 
-  private final Pool pool;
-  private final DeviceState state;
+  private final ThinPool pool;
+  private final ThinDeviceState state;
   private final boolean readOnly;
   private final long blockBytes;
-  private final BlockGrid grid;
+  private final BlockGeometry grid;
   private final BlockDevice data;
-  private final BlockContent content;
+  private final DataBlockInitializer content;
   private final AtomicBoolean closed = new AtomicBoolean();
 
   /// The check applied to client writes.
-  private final Admission stillInside = this::requireStillInside;
+  private final WriteCheck boundsCheck = this::requireInBounds;
 
-  ThinDevice(Pool pool, DeviceState state, boolean readOnly) {
+  ThinDevice(ThinPool pool, ThinDeviceState state, boolean readOnly) {
     this.pool = pool;
     this.state = state;
     this.readOnly = readOnly || pool.options().readOnly();
     this.blockBytes = pool.dataBlockBytes();
-    this.grid = new BlockGrid(blockBytes);
+    this.grid = new BlockGeometry(blockBytes);
     this.data = pool.data();
-    this.content = new BlockContent(pool, state);
+    this.content = new DataBlockInitializer(pool, state);
   }
 
-  boolean isOf(Pool other) {
+  boolean belongsTo(ThinPool other) {
     return pool == other;
   }
 
@@ -83,7 +83,7 @@ public final class ThinDevice implements BlockDevice {
       return;
     }
     for (long done = 0; done < target.byteSize(); ) {
-      long length = grid.firstPiece(offset + done, target.byteSize() - done);
+      long length = grid.lengthInFirstBlock(offset + done, target.byteSize() - done);
       readPiece(offset + done, target.asSlice(done, length));
       done += length;
     }
@@ -97,7 +97,7 @@ public final class ThinDevice implements BlockDevice {
       var metadata = pool.metadata(); // order matters: see exclusiveMapping
       requireOpen();
       long mapping = metadata.lookup(state, virtualBlock);
-      if (mapping == Mapping.HOLE) {
+      if (mapping == BlockMapping.HOLE) {
         content.readHole(offset, target);
       } else {
         data.read(dataOffset(mapping, virtualBlock, offset), target);
@@ -114,7 +114,7 @@ public final class ThinDevice implements BlockDevice {
       return tryReadPiece(offset, target);
     }
     for (long done = 0; done < target.byteSize(); ) {
-      long length = grid.firstPiece(offset + done, target.byteSize() - done);
+      long length = grid.lengthInFirstBlock(offset + done, target.byteSize() - done);
       if (!tryReadPiece(offset + done, target.asSlice(done, length))) {
         return false;
       }
@@ -133,11 +133,11 @@ public final class ThinDevice implements BlockDevice {
     try {
       var metadata = pool.metadata(); // order matters: see exclusiveMapping
       requireOpen();
-      long mapping = metadata.lookupAtOnce(state, virtualBlock);
-      if (mapping == Mapping.UNKNOWN) {
+      long mapping = metadata.lookupCached(state, virtualBlock);
+      if (mapping == BlockMapping.UNKNOWN) {
         return false;
       }
-      if (mapping == Mapping.HOLE) {
+      if (mapping == BlockMapping.HOLE) {
         // Checked under the stripe lock: a rollback may just have set both the hole and the origin.
         if (state.externalOrigin != null) {
           return false;
@@ -164,7 +164,7 @@ public final class ThinDevice implements BlockDevice {
       return;
     }
     for (long done = 0; done < source.byteSize(); ) {
-      long length = grid.firstPiece(offset + done, source.byteSize() - done);
+      long length = grid.lengthInFirstBlock(offset + done, source.byteSize() - done);
       writePiece(offset + done, source.asSlice(done, length));
       done += length;
     }
@@ -173,22 +173,22 @@ public final class ThinDevice implements BlockDevice {
   /// Revalidates a write under the stripe lock, because the device may have changed while the write
   /// was blocked.
   @FunctionalInterface
-  private interface Admission {
+  private interface WriteCheck {
     void require(long offset, long lengthBytes) throws StorageException;
   }
 
   private void writePiece(long offset, MemorySegment source) throws IOException {
-    writePiece(offset, source, stillInside);
+    writePiece(offset, source, boundsCheck);
   }
 
-  private void writePiece(long offset, MemorySegment source, Admission admission)
+  private void writePiece(long offset, MemorySegment source, WriteCheck writeCheck)
       throws IOException {
-    if (overwritePiece(offset, source, admission)) {
+    if (overwritePiece(offset, source, writeCheck)) {
       return;
     }
     try {
-      pool.awaitRoomInMemory();
-      while (!writeToNewBlock(offset, source, admission)) {
+      pool.throttleDirtyMetadata();
+      while (!writeToNewBlock(offset, source, writeCheck)) {
         pool.awaitSpace(this::requireOpen);
       }
     } finally {
@@ -198,19 +198,19 @@ public final class ThinDevice implements BlockDevice {
 
   /// Overwrites a mapped, unshared block in place. Returns false, with no effect, for any other
   /// block.
-  private boolean overwritePiece(long offset, MemorySegment source, Admission admission)
+  private boolean overwritePiece(long offset, MemorySegment source, WriteCheck writeCheck)
       throws IOException {
     long virtualBlock = grid.block(offset);
     var stripe = stripe(virtualBlock);
     long stamp = stripe.readLock();
     try {
-      admission.require(offset, source.byteSize());
+      writeCheck.require(offset, source.byteSize());
       long mapping = exclusiveMapping(virtualBlock);
-      if (mapping == Mapping.HOLE) {
+      if (mapping == BlockMapping.HOLE) {
         return false;
       }
       data.write(dataOffset(mapping, virtualBlock, offset), source);
-      pool.dataWritten();
+      pool.markDataDirty();
       return true;
     } finally {
       stripe.unlockRead(stamp);
@@ -219,41 +219,41 @@ public final class ThinDevice implements BlockDevice {
 
   /// Checked under the stripe lock: a rollback or shrink may have reduced the size while the write
   /// was blocked.
-  private void requireStillInside(long offset, long lengthBytes) throws StorageException {
+  private void requireInBounds(long offset, long lengthBytes) throws StorageException {
     long size = sizeBytes();
     if (offset > size - lengthBytes) {
       throw new StorageException.OutOfRange(offset, lengthBytes, size);
     }
   }
 
-  /// The mapping of a block that can be overwritten in place, or [Mapping#HOLE]. The caller holds
+  /// The mapping of a block that can be overwritten in place, or [BlockMapping#HOLE]. The caller holds
   /// the stripe.
   private long exclusiveMapping(long virtualBlock) throws IOException {
     // Order matters: a device lost in an abort must not be looked up in a commit that lacks it.
     var metadata = pool.metadata();
     requireOpen();
     long mapping = metadata.lookup(state, virtualBlock);
-    return mapping == Mapping.HOLE || metadata.isShared(state, virtualBlock, mapping)
-        ? Mapping.HOLE
+    return mapping == BlockMapping.HOLE || metadata.isShared(state, virtualBlock, mapping)
+        ? BlockMapping.HOLE
         : mapping;
   }
 
   /// Provisions or unshares the block and writes to it. Returns false, with no effect, if the pool
   /// has no space. Rechecks the mapping first, because another writer may have won the race.
-  private boolean writeToNewBlock(long offset, MemorySegment source, Admission admission)
+  private boolean writeToNewBlock(long offset, MemorySegment source, WriteCheck writeCheck)
       throws IOException {
     long virtualBlock = grid.block(offset);
     var stripe = stripe(virtualBlock);
     long stamp = stripe.writeLock();
     try {
-      admission.require(offset, source.byteSize());
+      writeCheck.require(offset, source.byteSize());
       var metadata = pool.metadata();
       requireOpen();
       long mapping = metadata.lookup(state, virtualBlock);
-      boolean hole = mapping == Mapping.HOLE;
+      boolean hole = mapping == BlockMapping.HOLE;
       if (!hole && !metadata.isShared(state, virtualBlock, mapping)) {
         data.write(dataOffset(mapping, virtualBlock, offset), source);
-        pool.dataWritten();
+        pool.markDataDirty();
         return true;
       }
       var reservation = pool.reserve(state, hole);
@@ -263,11 +263,11 @@ public final class ThinDevice implements BlockDevice {
       boolean mapped = false;
       try {
         content.fill(reservation.dataBlock(), mapping, offset, source);
-        pool.dataWritten();
+        pool.markDataDirty();
         mapped =
             hole
                 ? pool.provision(virtualBlock, reservation)
-                : pool.unshare(virtualBlock, reservation, Mapping.dataBlock(mapping));
+                : pool.unshare(virtualBlock, reservation, BlockMapping.dataBlock(mapping));
       } finally {
         if (!mapped) {
           pool.cancel(reservation);
@@ -296,15 +296,15 @@ public final class ThinDevice implements BlockDevice {
     if (pool.ignoresDiscards()) {
       return;
     }
-    overBlocks(offset, lengthBytes, this::zeroIfExclusive, this::unmap);
+    splitRange(offset, lengthBytes, this::zeroIfExclusive, this::unmap);
   }
 
   @Override
   public void writeZeroes(long offset, long lengthBytes, ZeroMode zeroMode) throws IOException {
     checkWritable(offset, lengthBytes);
     switch (zeroMode) {
-      case MAY_PUNCH -> overBlocks(offset, lengthBytes, this::zeroIfNeeded, this::unmapOrZero);
-      case KEEP_ALLOCATED -> overBlocks(offset, lengthBytes, this::zeroPiece, this::zeroBlocks);
+      case MAY_PUNCH -> splitRange(offset, lengthBytes, this::zeroIfNeeded, this::unmapOrZero);
+      case KEEP_ALLOCATED -> splitRange(offset, lengthBytes, this::zeroPiece, this::zeroBlocks);
     }
   }
 
@@ -323,7 +323,7 @@ public final class ThinDevice implements BlockDevice {
   /// Splits a range into whole blocks and the partial blocks at its edges, which are passed in
   /// bytes. The edges come last: zeroing a shared block needs space, which unmapping the whole
   /// blocks may have freed.
-  private void overBlocks(long offset, long lengthBytes, RangeAction edge, RangeAction blocks)
+  private void splitRange(long offset, long lengthBytes, RangeAction edge, RangeAction blocks)
       throws IOException {
     long end = offset + lengthBytes;
     long firstWhole = Math.ceilDiv(offset, blockBytes);
@@ -351,32 +351,32 @@ public final class ThinDevice implements BlockDevice {
 
   /// A precondition that is checked under the stripe locks.
   @FunctionalInterface
-  private interface Requirement {
+  private interface Precondition {
     void check() throws StorageException;
   }
 
-  private void unmap(long begin, long end, Requirement requirement) throws IOException {
+  private void unmap(long begin, long end, Precondition precondition) throws IOException {
     for (long at = nextMapped(begin, end); at < end; ) {
-      long stop = unmapStep(at, Math.min(end, at + UNMAP_STEP_BLOCKS), requirement);
+      long stop = unmapStep(at, Math.min(end, at + UNMAP_STEP_BLOCKS), precondition);
       at = nextMapped(stop, end);
     }
   }
 
   /// Returns the block at which it stopped.
-  private long unmapStep(long begin, long end, Requirement requirement) throws IOException {
+  private long unmapStep(long begin, long end, Precondition precondition) throws IOException {
     if (end - begin == 1) {
       var stripe = stripe(begin);
       long stamp = stripe.writeLock();
       try {
-        requirement.check();
+        precondition.check();
         return pool.unmap(state, begin, end);
       } finally {
         stripe.unlockWrite(stamp);
         pool.deliverEvents();
       }
     }
-    try (var _ = pool.stripes.hold(List.of(state.id))) {
-      requirement.check();
+    try (var _ = pool.stripes.lockDevices(List.of(state.id))) {
+      precondition.check();
       return pool.unmap(state, begin, end);
     } finally {
       pool.deliverEvents();
@@ -427,7 +427,7 @@ public final class ThinDevice implements BlockDevice {
 
   private void zeroIfExclusive(long from, long to) throws IOException {
     if (!isOrBecomesHole(from, to)) {
-      for (long at = from; at < to && overwritePiece(at, zeroes(at, to), stillInside); ) {
+      for (long at = from; at < to && overwritePiece(at, zeroes(at, to), boundsCheck); ) {
         at += ZEROES.byteSize();
       }
     }
@@ -440,7 +440,7 @@ public final class ThinDevice implements BlockDevice {
   }
 
   private boolean isOrBecomesHole(long from, long to) throws IOException {
-    return pool.metadata().lookup(state, from / blockBytes) == Mapping.HOLE || unmapLast(from, to);
+    return pool.metadata().lookup(state, from / blockBytes) == BlockMapping.HOLE || unmapLast(from, to);
   }
 
   /// Unmaps the last block if the range covers all of it that lies within the device; otherwise
@@ -457,9 +457,9 @@ public final class ThinDevice implements BlockDevice {
     }
   }
 
-  private void zeroBeyondEnd(Shrink shrink, long from, long to) throws IOException {
-    if (pool.metadata().lookup(state, from / blockBytes) != Mapping.HOLE) {
-      zeroPiece(from, to, (_, _) -> requireInForce(shrink));
+  private void zeroBeyondEnd(PendingShrink shrink, long from, long to) throws IOException {
+    if (pool.metadata().lookup(state, from / blockBytes) != BlockMapping.HOLE) {
+      zeroPiece(from, to, (_, _) -> requireCurrent(shrink));
     }
   }
 
@@ -473,12 +473,12 @@ public final class ThinDevice implements BlockDevice {
 
   /// Zeroes a range inside one block and leaves the block mapped and exclusive.
   private void zeroPiece(long from, long to) throws IOException {
-    zeroPiece(from, to, stillInside);
+    zeroPiece(from, to, boundsCheck);
   }
 
-  private void zeroPiece(long from, long to, Admission admission) throws IOException {
+  private void zeroPiece(long from, long to, WriteCheck writeCheck) throws IOException {
     for (long at = from; at < to; at += ZEROES.byteSize()) {
-      writePiece(at, zeroes(at, to), admission);
+      writePiece(at, zeroes(at, to), writeCheck);
     }
   }
 
@@ -491,13 +491,13 @@ public final class ThinDevice implements BlockDevice {
   /// discard mode. If the device grows again, that range reads as zeroes, or from the external
   /// origin if there is one.
   ///
-  /// @return a token; the caller records the new size while it [is current][#requireInForce]
+  /// @return a token; the caller records the new size while it [is current][#requireCurrent]
   /// @throws StorageException.Busy if a concurrent operation changed the size or content, which are
   ///     then left unchanged
-  public Shrink shrink(long newSizeBytes) throws IOException {
-    Shrink shrink;
+  public PendingShrink shrink(long newSizeBytes) throws IOException {
+    PendingShrink shrink;
     // Wait for in-flight I/O, so that all of its mappings are visible.
-    try (var _ = pool.stripes.hold(List.of(state.id))) {
+    try (var _ = pool.stripes.lockDevices(List.of(state.id))) {
       checkWritable(newSizeBytes, sizeBytes() - newSizeBytes);
       shrink = state.shrink(newSizeBytes);
     }
@@ -507,9 +507,9 @@ public final class ThinDevice implements BlockDevice {
           (from, to) -> zeroBeyondEnd(shrink, from, to),
           newSizeBytes,
           Math.min(firstWhole * blockBytes, shrink.fromBytes));
-      unmap(firstWhole, Math.ceilDiv(shrink.fromBytes, blockBytes), () -> requireInForce(shrink));
+      unmap(firstWhole, Math.ceilDiv(shrink.fromBytes, blockBytes), () -> requireCurrent(shrink));
     } catch (IOException | RuntimeException e) {
-      takeBack(shrink, shrink.fromBytes);
+      abortShrink(shrink, shrink.fromBytes);
       throw e;
     }
     return shrink;
@@ -519,7 +519,7 @@ public final class ThinDevice implements BlockDevice {
   ///
   /// @throws StorageException.Busy if another operation changed the size or content
   /// @throws StorageException.Failed if the device is closed or lost
-  public void requireInForce(Shrink shrink) throws StorageException {
+  public void requireCurrent(PendingShrink shrink) throws StorageException {
     requireOpen();
     if (state.shrink != shrink) {
       throw new StorageException.Busy(
@@ -530,7 +530,7 @@ public final class ThinDevice implements BlockDevice {
   }
 
   /// Restores the size after a failed shrink, unless another operation has changed it since.
-  public void takeBack(Shrink shrink, long sizeBytes) {
+  public void abortShrink(PendingShrink shrink, long sizeBytes) {
     pool.changeSettings(
         state.id,
         device -> {
@@ -544,12 +544,12 @@ public final class ThinDevice implements BlockDevice {
   ///
   /// @throws StorageException.ReadOnly if the device is read-only
   /// @throws IOException if `progress` cancels the operation or an I/O error occurs
-  public long trimZeroes(Progress progress) throws IOException {
+  public long trimZeroes(PoolProgressMonitor progress) throws IOException {
     checkWritable(0, 0);
     long end = Math.ceilDiv(sizeBytes(), blockBytes);
     long freed = 0;
     for (long block = nextMapped(0, end); block < end; block = nextMapped(block + 1, end)) {
-      Pool.stopIfAsked(progress, block, end, "trimming thin device " + state.id);
+      ThinPool.reportProgress(progress, block, end, "trimming thin device " + state.id);
       if (unmapIfZero(block)) {
         freed += blockBytes;
       }
@@ -566,17 +566,17 @@ public final class ThinDevice implements BlockDevice {
 
   /// A condition on a block that concurrent I/O can change.
   @FunctionalInterface
-  private interface Condition {
-    boolean holds() throws IOException;
+  private interface BlockPredicate {
+    boolean test() throws IOException;
   }
 
   /// Unmaps the block if the condition holds while I/O to it is paused.
-  private boolean unmapIf(long virtualBlock, Condition condition) throws IOException {
+  private boolean unmapIf(long virtualBlock, BlockPredicate condition) throws IOException {
     var stripe = stripe(virtualBlock);
     long stamp = stripe.writeLock();
     try {
       requireOpen();
-      if (!condition.holds()) {
+      if (!condition.test()) {
         return false;
       }
       pool.unmap(state, virtualBlock, virtualBlock + 1);
@@ -590,10 +590,10 @@ public final class ThinDevice implements BlockDevice {
   /// Whether the block is mapped and holds zeroes.
   private boolean isZero(long virtualBlock) throws IOException {
     long mapping = pool.metadata().lookup(state, virtualBlock);
-    if (mapping == Mapping.HOLE) {
+    if (mapping == BlockMapping.HOLE) {
       return false;
     }
-    var buffer = pool.buffers.take();
+    var buffer = pool.buffers.acquire();
     try {
       for (long at = 0; at < blockBytes; ) {
         var piece = buffer.asSlice(0, Math.min(buffer.byteSize(), blockBytes - at));
@@ -615,7 +615,7 @@ public final class ThinDevice implements BlockDevice {
   public void extents(long offset, long lengthBytes, ExtentVisitor visitor) throws IOException {
     checkReadable(offset, lengthBytes);
     if (lengthBytes > 0) {
-      new ThinExtents(pool, state, offset, offset + lengthBytes, visitor).tell();
+      new ThinExtentScanner(pool, state, offset, offset + lengthBytes, visitor).scan();
     }
   }
 
@@ -626,7 +626,7 @@ public final class ThinDevice implements BlockDevice {
   public BitSet unsharedBlocks(ThinDevice other) throws IOException {
     int end = Math.toIntExact(Math.ceilDiv(sizeBytes(), blockBytes));
     var found = new BitSet();
-    try (var _ = pool.stripes.hold(List.of(state.id, other.state.id))) {
+    try (var _ = pool.stripes.lockDevices(List.of(state.id, other.state.id))) {
       requireOpen();
       other.requireOpen();
       pool.metadata()
@@ -635,37 +635,37 @@ public final class ThinDevice implements BlockDevice {
               state,
               0,
               end,
-              (block, theirs, ours) -> {
-                found.set((int) block, Mapping.dataBlock(theirs) != Mapping.dataBlock(ours));
+              (block, otherMapping, ownMapping) -> {
+                found.set((int) block, BlockMapping.dataBlock(otherMapping) != BlockMapping.dataBlock(ownMapping));
                 return true;
               });
     }
     return found;
   }
 
-  /// Implements [io.lumeo.thin.volume.Volumes#changes]. Neither device may be written concurrently.
+  /// Implements [io.lumeo.thin.volume.ThinVolumeManager#changes]. Neither device may be written concurrently.
   ///
   /// @throws StorageException.OutOfRange if `begin` is outside the device
   /// @throws IOException if a node is unreadable or damaged, or the visitor fails
   public void changes(@Nullable ThinDevice since, long begin, ExtentVisitor visitor)
       throws IOException {
     checkReadable(begin, 0);
-    new SnapshotChanges(pool, state, begin, visitor).tell(since == null ? null : since.state);
+    new SnapshotDeltaScanner(pool, state, begin, visitor).scan(since == null ? null : since.state);
   }
 
-  /// Implements [io.lumeo.thin.volume.Volumes#inherited].
+  /// Implements [io.lumeo.thin.volume.ThinVolumeManager#inherited].
   ///
   /// @throws IOException if a node is unreadable or damaged, or the visitor fails
   public void inherited(ExtentVisitor visitor) throws IOException {
     requireOpen();
-    new SnapshotChanges(pool, state, 0, visitor).tellInherited();
+    new SnapshotDeltaScanner(pool, state, 0, visitor).scanInherited();
   }
 
   // Helpers
 
   /// Translates an offset in a mapped virtual block to an offset on the data device.
   private long dataOffset(long mapping, long virtualBlock, long offset) {
-    return (Mapping.dataBlock(mapping) - virtualBlock) * blockBytes + offset;
+    return (BlockMapping.dataBlock(mapping) - virtualBlock) * blockBytes + offset;
   }
 
   private StampedLock stripe(long virtualBlock) {
@@ -704,18 +704,18 @@ public final class ThinDevice implements BlockDevice {
   @Override
   public void close() {
     if (closed.compareAndSet(false, true)) {
-      try (var _ = pool.stripes.hold(List.of(state.id))) {
+      try (var _ = pool.stripes.lockDevices(List.of(state.id))) {
         pool.closeDevice(state);
       }
     }
   }
 
   /// A token for a shrink that has taken effect but is not yet recorded. Compared by identity.
-  public static final class Shrink {
+  public static final class PendingShrink {
     /// The end of the range that may still have blocks to free, in bytes.
     public final long fromBytes;
 
-    public Shrink(long fromBytes) {
+    public PendingShrink(long fromBytes) {
       this.fromBytes = fromBytes;
     }
   }

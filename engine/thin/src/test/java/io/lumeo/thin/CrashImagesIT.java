@@ -15,7 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
-/// Runs the upstream checker on a sample of the crash images that [PoolCrashTest] verifies with
+/// Runs the upstream checker on a sample of the crash images that [ThinPoolCrashTest] verifies with
 /// Lumeo's own.
 @Execution(ExecutionMode.CONCURRENT)
 class CrashImagesIT {
@@ -29,11 +29,11 @@ class CrashImagesIT {
   @TempDir Path directory;
 
   @SeededTest(seeds = 1, nightly = 2)
-  void theChecksFindNothingWrongWithWhatAPowerCutLeaves(Random random) throws IOException {
+  void crashImagesPassAllChecks(Random random) throws IOException {
     var metadata = new CrashingDisk(METADATA_BYTES);
     var data = new CrashingDisk(128 * BLOCK_BYTES);
-    Pool.format(metadata, data, BLOCK_BYTES);
-    var pool = Pool.open(metadata, data, PoolOptions.DEFAULT, new SimulatedPoolClock());
+    ThinPool.format(metadata, data, BLOCK_BYTES);
+    var pool = ThinPool.open(metadata, data, PoolOptions.DEFAULT, new SimulatedPoolClock());
     var model = new ModelPool(random, pool);
     int[] seen = {0};
     int[] looked = {0};

@@ -1,27 +1,27 @@
 package io.lumeo.thin;
 
-import static io.lumeo.thin.repair.ScenarioPool.BLOCK;
-import static io.lumeo.thin.repair.ScenarioPool.assertHolds;
-import static io.lumeo.thin.repair.ScenarioPool.bytes;
+import static io.lumeo.thin.repair.ThinPoolFixture.BLOCK;
+import static io.lumeo.thin.repair.ThinPoolFixture.assertHolds;
+import static io.lumeo.thin.repair.ThinPoolFixture.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.testing.CrashingDisk;
 import io.lumeo.testing.PowerSupply;
 import io.lumeo.testing.SeededTest;
-import io.lumeo.thin.repair.ScenarioPool;
+import io.lumeo.thin.repair.ThinPoolFixture;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.DisplayName;
 
-/// The standard dm-thin test scenarios for crashes. [PoolCrashTest] crashes at every operation.
+/// The standard dm-thin test scenarios for crashes. [ThinPoolCrashTest] crashes at every operation.
 class CrashScenariosTest {
 
   @SeededTest(seeds = 20)
   @DisplayName("aborting-a-fresh-pool")
   void aFreshPoolSurvivesACrash(Random random) throws IOException {
-    try (var scenario = new ScenarioPool(16)) {
+    try (var scenario = new ThinPoolFixture(16)) {
       scenario.crash(random);
       assertThat(scenario.pool().devices()).isEmpty();
       scenario.pool().message("create_thin 0");
@@ -35,7 +35,7 @@ class CrashScenariosTest {
   @SeededTest(seeds = 20)
   @DisplayName("aborting-a-provisioned-thin")
   void aProvisionedDeviceSurvivesACrash(Random random) throws IOException {
-    try (var scenario = new ScenarioPool(64)) {
+    try (var scenario = new ThinPoolFixture(64)) {
       var device = scenario.create(0, 32);
       device.write(0, bytes(1, 16 * BLOCK));
       device.flush();
@@ -53,12 +53,12 @@ class CrashScenariosTest {
   /// survive.
   @SeededTest(seeds = 40)
   @DisplayName("aborting-during-io")
-  void whatThreadsFlushedIsThereAfterACrashDuringTheirIo(Random random) throws IOException {
+  void flushedWritesSurviveACrashDuringConcurrentIo(Random random) throws IOException {
     var power = new PowerSupply();
     var metadata = new CrashingDisk(4 << 20, power);
     var data = new CrashingDisk(256L * BLOCK, power);
-    Pool.format(metadata, data, BLOCK);
-    var pool = Pool.open(metadata, data, PoolOptions.DEFAULT, new SimulatedPoolClock());
+    ThinPool.format(metadata, data, BLOCK);
+    var pool = ThinPool.open(metadata, data, PoolOptions.DEFAULT, new SimulatedPoolClock());
     int threads = 4;
     var devices = new ThinDevice[threads];
     var durable = new AtomicInteger[threads];
@@ -69,11 +69,11 @@ class CrashScenariosTest {
     }
     pool.commit();
     power.cutAt(power.operations() + 1 + random.nextInt(400));
-    var writers = new ArrayList<Background>();
+    var writers = new ArrayList<BackgroundTask>();
     for (int i = 0; i < threads; i++) {
       var device = devices[i];
       var flushed = durable[i];
-      writers.add(Background.run(() -> writeUntilCut(device, flushed)));
+      writers.add(BackgroundTask.run(() -> writeUntilCut(device, flushed)));
     }
     for (var writer : writers) {
       try {
@@ -84,9 +84,9 @@ class CrashScenariosTest {
     }
     var metadataLeft = metadata.crash(random);
     var dataLeft = data.crash(random);
-    ScenarioPool.checkSound(metadataLeft);
+    ThinPoolFixture.checkConsistent(metadataLeft);
     try (var found =
-        Pool.open(metadataLeft, dataLeft, PoolOptions.DEFAULT, new SimulatedPoolClock())) {
+        ThinPool.open(metadataLeft, dataLeft, PoolOptions.DEFAULT, new SimulatedPoolClock())) {
       for (int i = 0; i < threads; i++) {
         var device = found.openDevice(new ThinId(i), 32 * BLOCK, false, null);
         for (int round = 1; round <= durable[i].get(); round++) {

@@ -1,8 +1,8 @@
 package io.lumeo.thin;
 
-import static io.lumeo.thin.repair.ScenarioPool.BLOCK;
-import static io.lumeo.thin.repair.ScenarioPool.assertHolds;
-import static io.lumeo.thin.repair.ScenarioPool.bytes;
+import static io.lumeo.thin.repair.ThinPoolFixture.BLOCK;
+import static io.lumeo.thin.repair.ThinPoolFixture.assertHolds;
+import static io.lumeo.thin.repair.ThinPoolFixture.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -10,7 +10,7 @@ import io.lumeo.block.MemoryDevice;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.ZeroMode;
 import io.lumeo.testing.SeededTest;
-import io.lumeo.thin.repair.ScenarioPool;
+import io.lumeo.thin.repair.ThinPoolFixture;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.util.Arrays;
@@ -26,8 +26,8 @@ class CreationScenariosTest {
 
   @Test
   @DisplayName("lots-of-empty-thins")
-  void aThousandEmptyThinDevicesAreMadeAndFoundAgain() throws IOException {
-    try (var scenario = new ScenarioPool(16 << 20, 16, BLOCK, PoolOptions.DEFAULT)) {
+  void aThousandEmptyThinDevicesAreCreatedAndFoundAgain() throws IOException {
+    try (var scenario = new ThinPoolFixture(16 << 20, 16, BLOCK, PoolOptions.DEFAULT)) {
       for (int id = 0; id < 1000; id++) {
         scenario.pool().createThin(new ThinId(id));
       }
@@ -39,8 +39,8 @@ class CreationScenariosTest {
 
   @Test
   @DisplayName("lots-of-empty-snaps")
-  void aThousandEmptySnapshotsOfOneDeviceAreMade() throws IOException {
-    try (var scenario = new ScenarioPool(16)) {
+  void aThousandEmptySnapshotsAreCreated() throws IOException {
+    try (var scenario = new ThinPoolFixture(16)) {
       scenario.pool().createThin(new ThinId(0));
       for (int id = 1; id <= 1000; id++) {
         scenario.pool().createSnapshot(new ThinId(id), new ThinId(0));
@@ -53,7 +53,7 @@ class CreationScenariosTest {
   @Test
   @DisplayName("lots-of-recursive-snaps")
   void snapshotsOfSnapshotsCanBeAThousandDeep() throws IOException {
-    try (var scenario = new ScenarioPool(16)) {
+    try (var scenario = new ThinPoolFixture(16)) {
       try (var first = scenario.create(0, 4)) {
         first.write(0, bytes(7, 4 * BLOCK));
       }
@@ -69,8 +69,8 @@ class CreationScenariosTest {
   }
 
   @Test
-  void aWriteOfNothingProvisionsNothing() throws IOException {
-    try (var scenario = new ScenarioPool(16)) {
+  void emptyWriteProvisionsNothing() throws IOException {
+    try (var scenario = new ThinPoolFixture(16)) {
       var device = scenario.create(0, 4);
       device.write(BLOCK / 2, bytes(1, 0));
       device.write(device.sizeBytes(), bytes(1, 0));
@@ -82,7 +82,7 @@ class CreationScenariosTest {
   @DisplayName("huge-block-size")
   void blocksOf16MebibytesAreProvisionedAndUnshared() throws IOException {
     long huge = 16 << 20;
-    try (var scenario = new ScenarioPool(1 << 20, 8, huge, PoolOptions.DEFAULT)) {
+    try (var scenario = new ThinPoolFixture(1 << 20, 8, huge, PoolOptions.DEFAULT)) {
       var origin = scenario.create(0, 4);
       origin.write(huge - 5000, bytes(1, 10_000));
       assertHolds(origin, 0, huge - 5000, 0);
@@ -100,9 +100,9 @@ class CreationScenariosTest {
 
   @SeededTest(seeds = 4)
   @DisplayName("non-power-of-2-block-size")
-  void blocksOf192KibibytesHoldWhatIsWrittenAcrossTheirEdges(Random random) throws IOException {
+  void blocksOf192KibibytesSupportWritesAcrossBoundaries(Random random) throws IOException {
     int block = 192 << 10;
-    try (var scenario = new ScenarioPool(1 << 20, 64, block, PoolOptions.DEFAULT)) {
+    try (var scenario = new ThinPoolFixture(1 << 20, 64, block, PoolOptions.DEFAULT)) {
       var device = scenario.create(0, 10);
       byte[] expected = new byte[10 * block];
       byte[] frozen = expected.clone();
@@ -126,9 +126,9 @@ class CreationScenariosTest {
           scenario.pool().createSnapshot(new ThinId(1), new ThinId(0));
           frozen = expected.clone();
         }
-        assertThat(ScenarioPool.read(device)).isEqualTo(expected);
+        assertThat(ThinPoolFixture.read(device)).isEqualTo(expected);
       }
-      assertThat(ScenarioPool.read(scenario.device(1, 10))).isEqualTo(frozen);
+      assertThat(ThinPoolFixture.read(scenario.device(1, 10))).isEqualTo(frozen);
     }
   }
 
@@ -156,7 +156,7 @@ class CreationScenariosTest {
   private static void assertRefused(long blockBytes) {
     try (var metadata = new MemoryDevice(1 << 20);
         var data = new MemoryDevice(1L << 40)) {
-      assertThatThrownBy(() -> Pool.format(metadata, data, blockBytes))
+      assertThatThrownBy(() -> ThinPool.format(metadata, data, blockBytes))
           .isInstanceOf(StorageException.InvalidArgument.class)
           .hasMessageContaining("64 KiB to 1 GiB");
     }
@@ -167,8 +167,8 @@ class CreationScenariosTest {
   void blocksOf1GibibyteWork() throws IOException {
     try (var metadata = new MemoryDevice(1 << 20);
         var data = new MemoryDevice(8 * GIB)) {
-      Pool.format(metadata, data, GIB);
-      try (var pool = Pool.open(metadata, data, PoolOptions.DEFAULT, new SimulatedPoolClock())) {
+      ThinPool.format(metadata, data, GIB);
+      try (var pool = ThinPool.open(metadata, data, PoolOptions.DEFAULT, new SimulatedPoolClock())) {
         pool.createThin(new ThinId(0));
         var device = pool.openDevice(new ThinId(0), 4 * GIB, false, null);
         device.write(2 * GIB - 3, bytes(5, 6));
@@ -180,14 +180,14 @@ class CreationScenariosTest {
         assertThat(pool.statusLine()).startsWith("0 ").contains(" 1/8 ");
         assertThat(pool.thinStatusLine(new ThinId(0))).isEqualTo("2097152 6291455");
       }
-      ScenarioPool.checkSound(metadata);
+      ThinPoolFixture.checkConsistent(metadata);
     }
   }
 
   @Test
   @DisplayName("too-large-a-thin-id-fails")
   void anIdOf25BitsIsRefused() throws IOException {
-    try (var scenario = new ScenarioPool(16)) {
+    try (var scenario = new ThinPoolFixture(16)) {
       assertThatThrownBy(() -> ThinId.of(1 << 24))
           .isInstanceOf(StorageException.InvalidArgument.class)
           .hasMessageContaining("24 bits");
@@ -200,7 +200,7 @@ class CreationScenariosTest {
   @Test
   @DisplayName("largest-thin-id-succeeds")
   void theLargestIdWorks() throws IOException {
-    try (var scenario = new ScenarioPool(16)) {
+    try (var scenario = new ThinPoolFixture(16)) {
       var device = scenario.create(ThinId.MAX, 4);
       device.write(0, bytes(1, 100));
       scenario.reopen();
@@ -214,23 +214,23 @@ class CreationScenariosTest {
     try (var data = new MemoryDevice(1 << 20);
         var small = new MemoryDevice(63 * 4096);
         var enough = new MemoryDevice(64 * 4096)) {
-      assertThatThrownBy(() -> Pool.format(small, data, BLOCK))
+      assertThatThrownBy(() -> ThinPool.format(small, data, BLOCK))
           .isInstanceOf(StorageException.InvalidArgument.class)
           .hasMessageContaining("minimum is 262144 bytes");
-      Pool.format(enough, data, BLOCK);
-      try (var pool = Pool.open(enough, data, PoolOptions.DEFAULT, new SimulatedPoolClock())) {
+      ThinPool.format(enough, data, BLOCK);
+      try (var pool = ThinPool.open(enough, data, PoolOptions.DEFAULT, new SimulatedPoolClock())) {
         pool.message("create_thin 0");
         pool.openDevice(new ThinId(0), BLOCK, false, null).write(0, bytes(1, 10));
       }
-      ScenarioPool.checkSound(enough);
+      ThinPoolFixture.checkConsistent(enough);
     }
   }
 
   @Test
-  void aDataDeviceWithoutRoomForABlockIsRefused() {
+  void dataDeviceSmallerThanABlockIsRejected() {
     try (var metadata = new MemoryDevice(1 << 20);
         var data = new MemoryDevice(BLOCK - 1)) {
-      assertThatThrownBy(() -> Pool.format(metadata, data, BLOCK))
+      assertThatThrownBy(() -> ThinPool.format(metadata, data, BLOCK))
           .isInstanceOf(StorageException.InvalidArgument.class)
           .hasMessageContaining("is smaller than one data block");
     }
@@ -241,34 +241,34 @@ class CreationScenariosTest {
   void moreDataThanTheMetadataCanCountIsRefused() {
     try (var metadata = new MemoryDevice(1 << 20);
         var data = new MemoryDevice(1L << 60)) {
-      assertThatThrownBy(() -> Pool.format(metadata, data, BLOCK))
+      assertThatThrownBy(() -> ThinPool.format(metadata, data, BLOCK))
           .isInstanceOf(StorageException.OutOfSpace.class)
           .hasMessageContaining("use larger metadata");
     }
   }
 
   @Test
-  void aDataDeviceThatWasCutShortIsRefused() throws IOException {
+  void truncatedDataDeviceIsRejected() throws IOException {
     try (var metadata = new MemoryDevice(1 << 20);
         var data = new MemoryDevice(4 * BLOCK);
         var shorter = new MemoryDevice(4 * BLOCK - 1)) {
-      Pool.format(metadata, data, BLOCK);
+      ThinPool.format(metadata, data, BLOCK);
       assertThatThrownBy(
-              () -> Pool.open(metadata, shorter, PoolOptions.DEFAULT, new SimulatedPoolClock()))
+              () -> ThinPool.open(metadata, shorter, PoolOptions.DEFAULT, new SimulatedPoolClock()))
           .isInstanceOf(StorageException.Damaged.class)
           .hasMessageContaining("truncated");
     }
   }
 
   @Test
-  void aMetadataDeviceThatWasCutShortIsRefused() throws IOException {
-    try (var scenario = new ScenarioPool(16)) {
+  void truncatedMetadataDeviceIsRejected() throws IOException {
+    try (var scenario = new ThinPoolFixture(16)) {
       scenario.pool().message("create_thin 0");
-      var bytes = ScenarioPool.read(scenario.metadata, 0, 128 * 4096);
+      var bytes = ThinPoolFixture.read(scenario.metadata, 0, 128 * 4096);
       try (var shorter = new MemoryDevice(bytes.length)) {
         shorter.write(0, MemorySegment.ofArray(bytes));
         assertThatThrownBy(
-                () -> Pool.open(shorter, scenario.data, PoolOptions.DEFAULT, scenario.clock))
+                () -> ThinPool.open(shorter, scenario.data, PoolOptions.DEFAULT, scenario.clock))
             .isInstanceOf(StorageException.Damaged.class)
             .hasMessageContaining("truncated");
       }
@@ -276,8 +276,8 @@ class CreationScenariosTest {
   }
 
   @Test
-  void aDeviceOfNegativeSizeAndOneThatIsNotThereAreRefused() throws IOException {
-    try (var scenario = new ScenarioPool(16)) {
+  void negativeSizeAndMissingDeviceAreRejected() throws IOException {
+    try (var scenario = new ThinPoolFixture(16)) {
       scenario.pool().createThin(new ThinId(0));
       assertThatThrownBy(() -> scenario.pool().openDevice(new ThinId(0), -1, false, null))
           .isInstanceOf(StorageException.InvalidArgument.class);

@@ -1,15 +1,15 @@
 package io.lumeo.thin;
 
-import static io.lumeo.thin.repair.ScenarioPool.BLOCK;
-import static io.lumeo.thin.repair.ScenarioPool.assertHolds;
-import static io.lumeo.thin.repair.ScenarioPool.bytes;
+import static io.lumeo.thin.repair.ThinPoolFixture.BLOCK;
+import static io.lumeo.thin.repair.ThinPoolFixture.assertHolds;
+import static io.lumeo.thin.repair.ThinPoolFixture.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.testing.Fault.Operation;
 import io.lumeo.testing.SeededTest;
-import io.lumeo.thin.repair.ScenarioPool;
+import io.lumeo.thin.repair.ThinPoolFixture;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -22,8 +22,8 @@ class DeletionScenariosTest {
 
   @Test
   @DisplayName("create-delete-cycle")
-  void aDeviceIsMadeAndDeletedAThousandTimes() throws IOException {
-    try (var scenario = new ScenarioPool(1 << 20, 16, BLOCK, PoolOptions.DEFAULT)) {
+  void deviceIsCreatedAndDeletedAThousandTimes() throws IOException {
+    try (var scenario = new ThinPoolFixture(1 << 20, 16, BLOCK, PoolOptions.DEFAULT)) {
       long used = scenario.pool().status().metadataUsedBlocks();
       for (int cycle = 0; cycle < 1000; cycle++) {
         scenario.pool().message("create_thin 0");
@@ -36,8 +36,8 @@ class DeletionScenariosTest {
 
   @Test
   @DisplayName("create-many-delete-many")
-  void manyDevicesAreMadeAndThenDeleted() throws IOException {
-    try (var scenario = new ScenarioPool(8 << 20, 16, BLOCK, PoolOptions.DEFAULT)) {
+  void manyDevicesAreCreatedAndThenDeleted() throws IOException {
+    try (var scenario = new ThinPoolFixture(8 << 20, 16, BLOCK, PoolOptions.DEFAULT)) {
       scenario.pool().commit();
       long used = scenario.pool().status().metadataUsedBlocks();
       for (int id = 0; id < 1000; id++) {
@@ -56,7 +56,7 @@ class DeletionScenariosTest {
   @Test
   @DisplayName("create-delete-rolling")
   void eachNewDeviceReplacesTheOldestOfAHundred() throws IOException {
-    try (var scenario = new ScenarioPool(4 << 20, 256, BLOCK, PoolOptions.DEFAULT)) {
+    try (var scenario = new ThinPoolFixture(4 << 20, 256, BLOCK, PoolOptions.DEFAULT)) {
       for (int id = 0; id < 1000; id++) {
         try (var device = scenario.create(id, 4)) {
           device.write((id % 4) * (long) BLOCK, bytes(1, 512));
@@ -72,8 +72,8 @@ class DeletionScenariosTest {
 
   @Test
   @DisplayName("delete-provisioned-thin")
-  void whatAProvisionedDeviceHadIsFreeAfterItsDeletion() throws IOException {
-    try (var scenario = new ScenarioPool(64)) {
+  void deletionFreesProvisionedBlocks() throws IOException {
+    try (var scenario = new ThinPoolFixture(64)) {
       try (var device = scenario.create(0, 64)) {
         device.write(0, bytes(1, 64 * BLOCK));
       }
@@ -91,7 +91,7 @@ class DeletionScenariosTest {
   @Test
   @DisplayName("delete-unknown-id-fails")
   void anUnknownIdCannotBeDeleted() throws IOException {
-    try (var scenario = new ScenarioPool(16)) {
+    try (var scenario = new ThinPoolFixture(16)) {
       assertThatThrownBy(() -> scenario.pool().delete(new ThinId(3)))
           .isInstanceOf(StorageException.NotFound.class)
           .hasMessageContaining("thin device 3 does not exist");
@@ -102,7 +102,7 @@ class DeletionScenariosTest {
   @Test
   @DisplayName("delete-active-id-fails")
   void anOpenDeviceCannotBeDeletedUntilItsLastHandleIsClosed() throws IOException {
-    try (var scenario = new ScenarioPool(16)) {
+    try (var scenario = new ThinPoolFixture(16)) {
       var first = scenario.create(0, 4);
       var second = scenario.device(0, 4);
       for (var handle : new ThinDevice[] {first, second}) {
@@ -119,9 +119,9 @@ class DeletionScenariosTest {
 
   @Test
   @DisplayName("delete-after-out-of-space")
-  void deletingADeviceOfAFullPoolLetsWritesGoOn() throws IOException {
+  void deletionInAFullPoolResumesWrites() throws IOException {
     var options = PoolOptions.DEFAULT.withErrorIfNoSpace(true);
-    try (var scenario = new ScenarioPool(16, options)) {
+    try (var scenario = new ThinPoolFixture(16, options)) {
       try (var filler = scenario.create(0, 16)) {
         filler.write(0, bytes(1, 16 * BLOCK));
       }
@@ -139,7 +139,7 @@ class DeletionScenariosTest {
 
   @SeededTest(seeds = 5)
   void aTreeOfSnapshotsCanBeDeletedInAnyOrder(Random random) throws IOException {
-    try (var scenario = new ScenarioPool(512)) {
+    try (var scenario = new ThinPoolFixture(512)) {
       try (var origin = scenario.create(0, 8)) {
         origin.write(0, bytes(1, 8 * BLOCK));
       }
@@ -154,16 +154,16 @@ class DeletionScenariosTest {
       Collections.shuffle(ids, random);
       for (int id : ids) {
         scenario.pool().message("delete " + id);
-        scenario.checkSound();
+        scenario.checkConsistent();
       }
       assertThat(scenario.usedBlocks()).isZero();
     }
   }
 
   @Test
-  void deletingASnapshotReadsOnlyWhatItAloneHas() throws IOException {
+  void deletingASnapshotReadsOnlyExclusiveNodes() throws IOException {
     try (var scenario =
-        new ScenarioPool(
+        new ThinPoolFixture(
             64 << 20, 40_000, BLOCK, PoolOptions.DEFAULT.withMetadataCacheBytes(1 << 20))) {
       try (var origin = scenario.create(0, 40_000)) {
         for (int block = 0; block < 40_000; block += 2) {
@@ -174,7 +174,7 @@ class DeletionScenariosTest {
         snapshot.write(20_000L * BLOCK, bytes(2, 1));
       }
       scenario.reopen(PoolOptions.DEFAULT.withMetadataCacheBytes(1 << 20));
-      var traffic = new Traffic();
+      var traffic = new DiskIoCounter();
       scenario.metadata.inject(traffic);
       scenario.pool().delete(new ThinId(1));
       assertThat(traffic.operations(Operation.READ)).isBetween(1L, 20L);

@@ -1,8 +1,8 @@
 package io.lumeo.thin;
 
-import static io.lumeo.thin.repair.ScenarioPool.BLOCK;
-import static io.lumeo.thin.repair.ScenarioPool.assertHolds;
-import static io.lumeo.thin.repair.ScenarioPool.bytes;
+import static io.lumeo.thin.repair.ThinPoolFixture.BLOCK;
+import static io.lumeo.thin.repair.ThinPoolFixture.assertHolds;
+import static io.lumeo.thin.repair.ThinPoolFixture.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -10,7 +10,7 @@ import io.lumeo.block.StorageException;
 import io.lumeo.block.ZeroMode;
 import io.lumeo.testing.Fault;
 import io.lumeo.testing.Fault.Operation;
-import io.lumeo.thin.repair.ScenarioPool;
+import io.lumeo.thin.repair.ThinPoolFixture;
 import java.io.IOException;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -23,12 +23,12 @@ class DiscardScenariosTest {
 
   @Test
   @DisplayName("unmaps-passdown-discardable")
-  void whatIsDiscardedIsUnmappedAndPunchedAfterTheCommit() throws IOException {
-    try (var scenario = new ScenarioPool(16)) {
+  void discardedBlocksAreUnmappedAndPunchedAfterTheCommit() throws IOException {
+    try (var scenario = new ThinPoolFixture(16)) {
       var device = scenario.create(0, 16);
       device.write(0, bytes(1, 16 * BLOCK));
       device.flush();
-      var traffic = new Traffic();
+      var traffic = new DiskIoCounter();
       scenario.data.inject(traffic);
       device.discard(4 * BLOCK, 8 * BLOCK);
       assertHolds(device, 4 * BLOCK, 8 * BLOCK, 0);
@@ -47,9 +47,9 @@ class DiscardScenariosTest {
   @ParameterizedTest
   @EnumSource(DiscardMode.class)
   @DisplayName("the matrix of upper and lower support, a data device that discards")
-  void eachModePassesDownWhatItSays(DiscardMode mode) throws IOException {
-    var traffic = new Traffic();
-    try (var scenario = new ScenarioPool(16, PoolOptions.DEFAULT.withDiscard(mode))) {
+  void passdownFollowsTheDiscardMode(DiscardMode mode) throws IOException {
+    var traffic = new DiskIoCounter();
+    try (var scenario = new ThinPoolFixture(16, PoolOptions.DEFAULT.withDiscard(mode))) {
       scenario.data.inject(traffic);
       discardHalf(scenario, mode);
     }
@@ -62,7 +62,7 @@ class DiscardScenariosTest {
   @EnumSource(DiscardMode.class)
   @DisplayName("the matrix of upper and lower support, a data device that does not discard")
   void aDataDeviceThatCannotDiscardHarmsNothing(DiscardMode mode) throws IOException {
-    try (var scenario = new ScenarioPool(16, PoolOptions.DEFAULT.withDiscard(mode))) {
+    try (var scenario = new ThinPoolFixture(16, PoolOptions.DEFAULT.withDiscard(mode))) {
       scenario.data.inject(Fault.always(Operation.DISCARD));
       discardHalf(scenario, mode);
       assertThat(scenario.pool().status().mode()).isEqualTo(PoolMode.WRITE);
@@ -70,7 +70,7 @@ class DiscardScenariosTest {
     }
   }
 
-  private static void discardHalf(ScenarioPool scenario, DiscardMode mode) throws IOException {
+  private static void discardHalf(ThinPoolFixture scenario, DiscardMode mode) throws IOException {
     var device = scenario.create(0, 16);
     device.write(0, bytes(1, 16 * BLOCK));
     device.discard(0, 8 * BLOCK);
@@ -87,7 +87,7 @@ class DiscardScenariosTest {
   @Test
   @DisplayName("partial blocks")
   void theEdgesOfADiscardAreZeroedAndStayMapped() throws IOException {
-    try (var scenario = new ScenarioPool(16)) {
+    try (var scenario = new ThinPoolFixture(16)) {
       var device = scenario.create(0, 8);
       device.write(0, bytes(1, 8 * BLOCK));
       device.discard(BLOCK / 2, 3 * BLOCK);
@@ -106,7 +106,7 @@ class DiscardScenariosTest {
   @Test
   @DisplayName("partial blocks of holes stay holes")
   void theEdgesOfADiscardInAHoleProvisionNothing() throws IOException {
-    try (var scenario = new ScenarioPool(16)) {
+    try (var scenario = new ThinPoolFixture(16)) {
       var device = scenario.create(0, 8);
       device.discard(100, 3 * BLOCK);
       device.discard(100, 200);
@@ -118,7 +118,7 @@ class DiscardScenariosTest {
 
   @Test
   void theTailOfADeviceThatEndsInsideABlockIsAWholeBlock() throws IOException {
-    try (var scenario = new ScenarioPool(16)) {
+    try (var scenario = new ThinPoolFixture(16)) {
       scenario.pool().createThin(new ThinId(0));
       var device = scenario.pool().openDevice(new ThinId(0), 2 * BLOCK + 5000, false, null);
       device.write(0, bytes(1, 2 * BLOCK + 5000));
@@ -132,15 +132,15 @@ class DiscardScenariosTest {
   /// its former last block.
   @ParameterizedTest
   @ValueSource(strings = {"DISCARD", "MAY_PUNCH", "KEEP_ALLOCATED"})
-  void whatIsWrittenSinceTheDeviceGrewIsNotInTheRange(String way) throws IOException {
-    try (var scenario = new ScenarioPool(8)) {
+  void writeAfterAConcurrentExtensionIsPreserved(String way) throws IOException {
+    try (var scenario = new ThinPoolFixture(8)) {
       scenario.pool().createThin(new ThinId(0));
       long before = 2 * BLOCK + 5000;
       var device = scenario.pool().openDevice(new ThinId(0), before, false, null);
       device.write(0, bytes(1, before));
-      var gate = new Gate(Operation.WRITE);
+      var gate = new DiskOperationGate(Operation.WRITE);
       scenario.data.inject(gate);
-      try (var clearing = Background.run(() -> clear(device, way, 100, before - 100))) {
+      try (var clearing = BackgroundTask.run(() -> clear(device, way, 100, before - 100))) {
         gate.awaitArrival();
         scenario.data.inject(Fault.NONE);
         scenario.pool().changeSettings(new ThinId(0), state -> state.resize(3 * BLOCK));
@@ -167,7 +167,7 @@ class DiscardScenariosTest {
   @Test
   void zeroingInAFullPoolFreesBlocksBeforeItsEdgesNeedOne() throws IOException {
     var options = PoolOptions.DEFAULT.withErrorIfNoSpace(true);
-    try (var scenario = new ScenarioPool(8, options)) {
+    try (var scenario = new ThinPoolFixture(8, options)) {
       var device = scenario.create(0, 8);
       device.write(0, bytes(1, BLOCK));
       var snapshot = scenario.snapshot(1, 0, 8);
@@ -183,13 +183,13 @@ class DiscardScenariosTest {
   @Test
   @DisplayName("shared blocks not passed down")
   void aBlockThatASnapshotRefersToIsNeitherFreedNorPunched() throws IOException {
-    try (var scenario = new ScenarioPool(16)) {
+    try (var scenario = new ThinPoolFixture(16)) {
       var origin = scenario.create(0, 8);
       origin.write(0, bytes(1, 8 * BLOCK));
       var snapshot = scenario.snapshot(1, 0, 8);
       origin.write(0, bytes(2, BLOCK));
       scenario.pool().commit();
-      var traffic = new Traffic();
+      var traffic = new DiskIoCounter();
       scenario.data.inject(traffic);
       origin.discard(0, 8 * BLOCK);
       scenario.pool().commit();
@@ -208,11 +208,11 @@ class DiscardScenariosTest {
   @DisplayName("partial blocks of shared blocks")
   void theEdgesOfADiscardInSharedBlocksStayAsTheyAreAndTakeNoSpace() throws IOException {
     var options = PoolOptions.DEFAULT.withErrorIfNoSpace(true);
-    try (var scenario = new ScenarioPool(5, options)) {
+    try (var scenario = new ThinPoolFixture(5, options)) {
       var origin = scenario.create(0, 5);
       origin.write(0, bytes(1, 5 * BLOCK));
       var snapshot = scenario.snapshot(1, 0, 5);
-      var traffic = new Traffic();
+      var traffic = new DiskIoCounter();
       scenario.data.inject(traffic);
       origin.discard(100, 200);
       origin.discard(BLOCK + 100, 2 * BLOCK);
@@ -228,7 +228,7 @@ class DiscardScenariosTest {
   /// The block is then unshared, so its edge can be zeroed.
   @Test
   void theEdgeOfADiscardIsZeroedOnceTheSnapshotIsGone() throws IOException {
-    try (var scenario = new ScenarioPool(4)) {
+    try (var scenario = new ThinPoolFixture(4)) {
       var origin = scenario.create(0, 1);
       origin.write(0, bytes(1, BLOCK));
       scenario.pool().createSnapshot(new ThinId(1), new ThinId(0));
@@ -246,18 +246,18 @@ class DiscardScenariosTest {
   @DisplayName("discard then reuse")
   void aFreedBlockIsNotReusedBeforeTheCommitThatFreesIt() throws IOException {
     var options = PoolOptions.DEFAULT.withErrorIfNoSpace(true);
-    try (var scenario = new ScenarioPool(8, options)) {
+    try (var scenario = new ThinPoolFixture(8, options)) {
       var device = scenario.create(0, 8);
       device.write(0, bytes(1, 8 * BLOCK));
       device.flush();
-      var gate = new Gate(Operation.FLUSH);
+      var gate = new DiskOperationGate(Operation.FLUSH);
       device.discard(0, BLOCK);
       assertThat(scenario.pool().status().dataUsedBlocks()).isEqualTo(7);
       scenario.metadata.inject(gate);
       var other = scenario.create(1, 8);
-      var traffic = new Traffic();
+      var traffic = new DiskIoCounter();
       scenario.data.inject(traffic);
-      try (var writer = Background.run(() -> other.write(0, bytes(2, BLOCK)))) {
+      try (var writer = BackgroundTask.run(() -> other.write(0, bytes(2, BLOCK)))) {
         gate.awaitArrival();
         // The commit is in progress: the block has been neither punched nor written.
         assertThat(traffic.operations(Operation.DISCARD)).isZero();
@@ -275,7 +275,7 @@ class DiscardScenariosTest {
   @Test
   void aNewBlockThatHeldOldBytesReadsAsZeroesAroundAPartialWrite() throws IOException {
     var options = PoolOptions.DEFAULT.withDiscard(DiscardMode.NO_PASSDOWN);
-    try (var scenario = new ScenarioPool(4, options)) {
+    try (var scenario = new ThinPoolFixture(4, options)) {
       var device = scenario.create(0, 4);
       device.write(0, bytes(9, 4 * BLOCK));
       device.discard(0, 4 * BLOCK);
@@ -289,14 +289,14 @@ class DiscardScenariosTest {
 
   @Test
   @DisplayName("skip_block_zeroing")
-  void withoutZeroingAPartialFirstWriteWritesOnlyWhatItWasGiven() throws IOException {
+  void withoutZeroingAPartialFirstWriteIsNotPadded() throws IOException {
     var options = PoolOptions.DEFAULT.withDiscard(DiscardMode.NO_PASSDOWN).withZeroNewBlocks(false);
-    try (var scenario = new ScenarioPool(4, options)) {
+    try (var scenario = new ThinPoolFixture(4, options)) {
       var device = scenario.create(0, 4);
       device.write(0, bytes(9, 4 * BLOCK));
       device.discard(0, 4 * BLOCK);
       device.flush();
-      var traffic = new Traffic();
+      var traffic = new DiskIoCounter();
       scenario.data.inject(traffic);
       device.write(BLOCK + 10, bytes(1, 10));
       assertThat(traffic.bytes(Operation.WRITE)).isEqualTo(10);
@@ -306,7 +306,7 @@ class DiscardScenariosTest {
 
   @Test
   void zeroesThatMayPunchFreeWholeBlocksAndZeroesThatKeepAllocateThem() throws IOException {
-    try (var scenario = new ScenarioPool(16)) {
+    try (var scenario = new ThinPoolFixture(16)) {
       var device = scenario.create(0, 8);
       device.write(0, bytes(1, 4 * BLOCK));
       device.writeZeroes(BLOCK, 2 * BLOCK + 10, ZeroMode.MAY_PUNCH);
@@ -321,11 +321,11 @@ class DiscardScenariosTest {
 
   /// The metadata snapshot keeps all nodes as they are, so that unmapping frees none.
   @Test
-  void whereTheMetadataHasNoRoomToUnmapWhatIsNoHoleIsZeroedInPlace() throws IOException {
+  void mappedBlocksAreZeroedInPlaceWithoutMetadataSpace() throws IOException {
     int leaf = 252;
     int last = 16 * leaf;
     var options = PoolOptions.DEFAULT.withErrorIfNoSpace(true);
-    try (var scenario = new ScenarioPool(64 * 4096, 2L * last, BLOCK, options)) {
+    try (var scenario = new ThinPoolFixture(64 * 4096, 2L * last, BLOCK, options)) {
       scenario.pool().createThin(new ThinId(0));
       long size = (last + 1L) * BLOCK - 512;
       var device = scenario.pool().openDevice(new ThinId(0), size, false, null);
@@ -359,14 +359,14 @@ class DiscardScenariosTest {
   }
 
   @Test
-  void trimmingGivesBlocksOfZeroesBackAndNoOthers() throws IOException {
-    try (var scenario = new ScenarioPool(16)) {
+  void trimmingFreesOnlyZeroBlocks() throws IOException {
+    try (var scenario = new ThinPoolFixture(16)) {
       var device = scenario.create(0, 8);
       device.write(0, bytes(0, 4 * BLOCK));
       device.write(2 * BLOCK + 77, bytes(1, 1));
       var snapshot = scenario.snapshot(1, 0, 8);
-      assertThat(device.trimZeroes(Progress.NONE)).isEqualTo(3 * BLOCK);
-      assertThat(device.trimZeroes(Progress.NONE)).isZero();
+      assertThat(device.trimZeroes(PoolProgressMonitor.NONE)).isEqualTo(3 * BLOCK);
+      assertThat(device.trimZeroes(PoolProgressMonitor.NONE)).isZero();
       assertHolds(device, 2 * BLOCK + 77, 1, 1);
       assertHolds(snapshot, 2 * BLOCK + 77, 1, 1);
       assertThat(scenario.pool().details(new ThinId(0)).mappedBlocks()).isEqualTo(1);
@@ -378,7 +378,7 @@ class DiscardScenariosTest {
 
   @Test
   void aDiscardOfAReadOnlyHandleIsRefused() throws IOException {
-    try (var scenario = new ScenarioPool(16)) {
+    try (var scenario = new ThinPoolFixture(16)) {
       scenario.pool().createThin(new ThinId(0));
       var device = scenario.pool().openDevice(new ThinId(0), BLOCK, true, null);
       assertThat(device.isReadOnly()).isTrue();
@@ -389,7 +389,7 @@ class DiscardScenariosTest {
 
   @Test
   void aVeryLargeDiscardIsDoneInSteps() throws IOException {
-    try (var scenario = new ScenarioPool(16)) {
+    try (var scenario = new ThinPoolFixture(16)) {
       var device = scenario.create(0, 1L << 24);
       device.write(0, bytes(1, 10));
       device.write((1L << 23) * BLOCK, bytes(1, 10));

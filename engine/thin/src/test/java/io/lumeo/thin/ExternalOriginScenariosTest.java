@@ -1,8 +1,8 @@
 package io.lumeo.thin;
 
-import static io.lumeo.thin.repair.ScenarioPool.BLOCK;
-import static io.lumeo.thin.repair.ScenarioPool.assertHolds;
-import static io.lumeo.thin.repair.ScenarioPool.bytes;
+import static io.lumeo.thin.repair.ThinPoolFixture.BLOCK;
+import static io.lumeo.thin.repair.ThinPoolFixture.assertHolds;
+import static io.lumeo.thin.repair.ThinPoolFixture.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -13,7 +13,7 @@ import io.lumeo.block.ReadOnlyDevice;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.ZeroMode;
 import io.lumeo.testing.SeededTest;
-import io.lumeo.thin.repair.ScenarioPool;
+import io.lumeo.thin.repair.ThinPoolFixture;
 import java.io.IOException;
 import java.lang.foreign.ValueLayout;
 import java.util.ArrayList;
@@ -52,10 +52,10 @@ class ExternalOriginScenariosTest {
   /// Compares random writes, discards and zeroing with an array model.
   private static void compareWithModel(Random random, int originBytes, int deviceBytes)
       throws IOException {
-    try (var scenario = new ScenarioPool(32);
+    try (var scenario = new ThinPoolFixture(32);
         var origin = new MemoryDevice(originBytes)) {
-      origin.write(0, ScenarioPool.randomBytes(random, originBytes));
-      byte[] through = Arrays.copyOf(ScenarioPool.read(origin), deviceBytes);
+      origin.write(0, ThinPoolFixture.randomBytes(random, originBytes));
+      byte[] through = Arrays.copyOf(ThinPoolFixture.read(origin), deviceBytes);
       scenario.pool().createThin(new ThinId(0));
       var device =
           scenario
@@ -63,7 +63,7 @@ class ExternalOriginScenariosTest {
               .openDevice(
                   new ThinId(0), deviceBytes, false, new ReadOnlyDevice(origin, "the origin"));
       byte[] expected = through.clone();
-      assertThat(ScenarioPool.read(device)).isEqualTo(expected);
+      assertThat(ThinPoolFixture.read(device)).isEqualTo(expected);
       for (int step = 0; step < 60; step++) {
         int offset = random.nextInt(deviceBytes);
         int length = random.nextInt(Math.min(2 * BLOCK, deviceBytes - offset) + 1);
@@ -83,19 +83,19 @@ class ExternalOriginScenariosTest {
             System.arraycopy(through, first, expected, first, end - first);
           }
           default -> {
-            var bytes = ScenarioPool.randomBytes(random, length);
+            var bytes = ThinPoolFixture.randomBytes(random, length);
             device.write(offset, bytes);
             System.arraycopy(bytes.toArray(ValueLayout.JAVA_BYTE), 0, expected, offset, length);
           }
         }
-        assertThat(ScenarioPool.read(device)).as("after step %d", step).isEqualTo(expected);
+        assertThat(ThinPoolFixture.read(device)).as("after step %d", step).isEqualTo(expected);
       }
     }
   }
 
   @Test
-  void theFirstWriteCopiesTheRestOfItsBlockOnceAndTheOriginIsNotAskedAgain() throws IOException {
-    try (var scenario = new ScenarioPool(8);
+  void firstWriteCopiesFromTheOriginOnlyOnce() throws IOException {
+    try (var scenario = new ThinPoolFixture(8);
         var origin = new MemoryDevice(2 * BLOCK)) {
       origin.write(0, bytes(1, 2 * BLOCK));
       scenario.pool().createThin(new ThinId(0));
@@ -112,7 +112,7 @@ class ExternalOriginScenariosTest {
 
   @Test
   void aSnapshotOfSuchADeviceNeedsTheSameOrigin() throws IOException {
-    try (var scenario = new ScenarioPool(8);
+    try (var scenario = new ThinPoolFixture(8);
         var origin = new MemoryDevice(2 * BLOCK)) {
       origin.write(0, bytes(1, 2 * BLOCK));
       scenario.pool().createThin(new ThinId(0));
@@ -131,7 +131,7 @@ class ExternalOriginScenariosTest {
 
   @Test
   void aHoleOverAnOriginIsReportedAsDataThatNeedsSpaceToWrite() throws IOException {
-    try (var scenario = new ScenarioPool(8);
+    try (var scenario = new ThinPoolFixture(8);
         var origin = new MemoryDevice(BLOCK)) {
       scenario.pool().createThin(new ThinId(0));
       var device = scenario.pool().openDevice(new ThinId(0), 2 * BLOCK, false, origin);
@@ -150,8 +150,8 @@ class ExternalOriginScenariosTest {
   }
 
   @Test
-  void aThinDeviceOfThePoolItselfIsNoExternalOrigin() throws IOException {
-    try (var scenario = new ScenarioPool(8)) {
+  void deviceOfTheSamePoolIsRejectedAsOrigin() throws IOException {
+    try (var scenario = new ThinPoolFixture(8)) {
       BlockDevice inside = scenario.create(0, 2);
       scenario.pool().createThin(new ThinId(1));
       assertThatThrownBy(() -> scenario.pool().openDevice(new ThinId(1), BLOCK, false, inside))

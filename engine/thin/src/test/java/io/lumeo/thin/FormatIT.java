@@ -6,7 +6,7 @@ import io.lumeo.block.BlockDevice;
 import io.lumeo.block.MemoryDevice;
 import io.lumeo.testing.SeededTest;
 import io.lumeo.testing.rig.ThinTools;
-import io.lumeo.thin.repair.PoolModelTest;
+import io.lumeo.thin.repair.ThinPoolModelTest;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.file.Files;
@@ -27,10 +27,10 @@ public class FormatIT {
   @TempDir private Path directory;
 
   @SeededTest(seeds = 2, nightly = 4)
-  void theToolsAcceptEveryCommitAndSeeWhatTheModelSays(Random random) throws IOException {
+  void upstreamToolsAcceptEveryCommitAndMatchTheModel(Random random) throws IOException {
     var image = directory.resolve("metadata");
     try (var metadata = new MemoryDevice(METADATA_BYTES)) {
-      var model = new SharingModel(random, metadata, new ForgetfulDevice(3000L << 16));
+      var model = new SharingModel(random, metadata, new NullDataDevice(3000L << 16));
       try {
         for (int commit = 0; commit < COMMITS; commit++) {
           model.nextCommit();
@@ -43,8 +43,8 @@ public class FormatIT {
             var held = ThinTools.tool("thin_dump").run("-m", image).expectSuccess().stdout();
             model.checkHeld(ThinDump.parse(held));
           }
-          assertThat(ThinDump.parse(ThinDump.ours(image))).isEqualTo(theirs);
-          PoolModelTest.assertSound(metadata);
+          assertThat(ThinDump.parse(ThinDump.dumpWithLumeo(image))).isEqualTo(theirs);
+          ThinPoolModelTest.assertConsistent(metadata);
         }
         model.close();
       } catch (IOException | RuntimeException | AssertionError e) {

@@ -1,13 +1,13 @@
 package io.lumeo.thin;
 
-import static io.lumeo.thin.repair.ScenarioPool.BLOCK;
-import static io.lumeo.thin.repair.ScenarioPool.bytes;
+import static io.lumeo.thin.repair.ThinPoolFixture.BLOCK;
+import static io.lumeo.thin.repair.ThinPoolFixture.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.testing.SeededTest;
 import io.lumeo.testing.rig.ThinTools;
-import io.lumeo.thin.repair.ScenarioPool;
+import io.lumeo.thin.repair.ThinPoolFixture;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
@@ -42,11 +42,11 @@ class FullMetadataIT {
   }
 
   private final class History {
-    private static final int PATIENCE = 60;
+    private static final int TIMEOUT = 60;
 
     private final Random random;
     private final long metadataBlocks;
-    private final ScenarioPool scenario;
+    private final ThinPoolFixture scenario;
     private final Map<Integer, Map<Integer, Integer>> model = new HashMap<>();
     private int nextId;
     private int nextValue = 1;
@@ -55,7 +55,7 @@ class FullMetadataIT {
     History(Random random, long metadataBlocks) throws IOException {
       this.random = random;
       this.metadataBlocks = metadataBlocks;
-      this.scenario = new ScenarioPool(metadataBlocks * 4096, DATA_BLOCKS, BLOCK, OPTIONS);
+      this.scenario = new ThinPoolFixture(metadataBlocks * 4096, DATA_BLOCKS, BLOCK, OPTIONS);
     }
 
     void run() throws IOException {
@@ -63,13 +63,13 @@ class FullMetadataIT {
         scenario.pool().createThin(new ThinId(nextId));
         model.put(nextId++, new HashMap<>());
         int inVain = 0;
-        while (inVain < PATIENCE) {
+        while (inVain < TIMEOUT) {
           inVain = tryStep() ? 0 : inVain + 1;
           assertThat(scenario.pool().status().needsCheck()).isFalse();
         }
-        assertThat(refused).isGreaterThanOrEqualTo(PATIENCE);
+        assertThat(refused).isGreaterThanOrEqualTo(TIMEOUT);
         assertNothingIsLost();
-        comeBack();
+        recoverSpace();
         scenario.reopen(OPTIONS);
         assertNothingIsLost();
       }
@@ -154,13 +154,13 @@ class FullMetadataIT {
     }
 
     private static boolean holds(ThinDevice device, int block, int value) throws IOException {
-      var found = MemorySegment.ofArray(ScenarioPool.read(device, (long) block * BLOCK, 4));
+      var found = MemorySegment.ofArray(ThinPoolFixture.read(device, (long) block * BLOCK, 4));
       return found.mismatch(bytesOf(value)) == -1;
     }
 
     private void assertNothingIsLost() throws IOException {
       scenario.pool().commit();
-      scenario.checkSound();
+      scenario.checkConsistent();
       var copy = directory.resolve("metadata");
       MetadataImage.of(scenario.metadata).save(copy);
       ThinTools.expectClean(copy);
@@ -177,7 +177,7 @@ class FullMetadataIT {
 
     /// Discards and deletions still work in a full pool and free space, unless the metadata is too
     /// small for their reserve or a metadata snapshot pins everything.
-    private void comeBack() throws IOException {
+    private void recoverSpace() throws IOException {
       boolean held = scenario.pool().status().heldRoot() != null;
       if (held || metadataBlocks < 160) {
         scenario.pool().extendMetadata((metadataBlocks + 1_000) * 4096);

@@ -8,7 +8,7 @@ import io.lumeo.block.ZeroMode;
 import io.lumeo.testing.Tool;
 import io.lumeo.testing.rig.Mounts;
 import io.lumeo.thin.volume.PoolFiles;
-import io.lumeo.thin.volume.Volumes;
+import io.lumeo.thin.volume.ThinVolumeManager;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.file.Path;
@@ -42,20 +42,20 @@ class HostSpaceIT {
     "4, 256, true",
     "4, 512, false"
   })
-  void whatIsDataIsOverwrittenWholeOnAFullFileSystem(
+  void mappedBlocksAreFullyWritableOnAFullFileSystem(
       int mebibytes, int blockKibibytes, boolean zeroNewBlocks) throws IOException {
     Tool.named("mount")
         .run("-t", "tmpfs", "-o", "size=" + mebibytes + "m", "lumeo-test", directory)
         .expectSuccess();
     long block = (long) blockKibibytes << 10;
     var options = PoolOptions.DEFAULT.withZeroNewBlocks(zeroNewBlocks);
-    var format = new Volumes.Format(block, 64 * MIB, 64 * 4096, options);
-    try (var volumes = Volumes.create(PoolFiles.in(directory), format)) {
+    var format = new ThinVolumeManager.FormatOptions(block, 64 * MIB, 64 * 4096, options);
+    try (var volumes = ThinVolumeManager.create(PoolFiles.in(directory), format)) {
       volumes.createVolume("v", 32 * MIB, Set.of(), null, null);
       volumes.createVolume("churn", 32 * MIB, Set.of(), null, null);
       try (var device = volumes.open("v");
           var churn = volumes.open("churn")) {
-        useAndGiveBack(churn, block);
+        allocateAndFree(churn, block);
         volumes.flush();
         long mapped = touchEveryBlockUntilFull(device, block);
         assertThat(mapped).isGreaterThan(2);
@@ -77,11 +77,11 @@ class HostSpaceIT {
         device.flush();
       }
     }
-    assertThat(Volumes.check(PoolFiles.in(directory), Progress.NONE).problems()).isEmpty();
+    assertThat(ThinVolumeManager.check(PoolFiles.in(directory), PoolProgressMonitor.NONE).problems()).isEmpty();
   }
 
   /// Ensures that some later allocations reuse punched blocks.
-  private static void useAndGiveBack(ThinDevice device, long block) throws IOException {
+  private static void allocateAndFree(ThinDevice device, long block) throws IOException {
     device.write(0, MemorySegment.ofArray(new byte[(int) block]).fill((byte) 3));
     device.flush();
     device.discard(0, block);

@@ -1,13 +1,13 @@
 package io.lumeo.thin;
 
-import static io.lumeo.thin.repair.ScenarioPool.BLOCK;
-import static io.lumeo.thin.repair.ScenarioPool.bytes;
+import static io.lumeo.thin.repair.ThinPoolFixture.BLOCK;
+import static io.lumeo.thin.repair.ThinPoolFixture.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.testing.CrashingDisk;
 import io.lumeo.testing.Fault;
 import io.lumeo.testing.Fault.Operation;
-import io.lumeo.thin.repair.ScenarioPool;
+import io.lumeo.thin.repair.ThinPoolFixture;
 import java.io.IOException;
 import java.util.ArrayList;
 import org.junit.jupiter.api.AfterEach;
@@ -25,7 +25,7 @@ class ManyDevicesTest {
       PoolOptions.DEFAULT.withMetadataCacheBytes(CACHE_BYTES);
 
   /// A details entry has 24 bytes plus an 8-byte key, and a leaf is at least one third full.
-  private static final int FEWEST_DETAILS_IN_A_LEAF = 127 / 3;
+  private static final int MIN_DETAILS_PER_LEAF = 127 / 3;
 
   /// The superblock, the space maps' indexes and bitmaps, and the nodes above the leaves.
   private static final int OTHER_BLOCKS = 100;
@@ -38,12 +38,12 @@ class ManyDevicesTest {
 
   @BeforeEach
   void makeDevices() throws IOException {
-    Pool.format(metadata, data, BLOCK);
+    ThinPool.format(metadata, data, BLOCK);
     try (var pool = open()) {
       pool.createThin(new ThinId(0));
-      var pairs = new ArrayList<Pool.SnapshotPair>();
+      var pairs = new ArrayList<ThinPool.SnapshotPair>();
       for (int id = 1; id < DEVICES; id++) {
-        pairs.add(new Pool.SnapshotPair(new ThinId(id), new ThinId(0)));
+        pairs.add(new ThinPool.SnapshotPair(new ThinId(id), new ThinId(0)));
       }
       pool.createSnapshots(pairs);
     }
@@ -51,21 +51,21 @@ class ManyDevicesTest {
 
   @AfterEach
   void check() throws IOException {
-    ScenarioPool.checkSound(metadata);
+    ThinPoolFixture.checkConsistent(metadata);
   }
 
-  private Pool open() throws IOException {
-    return Pool.open(metadata, data, OPTIONS, new SimulatedPoolClock());
+  private ThinPool open() throws IOException {
+    return ThinPool.open(metadata, data, OPTIONS, new SimulatedPoolClock());
   }
 
   @Test
   void openingReadsTheLeavesWithTheDetailsAndLittleElse() throws IOException {
-    var traffic = new Traffic();
+    var traffic = new DiskIoCounter();
     metadata.inject(traffic);
     try (var pool = open()) {
       assertThat(pool.status().deviceCount()).isEqualTo(DEVICES);
       assertThat(traffic.operations(Operation.READ))
-          .isLessThan(DEVICES / FEWEST_DETAILS_IN_A_LEAF + OTHER_BLOCKS);
+          .isLessThan(DEVICES / MIN_DETAILS_PER_LEAF + OTHER_BLOCKS);
       long before = traffic.operations(Operation.READ);
 
       pool.openDevice(new ThinId(77_777), 4 * BLOCK, false, null).write(0, bytes(1, 10));

@@ -1,8 +1,8 @@
 package io.lumeo.thin;
 
-import static io.lumeo.thin.repair.ScenarioPool.BLOCK;
-import static io.lumeo.thin.repair.ScenarioPool.assertHolds;
-import static io.lumeo.thin.repair.ScenarioPool.bytes;
+import static io.lumeo.thin.repair.ThinPoolFixture.BLOCK;
+import static io.lumeo.thin.repair.ThinPoolFixture.assertHolds;
+import static io.lumeo.thin.repair.ThinPoolFixture.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -11,7 +11,7 @@ import io.lumeo.testing.CrashingDisk;
 import io.lumeo.testing.Fault;
 import io.lumeo.testing.Fault.Operation;
 import io.lumeo.testing.SeededTest;
-import io.lumeo.thin.repair.ScenarioPool;
+import io.lumeo.thin.repair.ThinPoolFixture;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -29,11 +29,11 @@ class MetadataResizeScenariosTest {
   @Test
   @DisplayName("resize-no-io")
   void metadataGrowsStepByStepAcrossTheEndOfItsFirstBitmap() throws IOException {
-    try (var scenario = new ScenarioPool(SMALL, 64, BLOCK, PoolOptions.DEFAULT)) {
+    try (var scenario = new ThinPoolFixture(SMALL, 64, BLOCK, PoolOptions.DEFAULT)) {
       for (long bytes = SMALL; bytes <= 160L << 20; bytes = bytes * 5 / 2 / 4096 * 4096) {
         scenario.pool().extendMetadata(bytes + 4095);
         assertThat(scenario.pool().status().metadataTotalBlocks()).isEqualTo(bytes / 4096);
-        scenario.checkSound();
+        scenario.checkConsistent();
       }
       assertThat(scenario.eventsOf(PoolEvent.MetadataExtended.class)).hasSizeGreaterThan(5);
       assertThatThrownBy(() -> scenario.pool().extendMetadata(SMALL))
@@ -48,12 +48,12 @@ class MetadataResizeScenariosTest {
   @DisplayName("resize-with-io")
   void metadataGrowsWhileDevicesAreWritten() throws IOException {
     int blocks = 2048;
-    try (var scenario = new ScenarioPool(1 << 20, blocks, BLOCK, PoolOptions.DEFAULT)) {
+    try (var scenario = new ThinPoolFixture(1 << 20, blocks, BLOCK, PoolOptions.DEFAULT)) {
       var stop = new AtomicBoolean();
       int[] written = new int[blocks];
       try (var device = scenario.create(0, blocks);
           var writer =
-              Background.run(() -> {
+              BackgroundTask.run(() -> {
                 for (int i = 0; !stop.get(); i++) {
                   written[i % blocks] = 1 + i % 100;
                   device.write((i % blocks) * (long) BLOCK, bytes(written[i % blocks], 512));
@@ -90,8 +90,8 @@ class MetadataResizeScenariosTest {
 
   @Test
   @DisplayName("resize-after-exhaust")
-  void growingExhaustedMetadataLetsWritesGoOn() throws IOException {
-    try (var scenario = new ScenarioPool(SMALL, 40_000, BLOCK, PoolOptions.DEFAULT)) {
+  void extendingExhaustedMetadataResumesWrites() throws IOException {
+    try (var scenario = new ThinPoolFixture(SMALL, 40_000, BLOCK, PoolOptions.DEFAULT)) {
       var device = scenario.create(0, 40_000);
       long filled = exhaust(device);
       scenario.pool().extendMetadata(4 << 20);
@@ -120,8 +120,8 @@ class MetadataResizeScenariosTest {
 
   @Test
   @DisplayName("exhausting-metadata-space-aborts-to-read-only")
-  void exhaustingTheMetadataLosesNothingAndReadsAndOverwritesGoOn() throws IOException {
-    try (var scenario = new ScenarioPool(2 * SMALL, 40_000, BLOCK, PoolOptions.DEFAULT)) {
+  void exhaustedMetadataKeepsDataAndAllowsReadsAndOverwrites() throws IOException {
+    try (var scenario = new ThinPoolFixture(2 * SMALL, 40_000, BLOCK, PoolOptions.DEFAULT)) {
       var device = scenario.create(0, 40_000);
       long filled = exhaust(device);
       assertThat(scenario.pool().status().mode()).isEqualTo(PoolMode.OUT_OF_METADATA_SPACE);
@@ -140,15 +140,15 @@ class MetadataResizeScenariosTest {
       assertThat(scenario.eventsOf(PoolEvent.MetadataLow.class)).hasSize(1);
       assertThat(scenario.eventsOf(PoolEvent.ModeChanged.class).getLast().to())
           .isEqualTo(PoolMode.OUT_OF_METADATA_SPACE);
-      scenario.checkSound();
+      scenario.checkConsistent();
       scenario.reopen();
       assertHolds(scenario.device(0, 40_000), 0, BLOCK, 2);
     }
   }
 
   @Test
-  void discardsInAPoolWithoutMetadataSpaceMakeRoomAgain() throws IOException {
-    try (var scenario = new ScenarioPool(SMALL, 40_000, BLOCK, PoolOptions.DEFAULT)) {
+  void discardsFreeExhaustedMetadata() throws IOException {
+    try (var scenario = new ThinPoolFixture(SMALL, 40_000, BLOCK, PoolOptions.DEFAULT)) {
       var device = scenario.create(0, 40_000);
       exhaust(device);
       device.discard(0, device.sizeBytes());
@@ -162,7 +162,7 @@ class MetadataResizeScenariosTest {
 
   @Test
   void aDeviceCanBeDeletedInAPoolWithoutMetadataSpace() throws IOException {
-    try (var scenario = new ScenarioPool(SMALL, 40_000, BLOCK, PoolOptions.DEFAULT)) {
+    try (var scenario = new ThinPoolFixture(SMALL, 40_000, BLOCK, PoolOptions.DEFAULT)) {
       try (var device = scenario.create(0, 40_000)) {
         exhaust(device);
       }
@@ -177,8 +177,8 @@ class MetadataResizeScenariosTest {
   /// free. The estimate cannot know how few of them a device uses.
   private static final long WIDE = 32L << 20;
 
-  private static ScenarioPool wideAndFull(int blocks) throws IOException {
-    var scenario = new ScenarioPool(3_800 * 4096, WIDE, BLOCK, PoolOptions.DEFAULT);
+  private static ThinPoolFixture wideAndFull(int blocks) throws IOException {
+    var scenario = new ThinPoolFixture(3_800 * 4096, WIDE, BLOCK, PoolOptions.DEFAULT);
     try (var device = scenario.create(0, blocks)) {
       for (int block = 0; block < blocks; block++) {
         device.write(block * (long) BLOCK, bytes(1, 512));
@@ -193,7 +193,7 @@ class MetadataResizeScenariosTest {
     return scenario;
   }
 
-  private static void createUntilRefused(Pool pool, int firstId) throws IOException {
+  private static void createUntilRefused(ThinPool pool, int firstId) throws IOException {
     for (int id = firstId; ; id++) {
       try {
         pool.createThin(new ThinId(id));
@@ -205,10 +205,10 @@ class MetadataResizeScenariosTest {
   }
 
   @Test
-  void aLargeDeviceIsDeletedInStepsWhereThereIsNoRoomToDoItAtOnce() throws IOException {
+  void largeDeviceIsDeletedIncrementallyWhenMetadataIsLow() throws IOException {
     try (var scenario = wideAndFull(40_000)) {
       var pool = scenario.pool();
-      assertThat(pool.metadata().hasRoom(pool.metadata().roomToDelete(new ThinId(1)))).isFalse();
+      assertThat(pool.metadata().canAllocate(pool.metadata().blocksToDelete(new ThinId(1)))).isFalse();
       assertThat(pool.status().mode()).isEqualTo(PoolMode.OUT_OF_METADATA_SPACE);
 
       pool.delete(new ThinId(1));
@@ -240,33 +240,33 @@ class MetadataResizeScenariosTest {
 
   private static void assertCanBeDeleted(CrashingDisk metadata, CrashingDisk data)
       throws IOException {
-    ScenarioPool.checkSound(metadata);
-    try (var pool = Pool.open(metadata, data, PoolOptions.DEFAULT, new SimulatedPoolClock())) {
+    ThinPoolFixture.checkConsistent(metadata);
+    try (var pool = ThinPool.open(metadata, data, PoolOptions.DEFAULT, new SimulatedPoolClock())) {
       if (pool.exists(new ThinId(1))) {
         pool.delete(new ThinId(1));
       }
       pool.commit();
       assertThat(pool.status().dataUsedBlocks()).isEqualTo(40_000);
     }
-    ScenarioPool.checkSound(metadata);
+    ThinPoolFixture.checkConsistent(metadata);
   }
 
   @Test
-  void nobodyOpensOrSnapshotsADeviceThatIsBeingDeletedInSteps() throws IOException {
+  void deviceBeingDeletedCannotBeOpenedOrSnapshotted() throws IOException {
     try (var scenario = wideAndFull(40_000)) {
       var pool = scenario.pool();
-      var gate = new Gate(Operation.FLUSH);
+      var gate = new DiskOperationGate(Operation.FLUSH);
       scenario.metadata.inject(gate);
-      try (var deletion = Background.run(() -> pool.delete(new ThinId(1)))) {
+      try (var deletion = BackgroundTask.run(() -> pool.delete(new ThinId(1)))) {
         gate.awaitArrival();
         for (var refused :
-            new Background.Work[] {
+            new BackgroundTask.Work[] {
               () -> scenario.device(1, 8),
               () -> pool.delete(new ThinId(1)),
               () ->
                   pool.metadata()
                       .createSnapshots(
-                          List.of(new Pool.SnapshotPair(new ThinId(ThinId.MAX), new ThinId(1)))),
+                          List.of(new ThinPool.SnapshotPair(new ThinId(ThinId.MAX), new ThinId(1)))),
               () -> pool.metadata().rollBack(new ThinId(0), new ThinId(1), null)
             }) {
           assertThatThrownBy(refused::run)
@@ -281,11 +281,11 @@ class MetadataResizeScenariosTest {
   }
 
   @Test
-  void lowMetadataIsToldBeforeAnythingIsRefusedHoweverMuchIsHeldBack() throws IOException {
+  void lowMetadataEventPrecedesAnyRejection() throws IOException {
     for (long[] blocks :
         new long[][] {{100, 64}, {1_000, 64}, {1_000, 4 << 20}, {9_000, 16 << 20}}) {
       var options = PoolOptions.DEFAULT;
-      try (var scenario = new ScenarioPool(blocks[0] * 4096, blocks[1], BLOCK, options)) {
+      try (var scenario = new ThinPoolFixture(blocks[0] * 4096, blocks[1], BLOCK, options)) {
         scenario.create(0, 8).write(0, bytes(1, BLOCK));
         scenario.pool().createSnapshot(new ThinId(1), new ThinId(0));
         createUntilRefused(scenario.pool(), 2);
@@ -304,8 +304,8 @@ class MetadataResizeScenariosTest {
   /// Between an update's commit and its retry, other threads consume the freed space. The next
   /// commit frees most of it again.
   @Test
-  void aChangeIsNotRefusedWhileOneMoreCommitBringsRoom() throws IOException {
-    try (var scenario = new ScenarioPool(1 << 20, 4_096, BLOCK, PoolOptions.DEFAULT)) {
+  void updateRetriesWhileACommitCanFreeSpace() throws IOException {
+    try (var scenario = new ThinPoolFixture(1 << 20, 4_096, BLOCK, PoolOptions.DEFAULT)) {
       var pool = scenario.pool();
       pool.createThin(new ThinId(0));
       var others = new ArrayList<ThinDevice>();
@@ -319,7 +319,7 @@ class MetadataResizeScenariosTest {
       for (var other : others) {
         other.discard(0, BLOCK);
       }
-      assertThat(hasRoom(pool, pairs)).isFalse();
+      assertThat(hasSpace(pool, pairs)).isFalse();
       boolean[] used = {false};
       scenario.data.inject((operation, _, _) -> {
         if (operation == Operation.DISCARD && !used[0]) {
@@ -327,7 +327,7 @@ class MetadataResizeScenariosTest {
           for (var other : others) {
             other.write(BLOCK, bytes(2, BLOCK));
           }
-          assertThat(hasRoom(pool, pairs)).isFalse();
+          assertThat(hasSpace(pool, pairs)).isFalse();
         }
       });
 
@@ -343,25 +343,25 @@ class MetadataResizeScenariosTest {
   }
 
   /// Returns nearly as many snapshots of device 0 as fit in one transaction.
-  private static List<Pool.SnapshotPair> mostSnapshots(Pool pool) {
-    var pairs = new ArrayList<Pool.SnapshotPair>();
+  private static List<ThinPool.SnapshotPair> mostSnapshots(ThinPool pool) {
+    var pairs = new ArrayList<ThinPool.SnapshotPair>();
     do {
       for (int i = 0; i < 42; i++) {
-        pairs.add(new Pool.SnapshotPair(new ThinId(100 + pairs.size()), new ThinId(0)));
+        pairs.add(new ThinPool.SnapshotPair(new ThinId(100 + pairs.size()), new ThinId(0)));
       }
-    } while (hasRoom(pool, pairs));
+    } while (hasSpace(pool, pairs));
     return List.copyOf(pairs.subList(0, pairs.size() - 2 * 42));
   }
 
-  private static boolean hasRoom(Pool pool, List<Pool.SnapshotPair> pairs) {
+  private static boolean hasSpace(ThinPool pool, List<ThinPool.SnapshotPair> pairs) {
     var metadata = pool.metadata();
-    return metadata.hasRoom(metadata.roomForSnapshots(pairs));
+    return metadata.canAllocate(metadata.blocksForSnapshots(pairs));
   }
 
   @Test
   @DisplayName("thin-remove-works-after-resize")
   void aDeviceCanBeDeletedAfterTheMetadataHasGrown() throws IOException {
-    try (var scenario = new ScenarioPool(SMALL, 40_000, BLOCK, PoolOptions.DEFAULT)) {
+    try (var scenario = new ThinPoolFixture(SMALL, 40_000, BLOCK, PoolOptions.DEFAULT)) {
       try (var device = scenario.create(0, 40_000)) {
         exhaust(device);
       }
@@ -373,14 +373,14 @@ class MetadataResizeScenariosTest {
 
   @SeededTest(seeds = 10)
   @DisplayName("recover-after-crash")
-  void aPoolThatRanOutOfMetadataIsSoundAfterACrash(Random random) throws IOException {
-    try (var scenario = new ScenarioPool(SMALL, 40_000, BLOCK, PoolOptions.DEFAULT)) {
+  void poolOutOfMetadataIsConsistentAfterACrash(Random random) throws IOException {
+    try (var scenario = new ThinPoolFixture(SMALL, 40_000, BLOCK, PoolOptions.DEFAULT)) {
       var device = scenario.create(0, 40_000);
       device.write(0, bytes(9, 512));
       device.flush();
       exhaust(device);
       scenario.crash(random);
-      assertThat(ScenarioPool.read(scenario.device(0, 40_000), 0, 1)[0]).isIn((byte) 9, (byte) 1);
+      assertThat(ThinPoolFixture.read(scenario.device(0, 40_000), 0, 1)[0]).isIn((byte) 9, (byte) 1);
       scenario.pool().extendMetadata(1 << 20);
       scenario.pool().message("create_thin 1");
     }
@@ -388,10 +388,10 @@ class MetadataResizeScenariosTest {
 
   /// With low metadata space, every operation is rejected before it starts and never fails midway.
   @SeededTest(seeds = 20)
-  void noChangeBreaksOffHalfwayWhateverIsDoneWithTinyMetadata(Random random) throws IOException {
+  void noUpdateFailsMidwayWithTinyMetadata(Random random) throws IOException {
     long blocks = 64L + random.nextInt(100);
     var options = PoolOptions.DEFAULT.withErrorIfNoSpace(true);
-    try (var scenario = new ScenarioPool(blocks * 4096, 2_000, BLOCK, options)) {
+    try (var scenario = new ThinPoolFixture(blocks * 4096, 2_000, BLOCK, options)) {
       var devices = new ArrayList<Integer>();
       int nextId = 0;
       int refused = 0;
@@ -440,7 +440,7 @@ class MetadataResizeScenariosTest {
       }
       assertThat(refused).isPositive();
       scenario.pool().commit();
-      scenario.checkSound();
+      scenario.checkConsistent();
       scenario.pool().extendMetadata(8 << 20);
       scenario.pool().createThin(new ThinId(nextId));
     }

@@ -1,8 +1,8 @@
 package io.lumeo.thin;
 
-import static io.lumeo.thin.repair.ScenarioPool.BLOCK;
-import static io.lumeo.thin.repair.ScenarioPool.assertHolds;
-import static io.lumeo.thin.repair.ScenarioPool.bytes;
+import static io.lumeo.thin.repair.ThinPoolFixture.BLOCK;
+import static io.lumeo.thin.repair.ThinPoolFixture.assertHolds;
+import static io.lumeo.thin.repair.ThinPoolFixture.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -10,11 +10,11 @@ import io.lumeo.block.StorageException;
 import io.lumeo.persistentdata.BTree;
 import io.lumeo.persistentdata.BlockKind;
 import io.lumeo.persistentdata.TransactionManager;
-import io.lumeo.persistentdata.ValueType;
+import io.lumeo.persistentdata.BTreeValueType;
 import io.lumeo.testing.SeededTest;
 import io.lumeo.thin.metadata.PoolMetadata;
 import io.lumeo.thin.metadata.Superblock;
-import io.lumeo.thin.repair.ScenarioPool;
+import io.lumeo.thin.repair.ThinPoolFixture;
 import java.io.IOException;
 import java.util.Map;
 import java.util.Random;
@@ -29,7 +29,7 @@ class MetadataSnapshotScenariosTest {
   @Test
   @DisplayName("held root: reserve")
   void aReservedMetadataSnapshotIsShownAndSurvivesReopening() throws IOException {
-    try (var scenario = new ScenarioPool(16)) {
+    try (var scenario = new ThinPoolFixture(16)) {
       scenario.create(0, 4).write(0, bytes(1, BLOCK));
       scenario.pool().message("reserve_metadata_snap");
       Long held = scenario.pool().status().heldRoot();
@@ -41,7 +41,7 @@ class MetadataSnapshotScenariosTest {
   @Test
   @DisplayName("held root: release")
   void afterItsReleaseTheMetadataIsAsItWas() throws IOException {
-    try (var scenario = new ScenarioPool(16)) {
+    try (var scenario = new ThinPoolFixture(16)) {
       var device = scenario.create(0, 4);
       device.write(0, bytes(1, BLOCK));
       scenario.pool().commit();
@@ -56,7 +56,7 @@ class MetadataSnapshotScenariosTest {
 
   @Test
   void aMetadataSnapshotCanBeReleasedBeforeItWasEverWritten() throws IOException {
-    try (var scenario = new ScenarioPool(16)) {
+    try (var scenario = new ThinPoolFixture(16)) {
       scenario.create(0, 4).write(0, bytes(1, BLOCK));
       scenario.pool().reserveMetadataSnapshot();
       scenario.pool().releaseMetadataSnapshot();
@@ -68,7 +68,7 @@ class MetadataSnapshotScenariosTest {
   @Test
   @DisplayName("held root: twice fails")
   void thereIsOneMetadataSnapshotAtATime() throws IOException {
-    try (var scenario = new ScenarioPool(16)) {
+    try (var scenario = new ThinPoolFixture(16)) {
       assertThatThrownBy(() -> scenario.pool().message("release_metadata_snap"))
           .isInstanceOf(StorageException.NotFound.class);
       scenario.pool().message("reserve_metadata_snap");
@@ -83,14 +83,14 @@ class MetadataSnapshotScenariosTest {
   @Test
   @DisplayName("held root: delete while held")
   void aDeviceDeletedWhileHeldKeepsItsBlocksUntilTheRelease() throws IOException {
-    try (var scenario = new ScenarioPool(16)) {
+    try (var scenario = new ThinPoolFixture(16)) {
       try (var device = scenario.create(0, 8)) {
         device.write(0, bytes(1, 8 * BLOCK));
       }
       scenario.pool().message("reserve_metadata_snap");
       scenario.pool().message("delete 0");
       assertThat(scenario.usedBlocks()).isEqualTo(8);
-      scenario.checkSound();
+      scenario.checkConsistent();
       assertThat(mappings(scenario)).containsOnlyKeys(0);
       scenario.pool().message("release_metadata_snap");
       assertThat(scenario.usedBlocks()).isZero();
@@ -101,7 +101,7 @@ class MetadataSnapshotScenariosTest {
   @SeededTest(seeds = 10)
   @DisplayName("dump from it under I/O")
   void theHeldTreesNeverChange(Random random) throws IOException {
-    try (var scenario = new ScenarioPool(8 << 20, 2048, BLOCK, PoolOptions.DEFAULT)) {
+    try (var scenario = new ThinPoolFixture(8 << 20, 2048, BLOCK, PoolOptions.DEFAULT)) {
       var devices = new ThinDevice[3];
       for (int id = 0; id < devices.length; id++) {
         devices[id] = scenario.create(id, 600);
@@ -115,16 +115,16 @@ class MetadataSnapshotScenariosTest {
         scenario.pool().reserveMetadataSnapshot();
         stir(devices, random, 5);
         scenario.pool().commit();
-        scenario.checkSound();
+        scenario.checkConsistent();
         var held = mappings(scenario);
         stir(devices, random, 40);
         scenario.pool().commit();
-        scenario.checkSound();
+        scenario.checkConsistent();
         assertThat(mappings(scenario)).isEqualTo(held);
         scenario.pool().releaseMetadataSnapshot();
         stir(devices, random, 5);
         scenario.pool().commit();
-        scenario.checkSound();
+        scenario.checkConsistent();
       }
     }
   }
@@ -142,13 +142,13 @@ class MetadataSnapshotScenariosTest {
   }
 
   /// Each device of the metadata snapshot with its mappings, read from the disk as a tool would.
-  private static Map<Integer, Map<Long, Long>> mappings(ScenarioPool scenario) throws IOException {
+  private static Map<Integer, Map<Long, Long>> mappings(ThinPoolFixture scenario) throws IOException {
     var live = PoolMetadata.readSuperblock(scenario.metadata, false);
     var transaction = TransactionManager.open(scenario.metadata, live.metadataMap(), 1 << 20);
     var held =
         Superblock.read(
             transaction.read(live.heldRoot(), BlockKind.SUPERBLOCK), live.heldRoot(), false);
-    var trees = new BTree(transaction, ValueType.plain(Long.BYTES));
+    var trees = new BTree(transaction, BTreeValueType.plain(Long.BYTES));
     var devices = new TreeMap<Integer, Map<Long, Long>>();
     trees.forEach(
         held.mappingRoot(),
@@ -177,12 +177,12 @@ class MetadataSnapshotScenariosTest {
   @Test
   @DisplayName("metadata-snap-stress")
   void snapshotsOfTheMetadataComeAndGoUnderParallelWrites() throws IOException {
-    try (var scenario = new ScenarioPool(8 << 20, 2048, BLOCK, PoolOptions.DEFAULT)) {
+    try (var scenario = new ThinPoolFixture(8 << 20, 2048, BLOCK, PoolOptions.DEFAULT)) {
       var stop = new AtomicBoolean();
       var first = scenario.create(0, 600);
       var second = scenario.create(1, 600);
-      try (var one = Background.run(() -> keepWriting(first, stop));
-          var two = Background.run(() -> keepWriting(second, stop))) {
+      try (var one = BackgroundTask.run(() -> keepWriting(first, stop));
+          var two = BackgroundTask.run(() -> keepWriting(second, stop))) {
         try {
           for (int round = 0; round < 60; round++) {
             scenario.pool().message("reserve_metadata_snap");

@@ -46,24 +46,24 @@ public final class ModelPool {
   private final Map<ThinId, long[]> untouched = new HashMap<>();
 
   private final Map<ThinId, ThinDevice> open = new HashMap<>();
-  private Pool pool;
+  private ThinPool pool;
   private int nextId;
   private long nextValue = 1;
 
   /// The pool's persistent state other than its devices.
-  private record Facts(long transactionId, boolean held, long dataBlocks, long metadataBlocks) {}
+  private record PoolAttributes(long transactionId, boolean held, long dataBlocks, long metadataBlocks) {}
 
-  private Facts facts;
+  private PoolAttributes facts;
 
   /// The attribute values since the last durable point.
-  private final Set<Facts> possibleFacts = new HashSet<>();
+  private final Set<PoolAttributes> possibleFacts = new HashSet<>();
 
-  public ModelPool(Random random, Pool pool) {
+  public ModelPool(Random random, ThinPool pool) {
     this(random, pool, PAGES, PAGE);
   }
 
   /// `strideBytes` is the distance between the starts of consecutive pages.
-  ModelPool(Random random, Pool pool, int pages, long strideBytes) {
+  ModelPool(Random random, ThinPool pool, int pages, long strideBytes) {
     this.random = random;
     this.pool = pool;
     this.pages = pages;
@@ -73,9 +73,9 @@ public final class ModelPool {
     durable();
   }
 
-  private static Facts factsOf(Pool pool) {
+  private static PoolAttributes factsOf(ThinPool pool) {
     var status = pool.status();
-    return new Facts(
+    return new PoolAttributes(
         status.transactionId(),
         status.heldRoot() != null,
         status.dataTotalBlocks(),
@@ -87,7 +87,7 @@ public final class ModelPool {
   }
 
   /// Continues with the reopened pool.
-  public void reopened(Pool again) {
+  public void reopened(ThinPool again) {
     open.clear();
     pool = again;
   }
@@ -143,7 +143,7 @@ public final class ModelPool {
           message(
               "set_transaction_id %d %d"
                   .formatted(facts.transactionId(), facts.transactionId() + 1),
-              new Facts(
+              new PoolAttributes(
                   facts.transactionId() + 1,
                   facts.held(),
                   facts.dataBlocks(),
@@ -151,7 +151,7 @@ public final class ModelPool {
       case 1 ->
           message(
               facts.held() ? "release_metadata_snap" : "reserve_metadata_snap",
-              new Facts(
+              new PoolAttributes(
                   facts.transactionId(),
                   !facts.held(),
                   facts.dataBlocks(),
@@ -160,7 +160,7 @@ public final class ModelPool {
         long blocks = facts.dataBlocks() + 1 + random.nextInt(8);
         expect(
             "extend data to " + blocks,
-            new Facts(facts.transactionId(), facts.held(), blocks, facts.metadataBlocks()));
+            new PoolAttributes(facts.transactionId(), facts.held(), blocks, facts.metadataBlocks()));
         pool.extendData(blocks * pool.status().dataBlockBytes());
         durable();
       }
@@ -168,20 +168,20 @@ public final class ModelPool {
         long blocks = facts.metadataBlocks() + 1 + random.nextInt(20);
         expect(
             "extend metadata to " + blocks,
-            new Facts(facts.transactionId(), facts.held(), facts.dataBlocks(), blocks));
+            new PoolAttributes(facts.transactionId(), facts.held(), facts.dataBlocks(), blocks));
         pool.extendMetadata(blocks * PAGE);
         durable();
       }
     }
   }
 
-  private void message(String message, Facts after) throws IOException {
+  private void message(String message, PoolAttributes after) throws IOException {
     expect(message, after);
     pool.message(message);
     durable();
   }
 
-  private void expect(String what, Facts after) {
+  private void expect(String what, PoolAttributes after) {
     log.add(what);
     facts = after;
     possibleFacts.add(after);
@@ -284,7 +284,7 @@ public final class ModelPool {
     switch (kind) {
       case 0 -> {
         device.discard(offset, bytes);
-        seeWhatIsLeft(id, first, length, before);
+        syncDiscardEdges(id, first, length, before);
       }
       case 1 -> device.writeZeroes(offset, bytes, ZeroMode.MAY_PUNCH);
       default ->
@@ -295,7 +295,7 @@ public final class ModelPool {
 
   /// A discard leaves its edges as they are in blocks that are shared, which the model does not
   /// know of.
-  private void seeWhatIsLeft(ThinId id, int first, int length, long[] before) throws IOException {
+  private void syncDiscardEdges(ThinId id, int first, int length, long[] before) throws IOException {
     long[] found = read(device(id));
     long[] now = devices.get(id);
     for (int page = first; page < first + length; page++) {
@@ -314,12 +314,12 @@ public final class ModelPool {
 
   private void snapshot() throws IOException {
     int count = 1 + random.nextInt(2);
-    var pairs = new ArrayList<Pool.SnapshotPair>();
+    var pairs = new ArrayList<ThinPool.SnapshotPair>();
     for (int i = 0; i < count; i++) {
       var origin = any();
       var id = new ThinId(nextId++);
       log.add("snapshot %s of %s".formatted(id, origin));
-      pairs.add(new Pool.SnapshotPair(id, origin));
+      pairs.add(new ThinPool.SnapshotPair(id, origin));
       devices.put(id, devices.get(origin).clone());
       possible.put(id, pagesOf(devices.get(origin)));
       untouched.put(id, devices.get(origin).clone());
@@ -371,7 +371,7 @@ public final class ModelPool {
   /// Asserts that the pool matches the model.
   public void checkAll() throws IOException {
     assertThat(factsOf(pool)).isEqualTo(facts);
-    assertThat(pool.devices().stream().map(DeviceDetails::id))
+    assertThat(pool.devices().stream().map(ThinDeviceDetails::id))
         .containsExactlyElementsOf(devices.keySet());
     for (var device : devices.entrySet()) {
       checkDevice(device.getKey(), device.getValue(), "device " + device.getKey());
@@ -410,7 +410,7 @@ public final class ModelPool {
 
   /// Asserts, sector by sector, that the state after a crash is permitted. Does not change the
   /// model, so many crashes can be checked from one point.
-  public void checkAfterCrash(Pool found) throws IOException {
+  public void checkAfterCrash(ThinPool found) throws IOException {
     assertThat(possibleFacts).contains(factsOf(found));
     var ids = new HashSet<ThinId>();
     found.devices().forEach(details -> ids.add(details.id()));

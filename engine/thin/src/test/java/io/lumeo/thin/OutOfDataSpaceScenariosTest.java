@@ -1,8 +1,8 @@
 package io.lumeo.thin;
 
-import static io.lumeo.thin.repair.ScenarioPool.BLOCK;
-import static io.lumeo.thin.repair.ScenarioPool.assertHolds;
-import static io.lumeo.thin.repair.ScenarioPool.bytes;
+import static io.lumeo.thin.repair.ThinPoolFixture.BLOCK;
+import static io.lumeo.thin.repair.ThinPoolFixture.assertHolds;
+import static io.lumeo.thin.repair.ThinPoolFixture.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -11,7 +11,7 @@ import io.lumeo.block.MemoryDevice;
 import io.lumeo.block.StorageException;
 import io.lumeo.testing.Fault;
 import io.lumeo.testing.Fault.Operation;
-import io.lumeo.thin.repair.ScenarioPool;
+import io.lumeo.thin.repair.ThinPoolFixture;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.io.UncheckedIOException;
@@ -30,28 +30,28 @@ import org.junit.jupiter.api.Test;
 class OutOfDataSpaceScenariosTest {
 
   /// Fills the pool with one device.
-  private static ThinDevice fill(ScenarioPool scenario, int blocks) throws IOException {
+  private static ThinDevice fill(ThinPoolFixture scenario, int blocks) throws IOException {
     var filler = scenario.create(0, blocks);
     filler.write(0, bytes(1, (long) blocks * BLOCK));
     return filler;
   }
 
   /// Starts a write and returns once it is waiting for space.
-  private static Background waitingWrite(ScenarioPool scenario, ThinDevice device) {
+  private static BackgroundTask waitingWrite(ThinPoolFixture scenario, ThinDevice device) {
     return waitingWrite(scenario, device, 0);
   }
 
-  private static Background waitingWrite(ScenarioPool scenario, ThinDevice device, long offset) {
+  private static BackgroundTask waitingWrite(ThinPoolFixture scenario, ThinDevice device, long offset) {
     var waiting = new CountDownLatch(1);
     scenario
         .pool()
-        .listen(event -> {
+        .addListener(event -> {
           if (event instanceof PoolEvent.ModeChanged changed
               && changed.to() == PoolMode.OUT_OF_DATA_SPACE) {
             waiting.countDown();
           }
         });
-    var writer = Background.run(() -> device.write(offset, bytes(2, BLOCK)));
+    var writer = BackgroundTask.run(() -> device.write(offset, bytes(2, BLOCK)));
     try {
       waiting.await();
     } catch (InterruptedException e) {
@@ -62,8 +62,8 @@ class OutOfDataSpaceScenariosTest {
 
   @Test
   @DisplayName("grow-while-queued")
-  void aQueuedWriteGoesOnWhenThePoolGrows() throws IOException {
-    try (var scenario = new ScenarioPool(8)) {
+  void queuedWriteResumesWhenThePoolGrows() throws IOException {
+    try (var scenario = new ThinPoolFixture(8)) {
       fill(scenario, 8);
       var device = scenario.create(1, 8);
       try (var writer = waitingWrite(scenario, device)) {
@@ -83,9 +83,9 @@ class OutOfDataSpaceScenariosTest {
 
   @Test
   @DisplayName("error-if-no-space")
-  void writesFailAtOnceWhenThatIsAskedFor() throws IOException {
+  void writesFailImmediatelyWithErrorIfNoSpace() throws IOException {
     var options = PoolOptions.DEFAULT.withErrorIfNoSpace(true);
-    try (var scenario = new ScenarioPool(8, options)) {
+    try (var scenario = new ThinPoolFixture(8, options)) {
       var filler = fill(scenario, 8);
       var device = scenario.create(1, 8);
       assertThatThrownBy(() -> device.write(0, bytes(2, BLOCK)))
@@ -102,9 +102,9 @@ class OutOfDataSpaceScenariosTest {
   /// Between a write's commit and its free space check, other threads consume the freed space and
   /// free as much again.
   @Test
-  void aWriteIsNotRefusedWhileOneMoreCommitBringsSpace() throws IOException {
+  void writeRetriesWhileACommitCanFreeSpace() throws IOException {
     var options = PoolOptions.DEFAULT.withErrorIfNoSpace(true);
-    try (var scenario = new ScenarioPool(8, options)) {
+    try (var scenario = new ThinPoolFixture(8, options)) {
       var filler = fill(scenario, 8);
       var quick = scenario.create(1, 8);
       var device = scenario.create(2, 8);
@@ -113,7 +113,7 @@ class OutOfDataSpaceScenariosTest {
       filler.discard(0, BLOCK);
       scenario
           .pool()
-          .listen(event -> {
+          .addListener(event -> {
             try {
               quick.write(0, bytes(3, BLOCK));
               filler.discard(BLOCK, BLOCK);
@@ -133,8 +133,8 @@ class OutOfDataSpaceScenariosTest {
 
   @Test
   @DisplayName("queue-times-out")
-  void queuedWritesFailAfterTheTimeoutAndLaterOnesAtOnceUntilThereIsSpace() throws IOException {
-    try (var scenario = new ScenarioPool(8)) {
+  void timeoutFailsQueuedAndLaterWritesUntilSpaceIsFree() throws IOException {
+    try (var scenario = new ThinPoolFixture(8)) {
       fill(scenario, 8);
       var device = scenario.create(1, 8);
       try (var writer = waitingWrite(scenario, device)) {
@@ -149,7 +149,7 @@ class OutOfDataSpaceScenariosTest {
       scenario.pool().extendData(9 * BLOCK);
       assertThat(scenario.pool().statusLine()).contains(" rw ").contains(" queue_if_no_space ");
       device.write(0, bytes(2, BLOCK));
-      try (var writer = Background.run(() -> device.write(BLOCK, bytes(2, BLOCK)))) {
+      try (var writer = BackgroundTask.run(() -> device.write(BLOCK, bytes(2, BLOCK)))) {
         awaitMode(scenario, PoolMode.OUT_OF_DATA_SPACE);
         assertThat(writer.isDone()).isFalse();
         scenario.clock.advance(Duration.ofSeconds(60));
@@ -159,14 +159,14 @@ class OutOfDataSpaceScenariosTest {
   }
 
   /// A clock whose actions have always begun when they are cancelled.
-  private record LateClock(List<Runnable> minutes) implements PoolClock {
+  private record UncancelableClock(List<Runnable> minutes) implements PoolClock {
     @Override
     public Instant now() {
       return Instant.EPOCH;
     }
 
     @Override
-    public Scheduled schedule(Duration delay, Runnable action) {
+    public ScheduledTask schedule(Duration delay, Runnable action) {
       if (delay.equals(PoolOptions.DEFAULT.noSpaceTimeout())) {
         minutes.add(action);
       }
@@ -175,18 +175,18 @@ class OutOfDataSpaceScenariosTest {
   }
 
   @Test
-  void aTimeoutThatComesAfterThereWasSpaceDoesNotEndTheNextWait() throws IOException {
-    var clock = new LateClock(new CopyOnWriteArrayList<>());
-    try (var metadata = new MemoryDevice(ScenarioPool.METADATA_BYTES);
+  void staleTimeoutDoesNotEndTheNextWait() throws IOException {
+    var clock = new UncancelableClock(new CopyOnWriteArrayList<>());
+    try (var metadata = new MemoryDevice(ThinPoolFixture.METADATA_BYTES);
         var data = new MemoryDevice(BLOCK)) {
-      Pool.format(metadata, data, BLOCK);
-      try (var pool = Pool.open(metadata, data, PoolOptions.DEFAULT, clock)) {
+      ThinPool.format(metadata, data, BLOCK);
+      try (var pool = ThinPool.open(metadata, data, PoolOptions.DEFAULT, clock)) {
         pool.createThin(new ThinId(0));
         var device = pool.openDevice(new ThinId(0), 8 * BLOCK, false, null);
         device.write(0, bytes(1, BLOCK));
         for (int block = 1; block <= 2; block++) {
           long offset = (long) block * BLOCK;
-          try (var writer = Background.run(() -> device.write(offset, bytes(1, BLOCK)))) {
+          try (var writer = BackgroundTask.run(() -> device.write(offset, bytes(1, BLOCK)))) {
             while (clock.minutes().size() < block) {
               Thread.onSpinWait();
             }
@@ -202,7 +202,7 @@ class OutOfDataSpaceScenariosTest {
     }
   }
 
-  private static void awaitMode(ScenarioPool scenario, PoolMode wanted) {
+  private static void awaitMode(ThinPoolFixture scenario, PoolMode wanted) {
     while (scenario.pool().status().mode() != wanted) {
       Thread.onSpinWait();
     }
@@ -212,7 +212,7 @@ class OutOfDataSpaceScenariosTest {
   @DisplayName("a timeout of zero queues for ever")
   void withoutATimeoutAQueuedWriteWaitsForEver() throws IOException {
     var options = PoolOptions.DEFAULT.withNoSpaceTimeout(Duration.ZERO);
-    try (var scenario = new ScenarioPool(8, options)) {
+    try (var scenario = new ThinPoolFixture(8, options)) {
       fill(scenario, 8);
       var device = scenario.create(1, 8);
       try (var writer = waitingWrite(scenario, device)) {
@@ -226,8 +226,8 @@ class OutOfDataSpaceScenariosTest {
 
   @Test
   @DisplayName("discard-frees-and-resumes")
-  void aQueuedWriteGoesOnWhenADiscardFreesABlock() throws IOException {
-    try (var scenario = new ScenarioPool(8)) {
+  void queuedWriteResumesWhenADiscardFreesABlock() throws IOException {
+    try (var scenario = new ThinPoolFixture(8)) {
       var filler = fill(scenario, 8);
       var device = scenario.create(1, 8);
       try (var writer = waitingWrite(scenario, device)) {
@@ -245,7 +245,7 @@ class OutOfDataSpaceScenariosTest {
   @DisplayName("extend-resumes")
   void extendingAPoolThatIsOutOfSpaceBringsItBackToWriteMode() throws IOException {
     var options = PoolOptions.DEFAULT.withErrorIfNoSpace(true);
-    try (var scenario = new ScenarioPool(8, options)) {
+    try (var scenario = new ThinPoolFixture(8, options)) {
       fill(scenario, 8);
       var device = scenario.create(1, 64);
       assertThatThrownBy(() -> device.write(0, bytes(2, BLOCK)))
@@ -264,20 +264,20 @@ class OutOfDataSpaceScenariosTest {
 
   @Test
   void aPoolGrowsAcrossTheEndOfItsBitmap() throws IOException {
-    try (var scenario = new ScenarioPool(16_319)) {
+    try (var scenario = new ThinPoolFixture(16_319)) {
       scenario.pool().extendData(16_320L * BLOCK);
-      scenario.checkSound();
+      scenario.checkConsistent();
       scenario.pool().extendData(16_321L * BLOCK);
-      scenario.checkSound();
+      scenario.checkConsistent();
       scenario.pool().extendData(50_000L * BLOCK);
-      scenario.checkSound();
+      scenario.checkConsistent();
       assertThat(scenario.reopen().status().dataTotalBlocks()).isEqualTo(50_000);
     }
   }
 
   @Test
   void aDataDeviceThatCannotGrowFailsTheExtensionAndNothingElse() throws IOException {
-    try (var scenario = new ScenarioPool(8)) {
+    try (var scenario = new ThinPoolFixture(8)) {
       scenario.data.close();
       assertThatThrownBy(() -> scenario.pool().extendData(16 * BLOCK))
           .isInstanceOf(StorageException.Failed.class);
@@ -287,20 +287,20 @@ class OutOfDataSpaceScenariosTest {
   }
 
   @Test
-  void aReservationThatIsCancelledWakesWhoWaitsForItsBlock() throws IOException {
-    try (var scenario = new ScenarioPool(8)) {
+  void canceledReservationWakesAWaitingWriter() throws IOException {
+    try (var scenario = new ThinPoolFixture(8)) {
       var filler = scenario.create(0, 7);
       filler.write(0, bytes(1, 7 * BLOCK));
       var failing = scenario.create(1, 8);
       var device = scenario.create(2, 8);
-      var gate = new Gate(Operation.WRITE);
+      var gate = new DiskOperationGate(Operation.WRITE);
       scenario.data.inject((operation, offset, length) -> {
         gate.before(operation, offset, length);
         if (operation == Operation.WRITE && length == 100) {
           throw new IOException("injected");
         }
       });
-      try (var first = Background.run(() -> failing.write(0, bytes(1, 100)))) {
+      try (var first = BackgroundTask.run(() -> failing.write(0, bytes(1, 100)))) {
         gate.awaitArrival();
         try (var second = waitingWrite(scenario, device)) {
           gate.open();
@@ -316,7 +316,7 @@ class OutOfDataSpaceScenariosTest {
 
   @Test
   void aWaitingWriteFailsWhenItsHandleOrItsPoolIsClosed() throws IOException {
-    try (var scenario = new ScenarioPool(8)) {
+    try (var scenario = new ThinPoolFixture(8)) {
       fill(scenario, 8);
       var device = scenario.create(1, 8);
       try (var writer = waitingWrite(scenario, device)) {
@@ -326,7 +326,7 @@ class OutOfDataSpaceScenariosTest {
             .hasMessageContaining("is closed");
       }
       var other = scenario.device(1, 8);
-      try (var writer = Background.run(() -> other.write(0, bytes(2, BLOCK)))) {
+      try (var writer = BackgroundTask.run(() -> other.write(0, bytes(2, BLOCK)))) {
         awaitParked(writer);
         scenario.pool().close();
         assertThatThrownBy(writer::join).isInstanceOf(StorageException.class);
@@ -338,12 +338,12 @@ class OutOfDataSpaceScenariosTest {
   /// wait: nothing else would wake it.
   @Test
   void aWriteThatIsAboutToWaitFailsWhenItsHandleIsClosed() throws IOException {
-    try (var scenario = new ScenarioPool(8)) {
+    try (var scenario = new ThinPoolFixture(8)) {
       fill(scenario, 8);
       var device = scenario.create(1, 8);
-      var gate = new Gate(Operation.FLUSH);
+      var gate = new DiskOperationGate(Operation.FLUSH);
       scenario.data.inject(gate);
-      try (var writer = Background.run(() -> device.write(0, bytes(2, BLOCK)))) {
+      try (var writer = BackgroundTask.run(() -> device.write(0, bytes(2, BLOCK)))) {
         gate.awaitArrival();
         device.close();
         gate.open();
@@ -359,20 +359,20 @@ class OutOfDataSpaceScenariosTest {
   /// wake them.
   @Test
   void aWriteThatBeginsToWaitWhileItsPoolClosesFails() throws IOException {
-    try (var scenario = new ScenarioPool(8)) {
+    try (var scenario = new ThinPoolFixture(8)) {
       var pool = scenario.pool();
       var filler = fill(scenario, 8);
       var device = scenario.create(1, 8);
-      var gate = new Gate(Operation.WRITE);
+      var gate = new DiskOperationGate(Operation.WRITE);
       scenario.data.inject((operation, offset, length) -> {
         if (length == 100) {
           gate.before(operation, offset, length);
         }
       });
       try (var refused = waitingWrite(scenario, device);
-          var slow = Background.run(() -> filler.write(0, bytes(3, 100)))) {
+          var slow = BackgroundTask.run(() -> filler.write(0, bytes(3, 100)))) {
         gate.awaitArrival();
-        try (var closing = Background.run(pool::close)) {
+        try (var closing = BackgroundTask.run(pool::close)) {
           assertThatThrownBy(refused::join).isInstanceOf(StorageException.OutOfSpace.class);
           pool.extendData(9 * BLOCK);
           device.write(0, bytes(2, BLOCK));
@@ -390,7 +390,7 @@ class OutOfDataSpaceScenariosTest {
     }
   }
 
-  private static void awaitParked(Background background) {
+  private static void awaitParked(BackgroundTask background) {
     while (background.thread().getState() != Thread.State.WAITING) {
       Thread.onSpinWait();
     }
@@ -398,7 +398,7 @@ class OutOfDataSpaceScenariosTest {
 
   @Test
   void anInterruptedWaitingWriteStops() throws IOException {
-    try (var scenario = new ScenarioPool(8)) {
+    try (var scenario = new ThinPoolFixture(8)) {
       fill(scenario, 8);
       var device = scenario.create(1, 8);
       try (var writer = waitingWrite(scenario, device)) {
@@ -413,7 +413,7 @@ class OutOfDataSpaceScenariosTest {
   @Test
   void anExclusiveRangeNeverFailsForLackOfSpace() throws IOException {
     var options = PoolOptions.DEFAULT.withErrorIfNoSpace(true);
-    try (var scenario = new ScenarioPool(16, options)) {
+    try (var scenario = new ThinPoolFixture(16, options)) {
       var origin = scenario.create(0, 16);
       origin.write(0, bytes(1, 8 * BLOCK));
       var snapshot = scenario.snapshot(1, 0, 16);
@@ -447,8 +447,8 @@ class OutOfDataSpaceScenariosTest {
   }
 
   @Test
-  void extentsAreToldWithoutGapsAndStopWhenAsked() throws IOException {
-    try (var scenario = new ScenarioPool(4096)) {
+  void extentsHaveNoGapsAndStopOnRequest() throws IOException {
+    try (var scenario = new ThinPoolFixture(4096)) {
       var device = scenario.create(0, 5000);
       for (int block = 1; block < 5000; block += 2) {
         if (block % 10 != 5) {
@@ -479,13 +479,13 @@ class OutOfDataSpaceScenariosTest {
     }
   }
 
-  private static void limit(ScenarioPool scenario, ThinDevice device, long blocks) {
+  private static void limit(ThinPoolFixture scenario, ThinDevice device, long blocks) {
     scenario.pool().changeSettings(device.id(), state -> state.quotaBlocks = blocks);
   }
 
   @Test
-  void aQuotaLimitsWhatADeviceMaps() throws IOException {
-    try (var scenario = new ScenarioPool(64)) {
+  void quotaLimitsMappedBlocks() throws IOException {
+    try (var scenario = new ThinPoolFixture(64)) {
       var device = scenario.create(0, 16);
       limit(scenario, device, 4);
       device.write(0, bytes(1, 4 * BLOCK));
@@ -505,14 +505,14 @@ class OutOfDataSpaceScenariosTest {
   }
 
   @Test
-  void writersAtOnceCannotPassAQuotaTogether() throws IOException {
-    try (var scenario = new ScenarioPool(64)) {
+  void concurrentWritersCannotExceedAQuota() throws IOException {
+    try (var scenario = new ThinPoolFixture(64)) {
       var device = scenario.create(0, 16);
       limit(scenario, device, 2);
       device.write(0, bytes(1, BLOCK));
-      var gate = new Gate(Operation.WRITE);
+      var gate = new DiskOperationGate(Operation.WRITE);
       scenario.data.inject(gate);
-      try (var first = Background.run(() -> device.write(BLOCK, bytes(1, BLOCK)))) {
+      try (var first = BackgroundTask.run(() -> device.write(BLOCK, bytes(1, BLOCK)))) {
         gate.awaitArrival();
         assertThatThrownBy(() -> device.write(2 * BLOCK, bytes(1, BLOCK)))
             .isInstanceOf(StorageException.OutOfSpace.class)
@@ -531,7 +531,7 @@ class OutOfDataSpaceScenariosTest {
 
   @Test
   void theLowWaterEventIsRaisedOncePerCrossing() throws IOException {
-    try (var scenario = new ScenarioPool(16, PoolOptions.DEFAULT.withLowWaterBlocks(4))) {
+    try (var scenario = new ThinPoolFixture(16, PoolOptions.DEFAULT.withLowWaterBlocks(4))) {
       var device = scenario.create(0, 16);
       device.write(0, bytes(1, 11 * BLOCK));
       device.flush();
@@ -554,13 +554,13 @@ class OutOfDataSpaceScenariosTest {
   }
 
   @Test
-  void thePoolGrowsByItselfInStepsUpToItsMaximum() throws IOException {
+  void poolAutoExtendsUpToItsMaximum() throws IOException {
     var options =
         PoolOptions.DEFAULT
             .withErrorIfNoSpace(true)
             .withLowWaterBlocks(2)
-            .withAutoExtension(new AutoExtension(4 * BLOCK - 5, 15 * BLOCK));
-    try (var scenario = new ScenarioPool(8, options)) {
+            .withAutoExtension(new AutoExtendConfig(4 * BLOCK - 5, 15 * BLOCK));
+    try (var scenario = new ThinPoolFixture(8, options)) {
       var device = scenario.create(0, 32);
       device.write(0, bytes(1, 15 * BLOCK));
       assertThatThrownBy(() -> device.write(15 * BLOCK, bytes(1, 1)))
@@ -573,16 +573,16 @@ class OutOfDataSpaceScenariosTest {
   }
 
   @Test
-  void growthByItselfThatFailsIsToldAndTheWriteFails() throws IOException {
+  void failedAutoExtensionIsReportedAndFailsTheWrite() throws IOException {
     var options =
         PoolOptions.DEFAULT
             .withErrorIfNoSpace(true)
-            .withAutoExtension(new AutoExtension(BLOCK, 1L << 62));
-    try (var scenario = new ScenarioPool(4, options)) {
+            .withAutoExtension(new AutoExtendConfig(BLOCK, 1L << 62));
+    try (var scenario = new ThinPoolFixture(4, options)) {
       var device = scenario.create(0, 32);
       device.write(0, bytes(1, 4 * BLOCK));
       // The metadata is too small for this many blocks.
-      scenario.pool().setOptions(options.withAutoExtension(new AutoExtension(1L << 50, 1L << 62)));
+      scenario.pool().setOptions(options.withAutoExtension(new AutoExtendConfig(1L << 50, 1L << 62)));
       assertThatThrownBy(() -> device.write(4 * BLOCK, bytes(1, 1)))
           .isInstanceOf(StorageException.OutOfSpace.class);
       assertThat(scenario.eventsOf(PoolEvent.ExtensionFailed.class)).isNotEmpty();
@@ -595,12 +595,12 @@ class OutOfDataSpaceScenariosTest {
   /// Waiters recheck after every commit and discard, which must not retry or report the extension
   /// each time.
   @Test
-  void growthByItselfThatFailsIsToldOnceAndTriedAgainEverLater() throws IOException {
+  void failedAutoExtensionIsReportedOnceAndBacksOff() throws IOException {
     var options =
         PoolOptions.DEFAULT
             .withNoSpaceTimeout(Duration.ZERO)
-            .withAutoExtension(new AutoExtension(BLOCK, 16 * BLOCK));
-    try (var scenario = new ScenarioPool(8, options)) {
+            .withAutoExtension(new AutoExtendConfig(BLOCK, 16 * BLOCK));
+    try (var scenario = new ThinPoolFixture(8, options)) {
       fill(scenario, 8);
       var device = scenario.create(1, 8);
       var tries = new AtomicInteger();
@@ -615,7 +615,7 @@ class OutOfDataSpaceScenariosTest {
           wakeByAChange(scenario, change, writer);
         }
         assertThat(tries).hasValue(1);
-        scenario.clock.advance(GrowthByItself.FIRST_PAUSE);
+        scenario.clock.advance(AutoExtender.INITIAL_BACKOFF);
         awaitTries(tries, 2);
         awaitParked(writer);
         scenario.clock.advance(Duration.ofMinutes(2));
@@ -625,7 +625,7 @@ class OutOfDataSpaceScenariosTest {
             .containsExactly(new PoolEvent.ExtensionFailed("the disk below is full"));
 
         scenario.data.inject(Fault.NONE);
-        scenario.clock.advance(GrowthByItself.LONGEST_PAUSE);
+        scenario.clock.advance(AutoExtender.MAX_BACKOFF);
         writer.join();
       }
       assertHolds(device, 0, BLOCK, 2);
@@ -634,23 +634,23 @@ class OutOfDataSpaceScenariosTest {
 
   /// Extending a file waits for its disk.
   @Test
-  void firstWritesAndCommitsGoOnWhileThePoolGrowsByItself() throws IOException {
+  void writesAndCommitsContinueDuringAutoExtension() throws IOException {
     var options =
         PoolOptions.DEFAULT
             .withLowWaterBlocks(4)
-            .withAutoExtension(new AutoExtension(8 * BLOCK, 16 * BLOCK));
-    try (var scenario = new ScenarioPool(8, options)) {
+            .withAutoExtension(new AutoExtendConfig(8 * BLOCK, 16 * BLOCK));
+    try (var scenario = new ThinPoolFixture(8, options)) {
       var device = scenario.create(0, 32);
-      var gate = new Gate(Operation.EXTEND);
+      var gate = new DiskOperationGate(Operation.EXTEND);
       scenario.data.inject(gate);
       try (var growing =
-          Background.run(() -> {
+          BackgroundTask.run(() -> {
             device.write(0, bytes(1, 5 * BLOCK));
             scenario.clock.advance(Duration.ZERO);
           })) {
         gate.awaitArrival();
         try (var writer =
-            Background.run(() -> {
+            BackgroundTask.run(() -> {
               device.write(5 * BLOCK, bytes(2, 3 * BLOCK));
               scenario.pool().commit();
             })) {
@@ -669,15 +669,15 @@ class OutOfDataSpaceScenariosTest {
   /// All writers without space wait for one extension; other I/O does not.
   @Test
   void writersThatFindNoSpaceShareOneStepOfGrowth() throws IOException {
-    var options = PoolOptions.DEFAULT.withAutoExtension(new AutoExtension(8 * BLOCK, 32 * BLOCK));
-    try (var scenario = new ScenarioPool(8, options)) {
+    var options = PoolOptions.DEFAULT.withAutoExtension(new AutoExtendConfig(8 * BLOCK, 32 * BLOCK));
+    try (var scenario = new ThinPoolFixture(8, options)) {
       fill(scenario, 8);
       var device = scenario.create(1, 8);
-      var gate = new Gate(Operation.EXTEND);
+      var gate = new DiskOperationGate(Operation.EXTEND);
       scenario.data.inject(gate);
-      try (var first = Background.run(() -> device.write(0, bytes(2, BLOCK)))) {
+      try (var first = BackgroundTask.run(() -> device.write(0, bytes(2, BLOCK)))) {
         gate.awaitArrival();
-        try (var second = Background.run(() -> device.write(BLOCK, bytes(3, BLOCK)))) {
+        try (var second = BackgroundTask.run(() -> device.write(BLOCK, bytes(3, BLOCK)))) {
           awaitParked(second);
           scenario.pool().setTransactionId(0, 1);
           gate.open();
@@ -691,7 +691,7 @@ class OutOfDataSpaceScenariosTest {
     }
   }
 
-  private static void wakeByAChange(ScenarioPool scenario, int transactionId, Background writer)
+  private static void wakeByAChange(ThinPoolFixture scenario, int transactionId, BackgroundTask writer)
       throws IOException {
     awaitParked(writer);
     scenario.pool().message("set_transaction_id %d %d".formatted(transactionId, transactionId + 1));
@@ -707,16 +707,16 @@ class OutOfDataSpaceScenariosTest {
 
   @Test
   void aListenerMayUseThePoolAndMayFail() throws IOException {
-    try (var scenario = new ScenarioPool(16, PoolOptions.DEFAULT.withLowWaterBlocks(8))) {
+    try (var scenario = new ThinPoolFixture(16, PoolOptions.DEFAULT.withLowWaterBlocks(8))) {
       var device = scenario.create(0, 16);
       scenario
           .pool()
-          .listen(event -> {
+          .addListener(event -> {
             if (event instanceof PoolEvent.DataLow) {
               try {
                 scenario.pool().createSnapshot(new ThinId(1), new ThinId(0));
                 scenario.pool().extendData(32 * BLOCK);
-                ScenarioPool.read(device);
+                ThinPoolFixture.read(device);
               } catch (IOException e) {
                 throw new UncheckedIOException(e);
               }

@@ -1,8 +1,8 @@
 package io.lumeo.thin;
 
-import static io.lumeo.thin.repair.ScenarioPool.BLOCK;
-import static io.lumeo.thin.repair.ScenarioPool.assertHolds;
-import static io.lumeo.thin.repair.ScenarioPool.bytes;
+import static io.lumeo.thin.repair.ThinPoolFixture.BLOCK;
+import static io.lumeo.thin.repair.ThinPoolFixture.assertHolds;
+import static io.lumeo.thin.repair.ThinPoolFixture.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -10,7 +10,7 @@ import io.lumeo.block.MemoryDevice;
 import io.lumeo.block.StorageException;
 import io.lumeo.testing.Fault;
 import io.lumeo.testing.Fault.Operation;
-import io.lumeo.thin.repair.ScenarioPool;
+import io.lumeo.thin.repair.ThinPoolFixture;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.time.Duration;
@@ -29,16 +29,16 @@ import org.junit.jupiter.params.provider.ValueSource;
 class PoolCommitTest {
   private static final long LARGE_METADATA_BYTES = 96L << 20;
 
-  private static int dirtyBlocks(ScenarioPool scenario) {
+  private static int dirtyBlocks(ThinPoolFixture scenario) {
     return scenario.pool().metadata().dirtyBlockCount();
   }
 
   /// The clock is frozen, as if scheduled commits never finished.
   @Test
-  void whoChangesMoreWaitsForACommitWhenMemoryIsFullOfChanges() throws IOException {
-    try (var scenario = new ScenarioPool(LARGE_METADATA_BYTES, 8, BLOCK, PoolOptions.DEFAULT)) {
+  void writersAreThrottledByDirtyMetadata() throws IOException {
+    try (var scenario = new ThinPoolFixture(LARGE_METADATA_BYTES, 8, BLOCK, PoolOptions.DEFAULT)) {
       var device = scenario.create(0, 8);
-      for (int id = 1; dirtyBlocks(scenario) <= Commits.MOST_DIRTY_BLOCKS; id++) {
+      for (int id = 1; dirtyBlocks(scenario) <= CommitCoordinator.HARD_DIRTY_LIMIT; id++) {
         scenario.pool().createThin(new ThinId(id));
       }
       device.write(0, bytes(1, BLOCK));
@@ -51,7 +51,7 @@ class PoolCommitTest {
   @Test
   void anErrorInTheMiddleOfACommitIsNotForgottenByTheNext() throws IOException {
     for (var operation : new Operation[] {Operation.FLUSH, Operation.WRITE}) {
-      var scenario = new ScenarioPool(64);
+      var scenario = new ThinPoolFixture(64);
       var device = scenario.create(0, 64);
       device.flush();
       device.write(0, bytes(1, BLOCK));
@@ -70,12 +70,12 @@ class PoolCommitTest {
   }
 
   @Test
-  void whatIsDoneAtOnceReadsNoMetadataFromTheDisk() throws IOException {
-    try (var scenario = new ScenarioPool(64)) {
+  void nonBlockingIoReadsNoMetadataFromDisk() throws IOException {
+    try (var scenario = new ThinPoolFixture(64)) {
       scenario.create(0, 64).write(0, bytes(1, BLOCK));
       scenario.reopen();
       var device = scenario.device(0, 64);
-      var reads = new Traffic();
+      var reads = new DiskIoCounter();
       scenario.metadata.inject(reads);
       try (var arena = Arena.ofConfined()) {
         assertThat(device.tryRead(0, arena.allocate(512))).isFalse();
@@ -87,12 +87,12 @@ class PoolCommitTest {
   }
 
   @Test
-  void allWhoWaitForAFlushShareOneCommit() throws IOException {
-    try (var scenario = new ScenarioPool(64)) {
+  void concurrentFlushesShareOneCommit() throws IOException {
+    try (var scenario = new ThinPoolFixture(64)) {
       var device = scenario.create(0, 64);
       device.flush();
-      var gate = new Gate(Operation.FLUSH);
-      var superblocks = new Traffic();
+      var gate = new DiskOperationGate(Operation.FLUSH);
+      var superblocks = new DiskIoCounter();
       scenario.metadata.inject((operation, offset, length) -> {
         if (operation == Operation.WRITE && offset == 0) {
           superblocks.before(operation, offset, length);
@@ -100,21 +100,21 @@ class PoolCommitTest {
         gate.before(operation, offset, length);
       });
       device.write(0, bytes(1, BLOCK));
-      try (var first = Background.run(device::flush)) {
+      try (var first = BackgroundTask.run(device::flush)) {
         gate.awaitArrival();
         // The running commit lacks these writes. They need a second commit, which they all share.
-        var others = new ArrayList<Background>();
+        var others = new ArrayList<BackgroundTask>();
         for (int i = 1; i <= 16; i++) {
           long offset = (long) i * BLOCK;
           others.add(
-              Background.run(() -> {
+              BackgroundTask.run(() -> {
                 device.write(offset, bytes(1, BLOCK));
                 device.flush();
               }));
         }
         for (var other : others) {
           // It may also wait for a lock on its way there, before it has written.
-          while (!isIn(Commits.class, "makeDurable", other.thread())) {
+          while (!isIn(CommitCoordinator.class, "makeDurable", other.thread())) {
             LockSupport.parkNanos(100_000);
           }
           awaitBlocked(other);
@@ -133,16 +133,16 @@ class PoolCommitTest {
   /// The first commit takes 10 ms, so the second waits up to 5 ms for the first writer to be back.
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void aWriterWhoIsBackInTimeSharesTheNextCommit(boolean comesBack) throws IOException {
-    try (var scenario = new ScenarioPool(64)) {
+  void promptWriterJoinsTheNextCommit(boolean comesBack) throws IOException {
+    try (var scenario = new ThinPoolFixture(64)) {
       var device = scenario.create(0, 64);
       device.write(0, bytes(1, BLOCK));
-      var gate = new Gate(Operation.FLUSH);
+      var gate = new DiskOperationGate(Operation.FLUSH);
       scenario.data.inject(gate);
-      var first = Background.run(device::flush);
+      var first = BackgroundTask.run(device::flush);
       gate.awaitArrival();
       device.write(BLOCK, bytes(2, BLOCK));
-      var second = Background.run(device::flush);
+      var second = BackgroundTask.run(device::flush);
       awaitBlocked(second);
       scenario.clock.advance(Duration.ofMillis(10));
       gate.open();
@@ -150,7 +150,7 @@ class PoolCommitTest {
       while (!second.isDone() && !isIn(CompletableFuture.class, "join", second.thread())) {
         LockSupport.parkNanos(100_000);
       }
-      var traffic = new Traffic();
+      var traffic = new DiskIoCounter();
       scenario.metadata.inject(traffic);
 
       if (comesBack) {
@@ -169,13 +169,13 @@ class PoolCommitTest {
 
   /// The clock stands still between the commits, so a wait would not end.
   @Test
-  void aLoneWriterWaitsForNobody() throws IOException {
-    try (var scenario = new ScenarioPool(64)) {
+  void singleWriterIsNotDelayed() throws IOException {
+    try (var scenario = new ThinPoolFixture(64)) {
       var device = scenario.create(0, 64);
       scenario.data.inject((_, _, _) -> scenario.clock.advance(Duration.ofMillis(10)));
       for (long block = 0; block < 3; block++) {
         device.write(block * BLOCK, bytes(1, BLOCK));
-        Background.run(device::flush).join();
+        BackgroundTask.run(device::flush).join();
       }
       assertThat(dirtyBlocks(scenario)).isZero();
     }
@@ -183,26 +183,26 @@ class PoolCommitTest {
 
   /// The first caller released writes and flushes again immediately, and that commit blocks.
   @Test
-  void whoseWritesAreDurableWaitsForNoLaterCommit() throws Exception {
-    try (var scenario = new ScenarioPool(64)) {
+  void durableWriterDoesNotWaitForALaterCommit() throws Exception {
+    try (var scenario = new ThinPoolFixture(64)) {
       var device = scenario.create(0, 64);
       device.write(0, bytes(1, BLOCK));
-      var first = new Gate(Operation.FLUSH);
-      var third = new Gate(Operation.FLUSH);
-      scenario.data.inject(flushesMeet(first, Fault.NONE, third));
-      var writers = new ArrayList<>(List.of(Background.run(device::flush)));
+      var first = new DiskOperationGate(Operation.FLUSH);
+      var third = new DiskOperationGate(Operation.FLUSH);
+      scenario.data.inject(onSuccessiveFlushes(first, Fault.NONE, third));
+      var writers = new ArrayList<>(List.of(BackgroundTask.run(device::flush)));
       first.awaitArrival();
       device.write(0, bytes(2, 512));
       var answered = new CountDownLatch(16);
       for (int i = 0; i < 16; i++) {
         writers.add(
-            Background.run(() -> {
+            BackgroundTask.run(() -> {
               try {
                 device.flush();
               } finally {
                 answered.countDown();
               }
-              scenario.pool().dataWritten();
+              scenario.pool().markDataDirty();
               device.flush();
             }));
         awaitBlocked(writers.getLast());
@@ -217,18 +217,18 @@ class PoolCommitTest {
   }
 
   @Test
-  void aCommitThatFailsFailsAllWhoShareIt() throws IOException {
-    var scenario = new ScenarioPool(64);
+  void failedCommitFailsItsEntireGroup() throws IOException {
+    var scenario = new ThinPoolFixture(64);
     var device = scenario.create(0, 64);
     device.write(0, bytes(1, BLOCK));
-    var gate = new Gate(Operation.FLUSH);
-    scenario.data.inject(flushesMeet(gate, Fault.atNth(Operation.FLUSH, 1)));
-    var first = Background.run(device::flush);
+    var gate = new DiskOperationGate(Operation.FLUSH);
+    scenario.data.inject(onSuccessiveFlushes(gate, Fault.atNth(Operation.FLUSH, 1)));
+    var first = BackgroundTask.run(device::flush);
     gate.awaitArrival();
     device.write(BLOCK, bytes(2, BLOCK));
-    var group = new ArrayList<Background>();
+    var group = new ArrayList<BackgroundTask>();
     for (int i = 0; i < 3; i++) {
-      group.add(Background.run(device::flush));
+      group.add(BackgroundTask.run(device::flush));
       awaitBlocked(group.getLast());
     }
     gate.open();
@@ -239,7 +239,7 @@ class PoolCommitTest {
   }
 
   /// Applies the n-th argument to the n-th flush.
-  private static Fault flushesMeet(Fault... faults) {
+  private static Fault onSuccessiveFlushes(Fault... faults) {
     var left = new ConcurrentLinkedQueue<>(List.of(faults));
     return (operation, offset, length) -> {
       if (operation == Operation.FLUSH && !left.isEmpty()) {
@@ -252,19 +252,19 @@ class PoolCommitTest {
   /// commit's freed blocks are being punched.
   @Test
   void closingWaitsForACommitThatBeganMeanwhile() throws IOException {
-    try (var scenario = new ScenarioPool(64)) {
+    try (var scenario = new ThinPoolFixture(64)) {
       var pool = scenario.pool();
       var device = scenario.create(0, 64);
       device.write(0, bytes(1, BLOCK));
       device.flush();
       device.discard(0, BLOCK);
-      var punching = new Gate(Operation.DISCARD);
+      var punching = new DiskOperationGate(Operation.DISCARD);
       scenario.data.inject(punching);
-      try (var closing = Background.run(pool::close)) {
+      try (var closing = BackgroundTask.run(pool::close)) {
         punching.awaitArrival();
-        var flushing = new Gate(Operation.FLUSH);
+        var flushing = new DiskOperationGate(Operation.FLUSH);
         scenario.metadata.inject(flushing);
-        try (var committing = Background.run(() -> pool.message("create_thin 1"))) {
+        try (var committing = BackgroundTask.run(() -> pool.message("create_thin 1"))) {
           flushing.awaitArrival();
           punching.open();
           while (!closing.isDone() && !isIn(PoolState.class, "close", closing.thread())) {
@@ -285,7 +285,7 @@ class PoolCommitTest {
             frame.getClassName().equals(type.getName()) && frame.getMethodName().equals(method));
   }
 
-  private static void awaitBlocked(Background background) {
+  private static void awaitBlocked(BackgroundTask background) {
     while (background.thread().getState() != Thread.State.WAITING) {
       LockSupport.parkNanos(100_000);
     }
@@ -294,12 +294,12 @@ class PoolCommitTest {
   @Test
   void blocksAreProvisionedWhileACommitIsBeingWritten() throws IOException {
     for (boolean metadata : new boolean[] {true, false}) {
-      try (var scenario = new ScenarioPool(64)) {
+      try (var scenario = new ThinPoolFixture(64)) {
         var device = scenario.create(0, 64);
         device.write(0, bytes(1, BLOCK));
-        var gate = new Gate(Operation.FLUSH);
+        var gate = new DiskOperationGate(Operation.FLUSH);
         (metadata ? scenario.metadata : scenario.data).inject(gate);
-        try (var flush = Background.run(device::flush)) {
+        try (var flush = BackgroundTask.run(device::flush)) {
           gate.awaitArrival();
           device.write(BLOCK, bytes(2, 10 * BLOCK));
           device.discard(5 * BLOCK, BLOCK);
@@ -316,8 +316,8 @@ class PoolCommitTest {
   }
 
   @Test
-  void readsAndOverwritesGoOnWhileTheMetadataLockIsHeld() throws IOException {
-    try (var scenario = new ScenarioPool(2048)) {
+  void readsAndOverwritesDoNotNeedTheMetadataLock() throws IOException {
+    try (var scenario = new ThinPoolFixture(2048)) {
       var options = PoolOptions.DEFAULT.withMetadataCacheBytes(0);
       try (var device = scenario.create(0, 2048)) {
         for (int block = 0; block < 2048; block++) {
@@ -328,13 +328,13 @@ class PoolCommitTest {
       var device = scenario.device(0, 2048);
       // The metadata for the reads below is cached; that for the creation is not.
       assertHolds(device, 0, 512, 1);
-      var gate = new Gate(Operation.READ);
+      var gate = new DiskOperationGate(Operation.READ);
       scenario.metadata.inject(gate);
-      try (var holder = Background.run(() -> scenario.pool().usage(new ThinId(0), Progress.NONE))) {
+      try (var holder = BackgroundTask.run(() -> scenario.pool().usage(new ThinId(0), PoolProgressMonitor.NONE))) {
         gate.awaitArrival();
         assertThat(holder.isDone()).isFalse();
         try (var io =
-            Background.run(() -> {
+            BackgroundTask.run(() -> {
               for (int i = 0; i < 100; i++) {
                 device.write(i * 512L, bytes(2, 512));
                 assertHolds(device, i * 512L, 512, 2);
@@ -351,13 +351,13 @@ class PoolCommitTest {
 
   @Test
   void twoFirstWritesToOneBlockProvisionItOnce() throws IOException {
-    try (var scenario = new ScenarioPool(64)) {
+    try (var scenario = new ThinPoolFixture(64)) {
       var device = scenario.create(0, 64);
-      var gate = new Gate(Operation.WRITE);
+      var gate = new DiskOperationGate(Operation.WRITE);
       scenario.data.inject(gate);
-      try (var first = Background.run(() -> device.write(0, bytes(1, 512)))) {
+      try (var first = BackgroundTask.run(() -> device.write(0, bytes(1, 512)))) {
         gate.awaitArrival();
-        try (var second = Background.run(() -> device.write(1024, bytes(2, 512)))) {
+        try (var second = BackgroundTask.run(() -> device.write(1024, bytes(2, 512)))) {
           awaitBlocked(second);
           gate.open();
           first.join();
@@ -372,11 +372,11 @@ class PoolCommitTest {
   }
 
   @Test
-  void aChangeIsCommittedWithinASecondWhenNobodyFlushes() throws IOException {
-    try (var scenario = new ScenarioPool(64)) {
+  void changeIsCommittedWithinASecondWithoutAFlush() throws IOException {
+    try (var scenario = new ThinPoolFixture(64)) {
       var device = scenario.create(0, 64);
       device.write(0, bytes(1, BLOCK));
-      var traffic = new Traffic();
+      var traffic = new DiskIoCounter();
       scenario.metadata.inject(traffic);
       scenario.clock.advance(Duration.ofMillis(999));
       assertThat(traffic.operations(Operation.WRITE)).isZero();
@@ -389,9 +389,9 @@ class PoolCommitTest {
   }
 
   @Test
-  void theCommitPeriodIsAnOptionAndAShorterOneHoldsAtOnce() throws IOException {
+  void shorterCommitPeriodAppliesImmediately() throws IOException {
     var options = PoolOptions.DEFAULT.withCommitPeriod(Duration.ofSeconds(30));
-    try (var scenario = new ScenarioPool(64, options)) {
+    try (var scenario = new ThinPoolFixture(64, options)) {
       var device = scenario.create(0, 64);
       device.write(0, bytes(1, BLOCK));
       scenario.clock.advance(Duration.ofSeconds(29));
@@ -412,12 +412,12 @@ class PoolCommitTest {
 
   @Test
   void aFlushOfOverwritesAloneWritesNoMetadata() throws IOException {
-    try (var scenario = new ScenarioPool(64)) {
+    try (var scenario = new ThinPoolFixture(64)) {
       var device = scenario.create(0, 64);
       device.write(0, bytes(1, BLOCK));
       device.flush();
-      var metadata = new Traffic();
-      var data = new Traffic();
+      var metadata = new DiskIoCounter();
+      var data = new DiskIoCounter();
       scenario.metadata.inject(metadata);
       scenario.data.inject(data);
       device.write(0, bytes(2, BLOCK));
@@ -431,13 +431,13 @@ class PoolCommitTest {
 
   @Test
   void closingAHandleWaitsForTheWriteThatIsUnderWay() throws IOException {
-    try (var scenario = new ScenarioPool(64)) {
+    try (var scenario = new ThinPoolFixture(64)) {
       var device = scenario.create(0, 64);
-      var gate = new Gate(Operation.WRITE);
+      var gate = new DiskOperationGate(Operation.WRITE);
       scenario.data.inject(gate);
-      try (var write = Background.run(() -> device.write(0, bytes(1, BLOCK)))) {
+      try (var write = BackgroundTask.run(() -> device.write(0, bytes(1, BLOCK)))) {
         gate.awaitArrival();
-        try (var close = Background.run(device::close)) {
+        try (var close = BackgroundTask.run(device::close)) {
           awaitBlocked(close);
           assertThatThrownBy(() -> scenario.pool().delete(new ThinId(0)))
               .isInstanceOf(StorageException.Busy.class);
@@ -453,7 +453,7 @@ class PoolCommitTest {
 
   @Test
   void aClosedHandleAndAClosedPoolRefuseEverything() throws IOException {
-    var scenario = new ScenarioPool(64);
+    var scenario = new ThinPoolFixture(64);
     var closed = scenario.create(0, 64);
     closed.close();
     assertRefused(closed, "thin device 0 is closed");
@@ -467,13 +467,13 @@ class PoolCommitTest {
     assertThatThrownBy(() -> scenario.pool().commit()).isInstanceOf(StorageException.Failed.class);
     open.close();
     scenario.clock.advance(Duration.ofMinutes(5));
-    scenario.checkSound();
+    scenario.checkConsistent();
   }
 
   private static void assertRefused(ThinDevice device, String why) {
     for (var refused :
-        new Background.Work[] {
-          () -> ScenarioPool.read(device, 0, 1),
+        new BackgroundTask.Work[] {
+          () -> ThinPoolFixture.read(device, 0, 1),
           () -> device.write(0, bytes(1, 1)),
           () -> device.tryRead(0, bytes(1, 1)),
           () -> device.discard(0, BLOCK),
@@ -488,7 +488,7 @@ class PoolCommitTest {
 
   @Test
   void ioOutsideTheDeviceIsRefused() throws IOException {
-    try (var scenario = new ScenarioPool(64)) {
+    try (var scenario = new ThinPoolFixture(64)) {
       var device = scenario.create(0, 2);
       assertThatThrownBy(() -> device.write(2 * BLOCK, bytes(1, 1)))
           .isInstanceOf(StorageException.OutOfRange.class);
@@ -500,11 +500,11 @@ class PoolCommitTest {
   }
 
   @Test
-  void whatIsInMemoryIsReadAtOnce() throws IOException {
+  void cachedDataIsReadWithoutBlocking() throws IOException {
     try (var metadata = new MemoryDevice(1 << 20);
         var data = new MemoryDevice(64L * BLOCK)) {
-      Pool.format(metadata, data, BLOCK);
-      try (var pool = Pool.open(metadata, data, PoolOptions.DEFAULT, new SimulatedPoolClock())) {
+      ThinPool.format(metadata, data, BLOCK);
+      try (var pool = ThinPool.open(metadata, data, PoolOptions.DEFAULT, new SimulatedPoolClock())) {
         pool.createThin(new ThinId(0));
         var device = pool.openDevice(new ThinId(0), 8 * BLOCK, false, null);
         device.write(0, bytes(1, 2 * BLOCK));
@@ -521,13 +521,13 @@ class PoolCommitTest {
         assertThat(over.tryRead(0, target)).isTrue();
         assertThat(over.tryRead(BLOCK, target)).as("a hole shows a file").isFalse();
       }
-      ScenarioPool.checkSound(metadata);
+      ThinPoolFixture.checkConsistent(metadata);
     }
   }
 
   @Test
   void aFailedWriteToANewBlockLeavesTheHoleAndTheBlockFree() throws IOException {
-    try (var scenario = new ScenarioPool(2)) {
+    try (var scenario = new ThinPoolFixture(2)) {
       var device = scenario.create(0, 2);
       scenario.data.inject(Fault.atNth(Operation.WRITE, 1));
       assertThatThrownBy(() -> device.write(0, bytes(1, 100))).hasMessageContaining("injected");

@@ -1,12 +1,12 @@
 package io.lumeo.thin;
 
-import static io.lumeo.thin.repair.ScenarioPool.BLOCK;
+import static io.lumeo.thin.repair.ThinPoolFixture.BLOCK;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.block.MemoryDevice;
 import io.lumeo.block.ZeroMode;
 import io.lumeo.testing.SeededTest;
-import io.lumeo.thin.repair.ScenarioPool;
+import io.lumeo.thin.repair.ThinPoolFixture;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -26,12 +26,12 @@ class PoolConcurrencyTest {
   private static final ThinId CLONE = new ThinId(1);
 
   @SeededTest(seeds = 1, nightly = 3)
-  void whatEachThreadWroteIsThereAndSnapshotsStandStill(Random random) throws IOException {
+  void concurrentWritesPersistAndSnapshotsAreStable(Random random) throws IOException {
     try (var metadata = new MemoryDevice(16L << 20);
         var data = new MemoryDevice(8192L * BLOCK)) {
-      Pool.format(metadata, data, BLOCK);
+      ThinPool.format(metadata, data, BLOCK);
       var pool =
-          Pool.open(
+          ThinPool.open(
               metadata,
               data,
               PoolOptions.DEFAULT.withMetadataCacheBytes(256 << 10),
@@ -43,15 +43,15 @@ class PoolConcurrencyTest {
         writers.add(new Writer(pool, i, random.nextLong()));
       }
       var stop = new AtomicBoolean();
-      var running = new ArrayList<Background>();
+      var running = new ArrayList<BackgroundTask>();
       for (var writer : writers) {
-        running.add(Background.run(writer::run));
+        running.add(BackgroundTask.run(writer::run));
       }
       var helpers =
           List.of(
-              Background.run(new Keeper(pool, 100, random.nextLong(), stop)::snapshots),
-              Background.run(new Keeper(pool, 200, random.nextLong(), stop)::rollsBack),
-              Background.run(new Keeper(pool, 300, random.nextLong(), stop)::commits));
+              BackgroundTask.run(new Administrator(pool, 100, random.nextLong(), stop)::snapshots),
+              BackgroundTask.run(new Administrator(pool, 200, random.nextLong(), stop)::rollsBack),
+              BackgroundTask.run(new Administrator(pool, 300, random.nextLong(), stop)::commits));
       try {
         for (var writer : running) {
           writer.join();
@@ -66,8 +66,8 @@ class PoolConcurrencyTest {
         writer.verify();
       }
       pool.close();
-      ScenarioPool.checkSound(metadata);
-      var again = Pool.open(metadata, data, PoolOptions.DEFAULT, PoolClock.system());
+      ThinPoolFixture.checkConsistent(metadata);
+      var again = ThinPool.open(metadata, data, PoolOptions.DEFAULT, PoolClock.system());
       for (var writer : writers) {
         writer.verify(again);
       }
@@ -79,10 +79,10 @@ class PoolConcurrencyTest {
   private static final class Writer {
     private final int own;
     private final Random random;
-    private final Pool pool;
+    private final ThinPool pool;
     private final byte[][] expected = new byte[2][PAGES];
 
-    Writer(Pool pool, int own, long seed) {
+    Writer(ThinPool pool, int own, long seed) {
       this.pool = pool;
       this.own = own;
       this.random = new Random(seed);
@@ -109,7 +109,7 @@ class PoolConcurrencyTest {
         case 1 -> {
           device.discard(offset, PAGE);
           // In a shared block it stays as it was.
-          if (ScenarioPool.read(device, offset, 1)[0] == 0) {
+          if (ThinPoolFixture.read(device, offset, 1)[0] == 0) {
             pages[page] = 0;
           }
         }
@@ -121,7 +121,7 @@ class PoolConcurrencyTest {
         }
         default -> {
           pages[page] = (byte) (1 + random.nextInt(127));
-          device.write(offset, ScenarioPool.bytes(pages[page], PAGE));
+          device.write(offset, ThinPoolFixture.bytes(pages[page], PAGE));
         }
       }
     }
@@ -129,7 +129,7 @@ class PoolConcurrencyTest {
     private void verify(ThinDevice device, byte[] pages, int page) throws IOException {
       var wanted = new byte[PAGE];
       Arrays.fill(wanted, pages[page]);
-      assertThat(ScenarioPool.read(device, (long) page * PAGE, PAGE))
+      assertThat(ThinPoolFixture.read(device, (long) page * PAGE, PAGE))
           .as("page %d of thin device %s", page, device.id())
           .isEqualTo(wanted);
     }
@@ -138,7 +138,7 @@ class PoolConcurrencyTest {
       verify(pool);
     }
 
-    void verify(Pool found) throws IOException {
+    void verify(ThinPool found) throws IOException {
       for (int which = 0; which < 2; which++) {
         try (var device = found.openDevice(new ThinId(which), (long) PAGES * PAGE, true, null)) {
           for (int page = own; page < PAGES; page += THREADS) {
@@ -150,8 +150,8 @@ class PoolConcurrencyTest {
   }
 
   /// Runs administrative operations on the live pool, with ids starting at `firstId`.
-  private record Keeper(Pool pool, int firstId, Random random, AtomicBoolean stop) {
-    Keeper(Pool pool, int firstId, long seed, AtomicBoolean stop) {
+  private record Administrator(ThinPool pool, int firstId, Random random, AtomicBoolean stop) {
+    Administrator(ThinPool pool, int firstId, long seed, AtomicBoolean stop) {
       this(pool, firstId, new Random(seed), stop);
     }
 
@@ -167,10 +167,10 @@ class PoolConcurrencyTest {
         kept.add(snapshot);
         try (var device = pool.openDevice(snapshot, (long) PAGES * PAGE, false, null)) {
           int at = random.nextInt(BLOCKS - 20) * BLOCK;
-          byte[] first = ScenarioPool.read(device, at, 20L * BLOCK);
-          pool.usage(snapshot, Progress.NONE);
+          byte[] first = ThinPoolFixture.read(device, at, 20L * BLOCK);
+          pool.usage(snapshot, PoolProgressMonitor.NONE);
           device.extents(0, device.sizeBytes(), (_, _, _) -> true);
-          assertThat(Arrays.equals(ScenarioPool.read(device, at, 20L * BLOCK), first)).isTrue();
+          assertThat(Arrays.equals(ThinPoolFixture.read(device, at, 20L * BLOCK), first)).isTrue();
           if (random.nextBoolean()) {
             device.discard(0, device.sizeBytes() / 2);
           }
@@ -189,9 +189,9 @@ class PoolConcurrencyTest {
         while (!stop.get()) {
           pool.rollBack(own, new ThinId(random.nextInt(2)));
           long offset = (long) random.nextInt(BLOCKS) * BLOCK;
-          byte[] first = ScenarioPool.read(device, offset, BLOCK);
-          assertThat(Arrays.equals(ScenarioPool.read(device, offset, BLOCK), first)).isTrue();
-          device.write(offset, ScenarioPool.bytes(77, 100));
+          byte[] first = ThinPoolFixture.read(device, offset, BLOCK);
+          assertThat(Arrays.equals(ThinPoolFixture.read(device, offset, BLOCK), first)).isTrue();
+          device.write(offset, ThinPoolFixture.bytes(77, 100));
         }
       }
     }

@@ -1,12 +1,12 @@
 package io.lumeo.thin;
 
-import static io.lumeo.thin.repair.ScenarioPool.BLOCK;
-import static io.lumeo.thin.repair.ScenarioPool.bytes;
+import static io.lumeo.thin.repair.ThinPoolFixture.BLOCK;
+import static io.lumeo.thin.repair.ThinPoolFixture.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.thin.repair.ScenarioPool;
+import io.lumeo.thin.repair.ThinPoolFixture;
 import java.io.IOException;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
@@ -28,15 +28,15 @@ class PoolStatusTest {
     "READ_ONLY, false, PASSDOWN, true, ro discard_passdown error_if_no_space -"
   })
   void eachModeHasItsLine(
-      PoolMode mode, boolean needsCheck, DiscardMode discard, boolean error, String words) {
+      PoolMode mode, boolean needsCheck, DiscardMode discard, boolean error, String tokens) {
     assertThat(status(mode, needsCheck, discard, error, null).kernelLine())
-        .isEqualTo("7 30/1024 5/64 - %s 256".formatted(words));
+        .isEqualTo("7 30/1024 5/64 - %s 256".formatted(tokens));
     assertThat(status(mode, needsCheck, discard, error, 99L).kernelLine())
-        .isEqualTo("7 30/1024 5/64 99 %s 256".formatted(words));
+        .isEqualTo("7 30/1024 5/64 99 %s 256".formatted(tokens));
   }
 
   @Test
-  void aFailedPoolHasNothingElseToSay() {
+  void failedPoolReportsOnlyFail() {
     assertThat(status(PoolMode.FAIL, true, DiscardMode.PASSDOWN, false, 3L).kernelLine())
         .isEqualTo("Fail");
   }
@@ -58,8 +58,8 @@ class PoolStatusTest {
   }
 
   @Test
-  void theStatusLineOfALivePoolCommitsAndTellsWhatIsUsed() throws IOException {
-    try (var scenario = new ScenarioPool(64)) {
+  void statusLineCommitsAndReportsUsage() throws IOException {
+    try (var scenario = new ThinPoolFixture(64)) {
       var pool = scenario.pool();
       assertThat(pool.statusLine())
           .matches("0 \\d+/1024 0/64 - rw discard_passdown queue_if_no_space - 256");
@@ -77,8 +77,8 @@ class PoolStatusTest {
   }
 
   @Test
-  void everyMessageDoesWhatItSaysAndIsDurable() throws IOException {
-    try (var scenario = new ScenarioPool(64)) {
+  void everyMessageIsAppliedDurably() throws IOException {
+    try (var scenario = new ThinPoolFixture(64)) {
       for (var message :
           new String[] {
             "create_thin 0",
@@ -94,7 +94,7 @@ class PoolStatusTest {
       }
       scenario.crash(new Random(3));
       assertThat(scenario.pool().devices())
-          .extracting(DeviceDetails::id)
+          .extracting(ThinDeviceDetails::id)
           .containsExactly(new ThinId(0), new ThinId(1));
       assertThat(scenario.pool().status().transactionId()).isEqualTo(1);
       assertThat(scenario.pool().status().heldRoot()).isNull();
@@ -124,8 +124,8 @@ class PoolStatusTest {
         "reserve_metadata_snap 1",
         "release_metadata_snap 1"
       })
-  void aMessageThatIsNoneIsRefusedAndChangesNothing(String message) throws IOException {
-    try (var scenario = new ScenarioPool(64)) {
+  void invalidMessageIsRejectedAndChangesNothing(String message) throws IOException {
+    try (var scenario = new ThinPoolFixture(64)) {
       scenario.pool().message("create_thin 0");
       var before = scenario.pool().statusLine();
       assertThatThrownBy(() -> scenario.pool().message(message))

@@ -1,15 +1,15 @@
 package io.lumeo.thin;
 
-import static io.lumeo.thin.repair.ScenarioPool.BLOCK;
-import static io.lumeo.thin.repair.ScenarioPool.assertHolds;
-import static io.lumeo.thin.repair.ScenarioPool.bytes;
+import static io.lumeo.thin.repair.ThinPoolFixture.BLOCK;
+import static io.lumeo.thin.repair.ThinPoolFixture.assertHolds;
+import static io.lumeo.thin.repair.ThinPoolFixture.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.block.ZeroMode;
 import io.lumeo.testing.Fault.Operation;
-import io.lumeo.thin.repair.ScenarioPool;
+import io.lumeo.thin.repair.ThinPoolFixture;
 import java.io.IOException;
 import java.time.Duration;
 import org.junit.jupiter.api.DisplayName;
@@ -19,8 +19,8 @@ import org.junit.jupiter.api.Test;
 class ReadOnlyScenariosTest {
   private static final PoolOptions READ_ONLY = PoolOptions.DEFAULT.withReadOnly(true);
 
-  private static ScenarioPool prepared() throws IOException {
-    var scenario = new ScenarioPool(16);
+  private static ThinPoolFixture prepared() throws IOException {
+    var scenario = new ThinPoolFixture(16);
     try (var device = scenario.create(0, 4)) {
       device.write(0, bytes(1, 2 * BLOCK));
     }
@@ -48,12 +48,12 @@ class ReadOnlyScenariosTest {
     try (var scenario = prepared()) {
       var device = scenario.device(0, 4);
       for (var write :
-          new Background.Work[] {
+          new BackgroundTask.Work[] {
             () -> device.write(0, bytes(2, 1)),
             () -> device.write(3 * BLOCK, bytes(2, 1)),
             () -> device.discard(0, BLOCK),
             () -> device.writeZeroes(0, BLOCK, ZeroMode.MAY_PUNCH),
-            () -> device.trimZeroes(Progress.NONE),
+            () -> device.trimZeroes(PoolProgressMonitor.NONE),
             () -> scenario.pool().message("create_thin 1"),
             () -> scenario.pool().message("delete 0"),
             () -> scenario.pool().rollBack(new ThinId(0), new ThinId(0)),
@@ -69,7 +69,7 @@ class ReadOnlyScenariosTest {
   @Test
   @DisplayName("no-commit")
   void nothingIsEverWritten() throws IOException {
-    var traffic = new Traffic();
+    var traffic = new DiskIoCounter();
     try (var scenario = prepared()) {
       scenario.metadata.inject(traffic);
       scenario.data.inject(traffic);
@@ -81,7 +81,7 @@ class ReadOnlyScenariosTest {
           .setOptions(
               PoolOptions.DEFAULT
                   .withLowWaterBlocks(100)
-                  .withAutoExtension(new AutoExtension(BLOCK, 1L << 40)));
+                  .withAutoExtension(new AutoExtendConfig(BLOCK, 1L << 40)));
       scenario.clock.advance(Duration.ofMinutes(2));
       assertThat(scenario.pool().options().readOnly()).isTrue();
     }
@@ -93,7 +93,7 @@ class ReadOnlyScenariosTest {
 
   @Test
   void aReadOnlyHandleOfAWritablePoolReadsOnly() throws IOException {
-    try (var scenario = new ScenarioPool(16)) {
+    try (var scenario = new ThinPoolFixture(16)) {
       var writable = scenario.create(0, 4);
       var readOnly = scenario.pool().openDevice(new ThinId(0), 4 * BLOCK, true, null);
       writable.write(0, bytes(3, BLOCK));

@@ -9,8 +9,8 @@ import io.lumeo.block.FileDevice;
 import io.lumeo.block.MemoryDevice;
 import io.lumeo.testing.SeededTest;
 import io.lumeo.testing.rig.ThinTools;
-import io.lumeo.thin.metadata.Mapping;
-import io.lumeo.thin.repair.PoolModelTest;
+import io.lumeo.thin.metadata.BlockMapping;
+import io.lumeo.thin.repair.ThinPoolModelTest;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.file.Files;
@@ -71,18 +71,18 @@ class RestoredMetadataIT {
     ThinTools.restore(xml, target);
   }
 
-  private static void assertSound(Path metadata) throws IOException {
+  private static void assertConsistent(Path metadata) throws IOException {
     ThinTools.expectClean(metadata);
     try (var device = FileDevice.open(metadata, FileDevice.AccessMode.READ_ONLY)) {
-      PoolModelTest.assertSound(device);
+      ThinPoolModelTest.assertConsistent(device);
     }
   }
 
   /// Writes to a shared block of a device, to a hole, makes a snapshot, deletes a device.
   private static void use(Path metadata, int changed, int deleted) throws IOException {
     try (var device = FileDevice.open(metadata, FileDevice.AccessMode.READ_WRITE);
-        var data = new ForgetfulDevice(100_000 * BLOCK_BYTES);
-        var pool = Pool.open(device, data, OPTIONS, new SimulatedPoolClock())) {
+        var data = new NullDataDevice(100_000 * BLOCK_BYTES);
+        var pool = ThinPool.open(device, data, OPTIONS, new SimulatedPoolClock())) {
       try (var thin = pool.openDevice(new ThinId(changed), 1000 * BLOCK_BYTES, false, null)) {
         thin.write(7 * BLOCK_BYTES, MemorySegment.ofArray(new byte[512]));
         thin.write(999 * BLOCK_BYTES, MemorySegment.ofArray(new byte[512]));
@@ -93,38 +93,38 @@ class RestoredMetadataIT {
   }
 
   @Test
-  void restoredSharedMappingsAreOpenedUsedAndStaySound() throws IOException {
+  void restoredSharedMappingsStayConsistentInUse() throws IOException {
     restore(SHARED, metadata);
-    assertSound(metadata);
-    assertThat(ThinDump.parse(ThinDump.ours(metadata))).isEqualTo(ThinDump.parse(SHARED));
+    assertConsistent(metadata);
+    assertThat(ThinDump.parse(ThinDump.dumpWithLumeo(metadata))).isEqualTo(ThinDump.parse(SHARED));
 
     use(metadata, 2, 1);
 
-    assertSound(metadata);
-    var after = ThinDump.parse(ThinDump.ours(metadata));
+    assertConsistent(metadata);
+    var after = ThinDump.parse(ThinDump.dumpWithLumeo(metadata));
     assertThat(after).isEqualTo(ThinDump.parse(ThinTools.dump(metadata)));
     assertThat(after.devices()).containsOnlyKeys(2, 3, 4_000_000);
     assertThat(after.devices().get(3).mappings())
         .isEqualTo(ThinDump.parse(SHARED).devices().get(3).mappings());
     long unshared = after.devices().get(2).mappings().get(7L);
-    assertThat(Mapping.dataBlock(unshared)).isNotEqualTo(7);
-    assertThat(Mapping.time(unshared)).isEqualTo(2);
+    assertThat(BlockMapping.dataBlock(unshared)).isNotEqualTo(7);
+    assertThat(BlockMapping.time(unshared)).isEqualTo(2);
   }
 
   @SeededTest(seeds = 3)
   void ourDumpIsRestoredToTheSameContent(Random random) throws IOException {
     var restored = directory.resolve("restored");
     history(random);
-    var dump = ThinDump.ours(metadata);
+    var dump = ThinDump.dumpWithLumeo(metadata);
 
     restore(dump, restored);
 
-    assertSound(restored);
-    assertThat(ThinDump.ours(restored)).as("dump-restore-dump-is-idempotent").isEqualTo(dump);
-    assertThat(ThinDump.ours(metadata)).as("dump-is-idempotent").isEqualTo(dump);
+    assertConsistent(restored);
+    assertThat(ThinDump.dumpWithLumeo(restored)).as("dump-restore-dump-is-idempotent").isEqualTo(dump);
+    assertThat(ThinDump.dumpWithLumeo(metadata)).as("dump-is-idempotent").isEqualTo(dump);
     var ids = ThinDump.parse(dump).devices().keySet().stream().toList();
     use(restored, ids.getFirst(), ids.getLast());
-    assertSound(restored);
+    assertConsistent(restored);
   }
 
   @SeededTest(seeds = 3)
@@ -135,17 +135,17 @@ class RestoredMetadataIT {
 
     ThinTools.tool("thin_repair").run("-i", metadata, "-o", repaired).expectSuccess();
 
-    assertSound(repaired);
-    assertThat(ThinDump.ours(repaired)).isEqualTo(ThinDump.ours(metadata));
-    var ids = ThinDump.parse(ThinDump.ours(repaired)).devices().keySet().stream().toList();
+    assertConsistent(repaired);
+    assertThat(ThinDump.dumpWithLumeo(repaired)).isEqualTo(ThinDump.dumpWithLumeo(metadata));
+    var ids = ThinDump.parse(ThinDump.dumpWithLumeo(repaired)).devices().keySet().stream().toList();
     use(repaired, ids.getFirst(), ids.getLast());
-    assertSound(repaired);
+    assertConsistent(repaired);
   }
 
   /// Leaves a random pool in the metadata file.
   private void history(Random random) throws IOException {
     try (var device = new MemoryDevice(METADATA_BYTES)) {
-      var model = new SharingModel(random, device, new ForgetfulDevice(3000 * BLOCK_BYTES));
+      var model = new SharingModel(random, device, new NullDataDevice(3000 * BLOCK_BYTES));
       model.keepFirstBlocks();
       for (int commit = 0; commit < 12; commit++) {
         model.nextCommit();
@@ -156,15 +156,15 @@ class RestoredMetadataIT {
   }
 
   @Test
-  void aDumpTellsTheNeedForACheckAndTheMetadataSnapshot() throws IOException {
+  void dumpIncludesNeedsCheckAndTheMetadataSnapshot() throws IOException {
     restore(SHARED, metadata);
     var image = MetadataImage.of(metadata);
     image.setU32(0, MetadataImage.FLAGS, 1);
     image.save(metadata);
 
-    assertThat(ThinDump.ours(metadata)).contains(" flags=\"1\"");
-    assertThat(ThinDump.parse(ThinDump.ours(metadata))).isEqualTo(ThinDump.parse(SHARED));
-    restore(ThinDump.ours(metadata), directory.resolve("again"));
+    assertThat(ThinDump.dumpWithLumeo(metadata)).contains(" flags=\"1\"");
+    assertThat(ThinDump.parse(ThinDump.dumpWithLumeo(metadata))).isEqualTo(ThinDump.parse(SHARED));
+    restore(ThinDump.dumpWithLumeo(metadata), directory.resolve("again"));
   }
 
   /// The kernel copies an uninitialized buffer into the superblock; whatever is there means
@@ -177,10 +177,10 @@ class RestoredMetadataIT {
     image.fill(0, METADATA_MAP + 32, 96, (byte) 0x7a);
     image.save(metadata);
 
-    assertSound(metadata);
+    assertConsistent(metadata);
     use(metadata, 1, 3);
 
-    assertSound(metadata);
+    assertConsistent(metadata);
     var after = MetadataImage.of(metadata);
     assertThat(after.u64(0, DATA_MAP + 32)).as("written as zeroes").isZero();
     assertThat(after.u64(0, METADATA_MAP + 120)).isZero();
@@ -199,10 +199,10 @@ class RestoredMetadataIT {
     image.setU32(leaf, free, image.u32(leaf, free) - (16320 - 1000));
     image.save(metadata);
 
-    assertSound(metadata);
+    assertConsistent(metadata);
     try (var device = FileDevice.open(metadata, FileDevice.AccessMode.READ_WRITE);
-        var data = new ForgetfulDevice(100_000 * BLOCK_BYTES);
-        var pool = Pool.open(device, data, OPTIONS, new SimulatedPoolClock())) {
+        var data = new NullDataDevice(100_000 * BLOCK_BYTES);
+        var pool = ThinPool.open(device, data, OPTIONS, new SimulatedPoolClock())) {
       assertThat(pool.status().dataUsedBlocks()).isEqualTo(302);
       pool.extendData(2000 * BLOCK_BYTES);
       assertThat(pool.status().dataUsedBlocks()).isEqualTo(302);
@@ -213,6 +213,6 @@ class RestoredMetadataIT {
       }
       assertThat(pool.status().dataUsedBlocks()).as("all found").isEqualTo(2000);
     }
-    assertSound(metadata);
+    assertConsistent(metadata);
   }
 }

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.lumeo.block.BlockDevice;
 import io.lumeo.block.ExtentState;
 import io.lumeo.block.StorageException;
-import io.lumeo.thin.metadata.Mapping;
+import io.lumeo.thin.metadata.BlockMapping;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
@@ -56,7 +56,7 @@ public final class SharingModel {
   }
 
   /// The expected content of a metadata snapshot, regardless of later changes.
-  private record Held(SortedMap<ThinId, Device> devices, int time, long transactionId) {}
+  private record MetadataSnapshot(SortedMap<ThinId, Device> devices, int time, long transactionId) {}
 
   final List<String> log = new ArrayList<>();
 
@@ -68,11 +68,11 @@ public final class SharingModel {
   private final int deviceBlocks;
 
   private final Map<ThinId, ThinDevice> open = new HashMap<>();
-  private Pool pool;
+  private ThinPool pool;
   private SortedMap<ThinId, Device> devices = new TreeMap<>();
   private int time;
   private long transactionId;
-  private @Nullable Held held;
+  private @Nullable MetadataSnapshot held;
   private int nextId;
   private long nextContent;
 
@@ -81,12 +81,12 @@ public final class SharingModel {
     this.metadata = metadata;
     this.data = data;
     this.deviceBlocks = random.nextBoolean() ? 40 : 3000;
-    Pool.format(metadata, data, BLOCK_BYTES);
+    ThinPool.format(metadata, data, BLOCK_BYTES);
     this.pool = openPool();
   }
 
-  private Pool openPool() throws IOException {
-    return Pool.open(metadata, data, OPTIONS, new SimulatedPoolClock());
+  private ThinPool openPool() throws IOException {
+    return ThinPool.open(metadata, data, OPTIONS, new SimulatedPoolClock());
   }
 
   /// Gives the first data blocks to a device that the history leaves alone. thin_repair takes a
@@ -104,10 +104,10 @@ public final class SharingModel {
   public void nextCommit() throws IOException {
     int steps = 1 + random.nextInt(12);
     for (int i = 0; i < steps; i++) {
-      makeRoom();
+      freeMetadata();
       step();
     }
-    makeRoom();
+    freeMetadata();
     switch (random.nextInt(8)) {
       case 0 -> reopen();
       case 1 -> loseUncommitted();
@@ -116,7 +116,7 @@ public final class SharingModel {
     log.add("committed");
   }
 
-  private void makeRoom() throws IOException {
+  private void freeMetadata() throws IOException {
     while (freeMetadataBlocks() < ENOUGH_METADATA_BLOCKS) {
       if (pool.status().metadataTotalBytes() < MAX_METADATA_BYTES) {
         extendMetadata();
@@ -233,9 +233,9 @@ public final class SharingModel {
 
   private void snapshot() throws IOException {
     int count = random.nextInt(4) == 0 ? 1 + random.nextInt(20) : 1;
-    var pairs = new ArrayList<Pool.SnapshotPair>();
+    var pairs = new ArrayList<ThinPool.SnapshotPair>();
     for (int i = 0; i < count; i++) {
-      pairs.add(new Pool.SnapshotPair(newId(), any()));
+      pairs.add(new ThinPool.SnapshotPair(newId(), any()));
     }
     log.add("snapshots " + pairs);
     pool.createSnapshots(pairs);
@@ -261,7 +261,7 @@ public final class SharingModel {
       if (random.nextBoolean()) {
         pool.delete(id);
       } else {
-        assertThat(pool.deleteInSteps(id, Progress.NONE)).isTrue();
+        assertThat(pool.deleteIncrementally(id, PoolProgressMonitor.NONE)).isTrue();
       }
       devices.remove(id);
     }
@@ -307,7 +307,7 @@ public final class SharingModel {
     if (held == null) {
       log.add("reserve");
       pool.message("reserve_metadata_snap");
-      held = new Held(copyOf(devices), time, transactionId);
+      held = new MetadataSnapshot(copyOf(devices), time, transactionId);
     } else {
       log.add("release");
       pool.message("release_metadata_snap");
@@ -457,13 +457,13 @@ public final class SharingModel {
       long mapping,
       Map<Long, Long> contentOf,
       Map<Long, Long> dataBlockOf) {
-    var sameData = contentOf.putIfAbsent(Mapping.dataBlock(mapping), content);
-    var sameContent = dataBlockOf.putIfAbsent(content, Mapping.dataBlock(mapping));
+    var sameData = contentOf.putIfAbsent(BlockMapping.dataBlock(mapping), content);
+    var sameContent = dataBlockOf.putIfAbsent(content, BlockMapping.dataBlock(mapping));
     if ((sameData != null && sameData != content)
-        || (sameContent != null && sameContent != Mapping.dataBlock(mapping))) {
+        || (sameContent != null && sameContent != BlockMapping.dataBlock(mapping))) {
       throw new AssertionError(
           "device %s block %d is mapped to data block %d and must be another"
-              .formatted(id, virtualBlock, Mapping.dataBlock(mapping)));
+              .formatted(id, virtualBlock, BlockMapping.dataBlock(mapping)));
     }
   }
 
@@ -474,8 +474,8 @@ public final class SharingModel {
     int latest = 0;
     for (var device : dump.devices().values()) {
       for (long mapping : device.mappings().values()) {
-        users.merge(Mapping.dataBlock(mapping), 1, Integer::sum);
-        latest = Math.max(latest, Mapping.time(mapping));
+        users.merge(BlockMapping.dataBlock(mapping), 1, Integer::sum);
+        latest = Math.max(latest, BlockMapping.time(mapping));
       }
     }
     assertThat(latest).as("the latest mapping").isLessThanOrEqualTo((int) dump.time());
@@ -484,8 +484,8 @@ public final class SharingModel {
             device
                 .mappings()
                 .forEach((virtualBlock, mapping) -> {
-                  if (users.get(Mapping.dataBlock(mapping)) > 1
-                      && Mapping.time(mapping) >= device.snapshotTime()) {
+                  if (users.get(BlockMapping.dataBlock(mapping)) > 1
+                      && BlockMapping.time(mapping) >= device.snapshotTime()) {
                     throw new AssertionError(
                         "the kernel would overwrite shared block %d of device %d in place"
                             .formatted(virtualBlock, id));

@@ -16,7 +16,7 @@ public record SimulatedPoolClock(SimulatedClock time) implements PoolClock {
   }
 
   @Override
-  public Scheduled schedule(Duration delay, Runnable action) {
+  public ScheduledTask schedule(Duration delay, Runnable action) {
     var scheduled = time.schedule(delay, action);
     return scheduled::cancel;
   }

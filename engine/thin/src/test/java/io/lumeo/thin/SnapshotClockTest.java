@@ -1,8 +1,8 @@
 package io.lumeo.thin;
 
-import static io.lumeo.thin.repair.ScenarioPool.BLOCK;
-import static io.lumeo.thin.repair.ScenarioPool.assertHolds;
-import static io.lumeo.thin.repair.ScenarioPool.bytes;
+import static io.lumeo.thin.repair.ThinPoolFixture.BLOCK;
+import static io.lumeo.thin.repair.ThinPoolFixture.assertHolds;
+import static io.lumeo.thin.repair.ThinPoolFixture.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -11,8 +11,8 @@ import io.lumeo.block.FileDevice;
 import io.lumeo.block.StorageException;
 import io.lumeo.persistentdata.BlockChecksum;
 import io.lumeo.persistentdata.BlockKind;
-import io.lumeo.thin.metadata.Mapping;
-import io.lumeo.thin.repair.ScenarioPool;
+import io.lumeo.thin.metadata.BlockMapping;
+import io.lumeo.thin.repair.ThinPoolFixture;
 import io.lumeo.thin.volume.PoolFiles;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -27,19 +27,19 @@ public class SnapshotClockTest {
 
   @Test
   void anExhaustedClockIsRefusedCleanly() throws IOException {
-    try (var scenario = new ScenarioPool(64)) {
+    try (var scenario = new ThinPoolFixture(64)) {
       try (var device = scenario.create(0, 4)) {
         device.write(0, bytes(1, 4 * BLOCK));
       }
       scenario.pool().close();
-      setClock(scenario.metadata, Mapping.MAX_TIME - 2);
+      setClock(scenario.metadata, BlockMapping.MAX_TIME - 2);
       var pool = scenario.reopen();
       assertThat(pool.status().snapshotTicksLeft()).isEqualTo(2);
       var device = scenario.device(0, 4);
       pool.createSnapshots(
           List.of(
-              new Pool.SnapshotPair(new ThinId(1), new ThinId(0)),
-              new Pool.SnapshotPair(new ThinId(2), new ThinId(0))));
+              new ThinPool.SnapshotPair(new ThinId(1), new ThinId(0)),
+              new ThinPool.SnapshotPair(new ThinId(2), new ThinId(0))));
       device.write(0, bytes(2, BLOCK));
       pool.createSnapshot(new ThinId(3), new ThinId(0));
       device.write(0, bytes(3, BLOCK));

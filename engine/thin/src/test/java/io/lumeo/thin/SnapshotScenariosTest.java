@@ -1,8 +1,8 @@
 package io.lumeo.thin;
 
-import static io.lumeo.thin.repair.ScenarioPool.BLOCK;
-import static io.lumeo.thin.repair.ScenarioPool.assertHolds;
-import static io.lumeo.thin.repair.ScenarioPool.bytes;
+import static io.lumeo.thin.repair.ThinPoolFixture.BLOCK;
+import static io.lumeo.thin.repair.ThinPoolFixture.assertHolds;
+import static io.lumeo.thin.repair.ThinPoolFixture.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -13,7 +13,7 @@ import io.lumeo.testing.Fault;
 import io.lumeo.testing.Fault.Operation;
 import io.lumeo.testing.SeededTest;
 import io.lumeo.thin.metadata.PoolMetadata;
-import io.lumeo.thin.repair.ScenarioPool;
+import io.lumeo.thin.repair.ThinPoolFixture;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -29,7 +29,7 @@ class SnapshotScenariosTest {
   @Test
   @DisplayName("space-use")
   void aSnapshotTakesNoDataUntilSomethingIsChanged() throws IOException {
-    try (var scenario = new ScenarioPool(64)) {
+    try (var scenario = new ThinPoolFixture(64)) {
       var origin = scenario.create(0, 16);
       origin.write(0, bytes(1, 16 * BLOCK));
       var snapshot = scenario.snapshot(1, 0, 16);
@@ -37,8 +37,8 @@ class SnapshotScenariosTest {
       origin.write(0, bytes(2, BLOCK));
       snapshot.write(BLOCK, bytes(3, BLOCK));
       assertThat(scenario.usedBlocks()).isEqualTo(18);
-      var usage = scenario.pool().usage(new ThinId(1), Progress.NONE);
-      assertThat(usage).isEqualTo(new DeviceUsage(16 * BLOCK, 2 * BLOCK, 14 * BLOCK));
+      var usage = scenario.pool().usage(new ThinId(1), PoolProgressMonitor.NONE);
+      assertThat(usage).isEqualTo(new ThinDeviceUsage(16 * BLOCK, 2 * BLOCK, 14 * BLOCK));
       snapshot.close();
       scenario.pool().delete(new ThinId(1));
       assertThat(scenario.usedBlocksAfterCommit()).isEqualTo(16);
@@ -47,8 +47,8 @@ class SnapshotScenariosTest {
 
   @Test
   @DisplayName("many-snapshots-of-same-volume")
-  void eachOfAHundredSnapshotsKeepsItsMoment() throws IOException {
-    try (var scenario = new ScenarioPool(256)) {
+  void eachOfAHundredSnapshotsKeepsItsContent() throws IOException {
+    try (var scenario = new ThinPoolFixture(256)) {
       var origin = scenario.create(0, 2);
       for (int id = 1; id <= 100; id++) {
         origin.write(0, bytes(id, BLOCK));
@@ -68,7 +68,7 @@ class SnapshotScenariosTest {
   @Test
   @DisplayName("parallel-io-to-shared-thins")
   void originAndSnapshotsAreWrittenInParallel() throws IOException {
-    try (var scenario = new ScenarioPool(1024)) {
+    try (var scenario = new ThinPoolFixture(1024)) {
       try (var origin = scenario.create(0, 64)) {
         origin.write(0, bytes(99, 64 * BLOCK));
       }
@@ -77,11 +77,11 @@ class SnapshotScenariosTest {
       for (int id = 1; id < 8; id++) {
         devices.add(scenario.snapshot(id, 0, 64));
       }
-      var writers = new ArrayList<Background>();
+      var writers = new ArrayList<BackgroundTask>();
       for (var device : devices) {
         int value = device.id().value();
         writers.add(
-            Background.run(() -> {
+            BackgroundTask.run(() -> {
               for (int block = value % 2; block < 64; block += 2) {
                 device.write(block * (long) BLOCK + 1000, bytes(value, 5000));
               }
@@ -106,7 +106,7 @@ class SnapshotScenariosTest {
   @Test
   @DisplayName("ref-count-tree")
   void blocksSharedByHundredsOfLeavesAreCountedInTheOverflowTree() throws IOException {
-    try (var scenario = new ScenarioPool(8 << 20, 512, BLOCK, PoolOptions.DEFAULT)) {
+    try (var scenario = new ThinPoolFixture(8 << 20, 512, BLOCK, PoolOptions.DEFAULT)) {
       try (var origin = scenario.create(0, 8)) {
         origin.write(0, bytes(1, 8 * BLOCK));
       }
@@ -117,7 +117,7 @@ class SnapshotScenariosTest {
         }
       }
       scenario.pool().commit();
-      scenario.checkSound();
+      scenario.checkConsistent();
       var superblock = PoolMetadata.readSuperblock(scenario.metadata, false);
       var transaction =
           TransactionManager.open(scenario.metadata, superblock.metadataMap(), 1 << 20);
@@ -129,7 +129,7 @@ class SnapshotScenariosTest {
         scenario.pool().delete(new ThinId(id));
       }
       scenario.pool().commit();
-      scenario.checkSound();
+      scenario.checkConsistent();
       try (var origin = scenario.device(0, 8)) {
         origin.discard(0, 8 * BLOCK);
       }
@@ -139,8 +139,8 @@ class SnapshotScenariosTest {
 
   @SeededTest(seeds = 3)
   @DisplayName("many-snaps-with-changes")
-  void snapshotsTakenBetweenRandomWritesEachKeepTheirMoment(Random random) throws IOException {
-    try (var scenario = new ScenarioPool(16 << 20, 4096, BLOCK, PoolOptions.DEFAULT)) {
+  void snapshotsBetweenRandomWritesKeepTheirContent(Random random) throws IOException {
+    try (var scenario = new ThinPoolFixture(16 << 20, 4096, BLOCK, PoolOptions.DEFAULT)) {
       int blocks = 300;
       var origin = scenario.create(0, blocks);
       var expected = new int[blocks];
@@ -170,7 +170,7 @@ class SnapshotScenariosTest {
   @Test
   @DisplayName("try-and-create-duplicates")
   void anIdThatIsTakenIsRefusedAndNothingChanges() throws IOException {
-    try (var scenario = new ScenarioPool(16)) {
+    try (var scenario = new ThinPoolFixture(16)) {
       var pool = scenario.pool();
       pool.message("create_thin 0");
       pool.message("create_snap 1 0");
@@ -183,8 +183,8 @@ class SnapshotScenariosTest {
       assertThatThrownBy(() ->
               pool.createSnapshots(
                   List.of(
-                      new Pool.SnapshotPair(new ThinId(2), new ThinId(0)),
-                      new Pool.SnapshotPair(new ThinId(2), new ThinId(1)))))
+                      new ThinPool.SnapshotPair(new ThinId(2), new ThinId(0)),
+                      new ThinPool.SnapshotPair(new ThinId(2), new ThinId(1)))))
           .isInstanceOf(StorageException.AlreadyExists.class)
           .hasMessageContaining("twice");
       assertThatThrownBy(() -> pool.message("create_snap 5 4"))
@@ -198,7 +198,7 @@ class SnapshotScenariosTest {
   @Test
   @DisplayName("break-sharing")
   void aWriteToASharedBlockCopiesTheRestOfIt() throws IOException {
-    try (var scenario = new ScenarioPool(16)) {
+    try (var scenario = new ThinPoolFixture(16)) {
       var origin = scenario.create(0, 4);
       origin.write(0, bytes(1, 4 * BLOCK));
       var snapshot = scenario.snapshot(1, 0, 4);
@@ -215,7 +215,7 @@ class SnapshotScenariosTest {
   @SeededTest(seeds = 3)
   @DisplayName("pattern-stomper on origin and on snapshot")
   void stompingOnOneSideNeverShowsOnTheOther(Random random) throws IOException {
-    try (var scenario = new ScenarioPool(256)) {
+    try (var scenario = new ThinPoolFixture(256)) {
       int size = 24 * BLOCK;
       var origin = scenario.create(0, 24);
       byte[] originBytes = stomp(origin, new byte[size], random);
@@ -223,9 +223,9 @@ class SnapshotScenariosTest {
       byte[] snapshotBytes = originBytes.clone();
       for (int round = 0; round < 5; round++) {
         originBytes = stomp(origin, originBytes, random);
-        assertThat(ScenarioPool.read(snapshot)).isEqualTo(snapshotBytes);
+        assertThat(ThinPoolFixture.read(snapshot)).isEqualTo(snapshotBytes);
         snapshotBytes = stomp(snapshot, snapshotBytes, random);
-        assertThat(ScenarioPool.read(origin)).isEqualTo(originBytes);
+        assertThat(ThinPoolFixture.read(origin)).isEqualTo(originBytes);
         scenario.pool().commit();
       }
     }
@@ -246,7 +246,7 @@ class SnapshotScenariosTest {
   /// Overwrites one block of the origin and of each of its n snapshots, and counts how often the
   /// rest of the block was read to be copied.
   private static long copies(int snapshots, boolean commitBetween) throws IOException {
-    try (var scenario = new ScenarioPool(64)) {
+    try (var scenario = new ThinPoolFixture(64)) {
       var devices = new ArrayList<ThinDevice>();
       devices.add(scenario.create(0, 1));
       devices.getFirst().write(0, bytes(1, BLOCK));
@@ -254,7 +254,7 @@ class SnapshotScenariosTest {
         devices.add(scenario.snapshot(id, 0, 1));
       }
       scenario.pool().commit();
-      var traffic = new Traffic();
+      var traffic = new DiskIoCounter();
       scenario.data.inject(traffic);
       for (var device : devices) {
         device.write(0, bytes(2, 512));
@@ -287,11 +287,11 @@ class SnapshotScenariosTest {
 
   @Test
   void aWriteThatCoversASharedBlockCopiesNothing() throws IOException {
-    try (var scenario = new ScenarioPool(16)) {
+    try (var scenario = new ThinPoolFixture(16)) {
       var origin = scenario.create(0, 4);
       origin.write(0, bytes(1, 4 * BLOCK));
       var snapshot = scenario.snapshot(1, 0, 4);
-      var traffic = new Traffic();
+      var traffic = new DiskIoCounter();
       scenario.data.inject(traffic);
       origin.write(0, bytes(2, 4 * BLOCK));
       assertThat(traffic.operations(Operation.READ)).isZero();
@@ -302,13 +302,13 @@ class SnapshotScenariosTest {
 
   @Test
   void deletingTheOnlySnapshotEndsTheCopying() throws IOException {
-    try (var scenario = new ScenarioPool(16)) {
+    try (var scenario = new ThinPoolFixture(16)) {
       var origin = scenario.create(0, 4);
       origin.write(0, bytes(1, 4 * BLOCK));
       scenario.pool().createSnapshot(new ThinId(1), new ThinId(0));
       scenario.pool().delete(new ThinId(1));
       scenario.pool().commit();
-      var traffic = new Traffic();
+      var traffic = new DiskIoCounter();
       scenario.data.inject(traffic);
       origin.write(100, bytes(2, 10));
       assertThat(traffic.operations(Operation.READ)).isZero();
@@ -318,18 +318,18 @@ class SnapshotScenariosTest {
   }
 
   @Test
-  void fiveThousandSnapshotsAreMadeOnOneTickInOneTransaction() throws IOException {
-    try (var scenario = new ScenarioPool(32 << 20, 64, BLOCK, PoolOptions.DEFAULT)) {
+  void fiveThousandSnapshotsShareOneTickAndTransaction() throws IOException {
+    try (var scenario = new ThinPoolFixture(32 << 20, 64, BLOCK, PoolOptions.DEFAULT)) {
       try (var origin = scenario.create(0, 4)) {
         origin.write(0, bytes(7, 4 * BLOCK));
       }
       scenario.pool().createThin(new ThinId(1));
       scenario.pool().commit();
-      var pairs = new ArrayList<Pool.SnapshotPair>();
+      var pairs = new ArrayList<ThinPool.SnapshotPair>();
       for (int id = 10; id < 5010; id++) {
-        pairs.add(new Pool.SnapshotPair(new ThinId(id), new ThinId(id % 2)));
+        pairs.add(new ThinPool.SnapshotPair(new ThinId(id), new ThinId(id % 2)));
       }
-      var traffic = new Traffic();
+      var traffic = new DiskIoCounter();
       scenario.metadata.inject(traffic);
       scenario.pool().createSnapshots(pairs);
       scenario.pool().commit();
@@ -346,7 +346,7 @@ class SnapshotScenariosTest {
 
   @Test
   void aBatchMayHoldSnapshotsOfItsOwnSnapshots() throws IOException {
-    try (var scenario = new ScenarioPool(64)) {
+    try (var scenario = new ThinPoolFixture(64)) {
       try (var origin = scenario.create(0, 4)) {
         origin.write(0, bytes(7, BLOCK));
       }
@@ -354,9 +354,9 @@ class SnapshotScenariosTest {
           .pool()
           .createSnapshots(
               List.of(
-                  new Pool.SnapshotPair(new ThinId(1), new ThinId(0)),
-                  new Pool.SnapshotPair(new ThinId(2), new ThinId(1)),
-                  new Pool.SnapshotPair(new ThinId(3), new ThinId(2))));
+                  new ThinPool.SnapshotPair(new ThinId(1), new ThinId(0)),
+                  new ThinPool.SnapshotPair(new ThinId(2), new ThinId(1)),
+                  new ThinPool.SnapshotPair(new ThinId(3), new ThinId(2))));
       var devices = new ArrayList<ThinDevice>();
       for (int id = 0; id < 4; id++) {
         devices.add(scenario.device(id, 4));
@@ -370,12 +370,12 @@ class SnapshotScenariosTest {
   }
 
   @Test
-  void aBatchWithoutRoomIsRefusedAsAWhole() throws IOException {
-    try (var scenario = new ScenarioPool(1 << 20, 64, BLOCK, PoolOptions.DEFAULT)) {
+  void batchWithoutSpaceIsRejectedAtomically() throws IOException {
+    try (var scenario = new ThinPoolFixture(1 << 20, 64, BLOCK, PoolOptions.DEFAULT)) {
       scenario.pool().message("create_thin 0");
-      var pairs = new ArrayList<Pool.SnapshotPair>();
+      var pairs = new ArrayList<ThinPool.SnapshotPair>();
       for (int id = 1; id <= 50_000; id++) {
-        pairs.add(new Pool.SnapshotPair(new ThinId(id), new ThinId(0)));
+        pairs.add(new ThinPool.SnapshotPair(new ThinId(id), new ThinId(0)));
       }
       assertThatThrownBy(() -> scenario.pool().createSnapshots(pairs))
           .isInstanceOf(StorageException.OutOfSpace.class);
@@ -388,8 +388,8 @@ class SnapshotScenariosTest {
   }
 
   @Test
-  void rollingBackSharesWhatTheSourceHasAndFreesWhatTheTargetHad() throws IOException {
-    try (var scenario = new ScenarioPool(64)) {
+  void rollbackSharesTheSourceAndFreesTheOldContent() throws IOException {
+    try (var scenario = new ThinPoolFixture(64)) {
       var origin = scenario.create(0, 4);
       origin.write(0, bytes(1, 4 * BLOCK));
       var snapshot = scenario.snapshot(1, 0, 4);

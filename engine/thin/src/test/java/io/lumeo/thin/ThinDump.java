@@ -1,8 +1,8 @@
 package io.lumeo.thin;
 
 import io.lumeo.testing.XmlElement;
-import io.lumeo.thin.metadata.Mapping;
-import io.lumeo.thin.repair.MetadataTools;
+import io.lumeo.thin.metadata.BlockMapping;
+import io.lumeo.thin.repair.OfflineMetadataTools;
 import io.lumeo.thin.volume.PoolFiles;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -22,7 +22,7 @@ public record ThinDump(
     long dataBlocks,
     SortedMap<Integer, Device> devices) {
 
-  /// One device; its mappings are packed as [Mapping] does.
+  /// One device; its mappings are packed as [BlockMapping] does.
   public record Device(
       long mappedBlocks,
       long transactionId,
@@ -31,9 +31,9 @@ public record ThinDump(
       NavigableMap<Long, Long> mappings) {}
 
   /// Our own dump of the metadata in a file.
-  public static String ours(Path metadata) throws IOException {
+  public static String dumpWithLumeo(Path metadata) throws IOException {
     var xml = new ByteArrayOutputStream();
-    MetadataTools.dump(PoolFiles.ofMetadata(metadata), xml, Progress.NONE);
+    OfflineMetadataTools.dump(PoolFiles.ofMetadata(metadata), xml, PoolProgressMonitor.NONE);
     return xml.toString(StandardCharsets.US_ASCII);
   }
 
@@ -87,7 +87,7 @@ public record ThinDump(
     long firstVirtual = element.number(virtualBlock);
     long firstData = element.number(dataBlock);
     for (long i = 0; i < length; i++) {
-      if (mappings.put(firstVirtual + i, Mapping.pack(firstData + i, time)) != null) {
+      if (mappings.put(firstVirtual + i, BlockMapping.pack(firstData + i, time)) != null) {
         throw new AssertionError(element + " maps a virtual block again");
       }
     }

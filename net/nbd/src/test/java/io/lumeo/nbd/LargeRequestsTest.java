@@ -9,7 +9,7 @@ import io.lumeo.nbd.protocol.Command;
 import io.lumeo.nbd.protocol.Protocol;
 import io.lumeo.nbd.server.ServerFixture;
 import io.lumeo.testing.CrashingDisk;
-import io.lumeo.thin.Pool;
+import io.lumeo.thin.ThinPool;
 import io.lumeo.thin.PoolClock;
 import io.lumeo.thin.PoolOptions;
 import io.lumeo.thin.ThinId;
@@ -36,15 +36,15 @@ class LargeRequestsTest {
   private static final int EINVAL = 22;
   private static final ThinId VOLUME = new ThinId(0);
 
-  private Pool pool;
+  private ThinPool pool;
   private ServerFixture server;
 
   @BeforeEach
   void serveAPool() throws IOException {
     var metadata = new CrashingDisk(16 << 20);
     var data = new CrashingDisk(2L << 30);
-    Pool.format(metadata, data, BLOCK);
-    pool = Pool.open(metadata, data, PoolOptions.DEFAULT, PoolClock.system());
+    ThinPool.format(metadata, data, BLOCK);
+    pool = ThinPool.open(metadata, data, PoolOptions.DEFAULT, PoolClock.system());
     pool.createThin(VOLUME);
     server = ServerFixture.of(pool.openDevice(VOLUME, SIZE, false, null));
   }

@@ -9,7 +9,7 @@ import io.lumeo.nbd.protocol.Command;
 import io.lumeo.nbd.server.ServerFixture;
 import io.lumeo.testing.CrashingDisk;
 import io.lumeo.testing.SimulatedClock;
-import io.lumeo.thin.Pool;
+import io.lumeo.thin.ThinPool;
 import io.lumeo.thin.PoolClock;
 import io.lumeo.thin.PoolOptions;
 import io.lumeo.thin.ThinId;
@@ -96,13 +96,13 @@ class PowerCutTest {
   private final CrashingDisk metadata = new CrashingDisk(1 << 20);
   private final CrashingDisk data = new CrashingDisk(4 * SIZE);
   private final byte[] old = new byte[SIZE];
-  private Pool pool;
+  private ThinPool pool;
   private ServerFixture server;
 
   @BeforeEach
   void serveAPool() throws IOException {
-    Pool.format(metadata, data, BLOCK);
-    pool = Pool.open(metadata, data, PoolOptions.DEFAULT, new StandingClock());
+    ThinPool.format(metadata, data, BLOCK);
+    pool = ThinPool.open(metadata, data, PoolOptions.DEFAULT, new StandingClock());
     pool.createThin(VOLUME);
     pool.commit();
     server = ServerFixture.of(pool.openDevice(VOLUME, SIZE, false, null));
@@ -221,7 +221,7 @@ class PowerCutTest {
   private byte[] afterACrash(ThinId id) throws IOException {
     byte[] found = new byte[SIZE];
     try (var reopened =
-            Pool.open(
+            ThinPool.open(
                 metadata.crash(random),
                 data.crash(random),
                 PoolOptions.DEFAULT,
@@ -244,7 +244,7 @@ class PowerCutTest {
     }
 
     @Override
-    public Scheduled schedule(Duration delay, Runnable action) {
+    public ScheduledTask schedule(Duration delay, Runnable action) {
       var scheduled = time.schedule(delay, action);
       return scheduled::cancel;
     }

@@ -3,7 +3,7 @@ package io.lumeo.benchmarks;
 import io.lumeo.block.MemoryDevice;
 import io.lumeo.persistentdata.BTree;
 import io.lumeo.persistentdata.TransactionManager;
-import io.lumeo.persistentdata.ValueType;
+import io.lumeo.persistentdata.BTreeValueType;
 import java.io.IOException;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
@@ -50,7 +50,7 @@ public class BTreeLookupBenchmark {
       var device = new MemoryDevice((long) METADATA_BLOCKS * TransactionManager.BLOCK_BYTES);
       return new BTree(
           TransactionManager.create(device, METADATA_BLOCKS, device.sizeBytes()),
-          ValueType.plain(Long.BYTES));
+          BTreeValueType.plain(Long.BYTES));
     } catch (IOException e) {
       throw new IllegalStateException(
           "memory is limited to %d blocks".formatted(METADATA_BLOCKS), e);

@@ -2,11 +2,11 @@ package io.lumeo.benchmarks;
 
 import io.lumeo.benchmarks.Figure.Target;
 import io.lumeo.block.FileDevice;
-import io.lumeo.thin.Pool;
+import io.lumeo.thin.ThinPool;
 import io.lumeo.thin.PoolClock;
 import io.lumeo.thin.PoolOptions;
 import io.lumeo.thin.volume.PoolFiles;
-import io.lumeo.thin.volume.Volumes;
+import io.lumeo.thin.volume.ThinVolumeManager;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -42,12 +42,12 @@ final class OpenBenchmark {
 
   private static PoolFiles make(Path directory) throws IOException {
     var files = PoolFiles.in(directory);
-    var format = new Volumes.Format(64 << 10, 1L << 30, 256L << 20, PoolOptions.DEFAULT);
-    try (var volumes = Volumes.create(files, format)) {
+    var format = new ThinVolumeManager.FormatOptions(64 << 10, 1L << 30, 256L << 20, PoolOptions.DEFAULT);
+    try (var volumes = ThinVolumeManager.create(files, format)) {
       var origin = volumes.createVolume("origin", 256L << 20, Set.of(), null, null);
       volumes.createSnapshots(
           IntStream.range(1, DEVICES)
-              .mapToObj(i -> new Volumes.SnapshotRequest("s" + i, origin.id(), Set.of()))
+              .mapToObj(i -> new ThinVolumeManager.SnapshotRequest("s" + i, origin.id(), Set.of()))
               .toList());
     }
     return files;
@@ -60,7 +60,7 @@ final class OpenBenchmark {
 
   private static double openVolumes(PoolFiles files, ToDoubleFunction<Object> question)
       throws IOException {
-    try (var volumes = Volumes.open(files, null)) {
+    try (var volumes = ThinVolumeManager.open(files, null)) {
       return question.applyAsDouble(volumes);
     }
   }
@@ -70,7 +70,7 @@ final class OpenBenchmark {
     var options = PoolOptions.DEFAULT.withMetadataCacheBytes(CACHE_BYTES);
     try (var metadata = FileDevice.open(files.metadata(), FileDevice.AccessMode.READ_WRITE);
         var data = FileDevice.open(files.data(), FileDevice.AccessMode.READ_WRITE);
-        var pool = Pool.open(metadata, data, options, PoolClock.system())) {
+        var pool = ThinPool.open(metadata, data, options, PoolClock.system())) {
       return question.applyAsDouble(pool);
     }
   }

@@ -8,7 +8,7 @@ import io.lumeo.pools.PoolSystem;
 import io.lumeo.pools.Serving;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.plan.Change;
-import io.lumeo.thin.volume.Volumes;
+import io.lumeo.thin.volume.ThinVolumeManager;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -51,7 +51,7 @@ final class SnapshotBenchmark {
 
   @FunctionalInterface
   private interface Measurement {
-    Figure of(Volumes volumes) throws IOException, StorageFailure;
+    Figure of(ThinVolumeManager volumes) throws IOException, StorageFailure;
   }
 
   private static Figure measure(Path scratch, long mappedBytes, int behind, Measurement measurement)
@@ -59,12 +59,12 @@ final class SnapshotBenchmark {
     var shared = Path.of("/dev/shm");
     var directory =
         Files.createTempDirectory(Files.isWritable(shared) ? shared : scratch, "lumeo-snapshot");
-    try (var volumes = Volumes.open(LargePool.make(directory, mappedBytes), null)) {
+    try (var volumes = ThinVolumeManager.open(LargePool.make(directory, mappedBytes), null)) {
       if (behind > 0) {
         var origin = volumes.get(LargePool.VOLUME).id();
         volumes.createSnapshots(
             IntStream.range(0, behind)
-                .mapToObj(i -> new Volumes.SnapshotRequest("s" + i, origin, Set.of()))
+                .mapToObj(i -> new ThinVolumeManager.SnapshotRequest("s" + i, origin, Set.of()))
                 .toList());
       }
       return measurement.of(volumes);
@@ -77,7 +77,7 @@ final class SnapshotBenchmark {
 
   /// In turns: a snapshot, which commits, and a change of the transaction id, which is a commit and
   /// nothing else.
-  private static Figure commits(String what, Volumes volumes) throws IOException {
+  private static Figure commits(String what, ThinVolumeManager volumes) throws IOException {
     var snapshots = new ArrayList<Double>();
     var commits = new ArrayList<Double>();
     for (int round = 0; round < WARM_UP_ROUNDS + ROUNDS; round++) {
@@ -93,7 +93,7 @@ final class SnapshotBenchmark {
 
   /// In turns: a snapshot through [PoolSystem], planned and applied, and one asked of the pool
   /// directly. Both are deleted again, since a plan costs more with every volume there is.
-  private static Figure plans(String what, Volumes volumes) throws IOException, StorageFailure {
+  private static Figure plans(String what, ThinVolumeManager volumes) throws IOException, StorageFailure {
     var direct = new OpenPool(volumes, Serving.NOBODY).lend();
     var state = volumes.files().metadata().resolveSibling("state");
     var system =
@@ -111,8 +111,8 @@ final class SnapshotBenchmark {
         asked.add((System.nanoTime() - between) / 1e6);
         planned.add((between - began) / 1e6);
       }
-      volumes.delete("planned", io.lumeo.thin.Progress.NONE);
-      volumes.delete("direct", io.lumeo.thin.Progress.NONE);
+      volumes.delete("planned", io.lumeo.thin.PoolProgressMonitor.NONE);
+      volumes.delete("direct", io.lumeo.thin.PoolProgressMonitor.NONE);
     }
     return figure(what, Medians.median(planned), Medians.median(asked), new Target.None());
   }
@@ -139,7 +139,7 @@ final class SnapshotBenchmark {
         target);
   }
 
-  private static double millis(Volumes volumes, String message) throws IOException {
+  private static double millis(ThinVolumeManager volumes, String message) throws IOException {
     var began = System.nanoTime();
     volumes.message(message);
     return (System.nanoTime() - began) / 1e6;

@@ -3,7 +3,7 @@ package io.lumeo.benchmarks;
 import io.lumeo.block.BlockDevice;
 import io.lumeo.thin.PoolOptions;
 import io.lumeo.thin.volume.PoolFiles;
-import io.lumeo.thin.volume.Volumes;
+import io.lumeo.thin.volume.ThinVolumeManager;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -49,7 +49,7 @@ public class ThinReadBenchmark {
   private final MemorySegment segment = Arena.ofAuto().allocate(READ_BYTES, READ_BYTES);
   private final ByteBuffer buffer = segment.asByteBuffer();
   private @Nullable Path directory;
-  private @Nullable Volumes volumes;
+  private @Nullable ThinVolumeManager volumes;
   private @Nullable BlockDevice device;
   private @Nullable FileChannel file;
 
@@ -58,7 +58,7 @@ public class ThinReadBenchmark {
     directory = Files.createTempDirectory("lumeo-read");
     var files = PoolFiles.in(directory);
     volumes =
-        Volumes.create(files, new Volumes.Format(64 << 10, 2 * SIZE_BYTES, 0, PoolOptions.DEFAULT));
+        ThinVolumeManager.create(files, new ThinVolumeManager.FormatOptions(64 << 10, 2 * SIZE_BYTES, 0, PoolOptions.DEFAULT));
     volumes.createVolume("volume", SIZE_BYTES, Set.of(), null, null);
     device = volumes.open("volume");
     file = FileChannel.open(files.data(), StandardOpenOption.READ);

@@ -14,7 +14,7 @@ import io.lumeo.testing.OpenIdProvider;
 import io.lumeo.testing.Timeouts;
 import io.lumeo.testing.Tool;
 import io.lumeo.thin.volume.PoolFiles;
-import io.lumeo.thin.volume.Volumes;
+import io.lumeo.thin.volume.ThinVolumeManager;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.net.URI;
@@ -117,7 +117,7 @@ class ConsoleInChromiumIT {
 
   private static void write(Path directory, String volume, long fromMebibytes, long mebibytes)
       throws IOException {
-    try (var volumes = Volumes.open(PoolFiles.in(directory), null);
+    try (var volumes = ThinVolumeManager.open(PoolFiles.in(directory), null);
         var device = volumes.open(volume);
         var arena = Arena.ofConfined()) {
       var data = arena.allocate(1 << 20).fill((byte) 7);

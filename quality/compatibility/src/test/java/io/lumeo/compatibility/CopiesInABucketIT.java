@@ -12,7 +12,7 @@ import io.lumeo.storage.StorageFailure;
 import io.lumeo.testing.Nightly;
 import io.lumeo.testing.Tool;
 import io.lumeo.thin.volume.PoolFiles;
-import io.lumeo.thin.volume.Volumes;
+import io.lumeo.thin.volume.ThinVolumeManager;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.file.Files;
@@ -230,7 +230,7 @@ class CopiesInABucketIT {
   }
 
   private void write(long offset, byte[] bytes) throws IOException {
-    try (var volumes = Volumes.open(PoolFiles.in(directory.resolve("home")), null);
+    try (var volumes = ThinVolumeManager.open(PoolFiles.in(directory.resolve("home")), null);
         var device = volumes.open("v")) {
       device.write(offset, MemorySegment.ofArray(bytes));
       device.flush();
@@ -238,7 +238,7 @@ class CopiesInABucketIT {
   }
 
   private byte[] content(String pool, String name) throws IOException {
-    try (var volumes = Volumes.open(PoolFiles.in(directory.resolve(pool)), null);
+    try (var volumes = ThinVolumeManager.open(PoolFiles.in(directory.resolve(pool)), null);
         var device = volumes.open(name)) {
       var bytes = new byte[(int) device.sizeBytes()];
       device.read(0, MemorySegment.ofArray(bytes));

@@ -20,7 +20,7 @@ import io.lumeo.testing.SeededTest;
 import io.lumeo.testing.rig.CephRig;
 import io.lumeo.thin.PoolOptions;
 import io.lumeo.thin.volume.PoolFiles;
-import io.lumeo.thin.volume.Volumes;
+import io.lumeo.thin.volume.ThinVolumeManager;
 import java.io.IOException;
 import java.net.UnixDomainSocketAddress;
 import java.nio.file.Files;
@@ -155,13 +155,13 @@ class DriverContractIT {
     new DriverContract(other, one, random).run(rounds);
   }
 
-  private Volumes newPool(String name, int blockBytes) throws IOException {
-    return Volumes.create(
+  private ThinVolumeManager newPool(String name, int blockBytes) throws IOException {
+    return ThinVolumeManager.create(
         PoolFiles.in(Files.createDirectory(directory.resolve(name))),
-        new Volumes.Format(blockBytes, 256 << 20, 8 << 20, PoolOptions.DEFAULT));
+        new ThinVolumeManager.FormatOptions(blockBytes, 256 << 20, 8 << 20, PoolOptions.DEFAULT));
   }
 
-  private ContractSite site(String name, Volumes volumes) {
+  private ContractSite site(String name, ThinVolumeManager volumes) {
     var access =
         new PoolAccess() {
           @Override

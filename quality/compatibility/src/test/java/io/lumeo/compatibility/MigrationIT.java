@@ -11,7 +11,7 @@ import io.lumeo.testing.Nightly;
 import io.lumeo.testing.Tool;
 import io.lumeo.testing.rig.CephRig;
 import io.lumeo.thin.volume.PoolFiles;
-import io.lumeo.thin.volume.Volumes;
+import io.lumeo.thin.volume.ThinVolumeManager;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.net.UnixDomainSocketAddress;
@@ -161,7 +161,7 @@ class MigrationIT {
       ceph.rbd("import", Files.write(directory.resolve("image"), model), "disk");
 
       move("ceph", "own");
-      try (var volumes = Volumes.open(PoolFiles.in(pool), null);
+      try (var volumes = ThinVolumeManager.open(PoolFiles.in(pool), null);
           var device = volumes.open("disk")) {
         checkAndWrite(device);
       }

@@ -20,7 +20,7 @@ import io.lumeo.testing.Repository;
 import io.lumeo.testing.Tool;
 import io.lumeo.thin.PoolOptions;
 import io.lumeo.thin.volume.PoolFiles;
-import io.lumeo.thin.volume.Volumes;
+import io.lumeo.thin.volume.ThinVolumeManager;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -148,8 +148,8 @@ class PrometheusReadsOurMetricsIT {
   @Test
   void prometheusReadsTheAgentsOwnPage() throws Exception {
     var pool = Files.createDirectory(directory.resolve("images"));
-    var format = new Volumes.Format(64 << 10, 32L << 20, 4L << 20, PoolOptions.DEFAULT);
-    try (var volumes = Volumes.create(PoolFiles.in(pool), format)) {
+    var format = new ThinVolumeManager.FormatOptions(64 << 10, 32L << 20, 4L << 20, PoolOptions.DEFAULT);
+    try (var volumes = ThinVolumeManager.create(PoolFiles.in(pool), format)) {
       volumes.createVolume("web", 64L << 20, Set.of(), null, null);
     }
     var port = WebProgram.freePort();

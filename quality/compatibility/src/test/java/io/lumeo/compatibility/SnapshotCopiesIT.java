@@ -23,7 +23,7 @@ import io.lumeo.storage.naming.OwnTags;
 import io.lumeo.storage.plan.Change;
 import io.lumeo.thin.PoolOptions;
 import io.lumeo.thin.volume.PoolFiles;
-import io.lumeo.thin.volume.Volumes;
+import io.lumeo.thin.volume.ThinVolumeManager;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.file.Files;
@@ -187,8 +187,8 @@ class SnapshotCopiesIT {
   /// understands.
   private void expectSameInAPoolOfOurOwn(LvmGuest guest) throws IOException, StorageFailure {
     var directory = Files.createDirectory(dir.resolve("own"));
-    var format = new Volumes.Format(64 << 10, 256 * MIB, 0, PoolOptions.DEFAULT);
-    Volumes.create(PoolFiles.in(directory), format).close();
+    var format = new ThinVolumeManager.FormatOptions(64 << 10, 256 * MIB, 0, PoolOptions.DEFAULT);
+    ThinVolumeManager.create(PoolFiles.in(directory), format).close();
     var access = DirectoryPool.files(directory);
     var own =
         new PoolSystem("own", access, dir.resolve("state"), InstantSource.system(), new Random(1));

@@ -3,7 +3,7 @@ package io.lumeo.cli.pools;
 import io.lumeo.cli.CliSession;
 import io.lumeo.cli.ExitCode;
 import io.lumeo.service.local.PoolRef;
-import io.lumeo.thin.repair.CheckReport;
+import io.lumeo.thin.repair.MetadataCheckReport;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.Callable;
@@ -44,10 +44,10 @@ final class PoolCheck implements Callable<Integer> {
     ask.takeMetadata(file);
     var report = ask.service(session, false, false).check(clearNeedsCheck);
     ask.output.to(session.console()).done(verdict(report, ask.pool()), report);
-    return (report.isSound() ? ExitCode.OK : ExitCode.DAMAGED).code();
+    return (report.isClean() ? ExitCode.OK : ExitCode.DAMAGED).code();
   }
 
-  private static String verdict(CheckReport report, PoolRef location) {
+  private static String verdict(MetadataCheckReport report, PoolRef location) {
     if (!report.problems().isEmpty()) {
       var pool =
           location.isDirectory()

@@ -5,30 +5,30 @@ import io.lumeo.cli.ExitCode;
 import io.lumeo.cli.Printer;
 import io.lumeo.cli.Printer.Column;
 import io.lumeo.service.pool.PoolFileService;
-import io.lumeo.thin.repair.RecoveryReport;
-import io.lumeo.thin.repair.RecoveryReport.Candidate;
-import io.lumeo.thin.repair.RecoveryReport.Loss;
+import io.lumeo.thin.repair.MetadataRecoveryReport;
+import io.lumeo.thin.repair.MetadataRecoveryReport.RootCandidate;
+import io.lumeo.thin.repair.MetadataRecoveryReport.DataLoss;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 
 /// Runs `pool repair` and `pool restore`, and prints their reports.
 final class RecoveryDialog {
-  private static final List<Column<Candidate>> CANDIDATES =
+  private static final List<Column<RootCandidate>> CANDIDATES =
       List.of(
-          Column.number("ROOT", Candidate::block),
+          Column.number("ROOT", RootCandidate::block),
           Column.text("IN SUPERBLOCK", candidate -> candidate.inSuperblock() ? "yes" : "no"),
           Column.text("SAVED AT CLOSE", candidate -> candidate.noted() ? "yes" : "no"),
-          Column.number("CONFLICTS", Candidate::conflicts),
-          Column.number("TIME", Candidate::time),
-          Column.number("MAPPINGS", Candidate::mappedBlocks),
-          Column.number("DEVICES", Candidate::deviceCount),
-          Column.number("DAMAGED NODES", Candidate::damagedNodes));
+          Column.number("CONFLICTS", RootCandidate::conflicts),
+          Column.number("TIME", RootCandidate::time),
+          Column.number("MAPPINGS", RootCandidate::mappedBlocks),
+          Column.number("DEVICES", RootCandidate::deviceCount),
+          Column.number("DAMAGED NODES", RootCandidate::damagedNodes));
 
-  private static final List<Column<Loss>> LOSSES =
+  private static final List<Column<DataLoss>> LOSSES =
       List.of(
-          Column.text("VOLUME", Loss::volume),
-          Column.number("OFFSET", Loss::offsetBytes),
+          Column.text("VOLUME", DataLoss::volume),
+          Column.number("OFFSET", DataLoss::offsetBytes),
           Column.number(
               "LENGTH", loss -> loss.lengthBytes() == null ? "to the end" : loss.lengthBytes()),
           Column.text("LOST", loss -> words(loss.kind())));
@@ -44,7 +44,7 @@ final class RecoveryDialog {
   }
 
   /// The structured output.
-  public record Result(boolean dryRun, RecoveryReport report) {}
+  public record Result(boolean dryRun, MetadataRecoveryReport report) {}
 
   /// Returns the exit code.
   int repair(long root, long dataBlockBytes) throws IOException {
@@ -72,7 +72,7 @@ final class RecoveryDialog {
         options.output.isForPeople() ? this::show : _ -> {});
   }
 
-  private int print(String verb, RecoveryReport report) {
+  private int print(String verb, MetadataRecoveryReport report) {
     var result = new Result(options.dryRun, report);
     var content =
         "%d devices, %d data blocks in use, %s"
@@ -87,7 +87,7 @@ final class RecoveryDialog {
     return ExitCode.OK.code();
   }
 
-  private void show(RecoveryReport report) {
+  private void show(MetadataRecoveryReport report) {
     if (!report.candidates().isEmpty()) {
       printer.line(
           report.candidates().getFirst().noted()
@@ -111,7 +111,7 @@ final class RecoveryDialog {
     }
   }
 
-  private static String words(Loss.Kind kind) {
+  private static String words(DataLoss.Kind kind) {
     return switch (kind) {
       case UNMAPPED -> "this range, which now reads as unwritten";
       case UNCERTAIN -> "some changes, at unknown places";

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.lumeo.cli.lvm.HostFixture;
 import io.lumeo.storage.naming.OwnTags;
 import io.lumeo.thin.volume.PoolFiles;
-import io.lumeo.thin.volume.Volumes;
+import io.lumeo.thin.volume.ThinVolumeManager;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.file.Files;
@@ -35,7 +35,7 @@ class CopyVerificationTest {
     lumeo.ok("pool create --data-size 64M --dir " + home);
     lumeo.ok("pool create --data-size 64M --dir " + backup);
     lumeo.ok("volume create photos 4M");
-    try (var volumes = Volumes.open(PoolFiles.in(home), null);
+    try (var volumes = ThinVolumeManager.open(PoolFiles.in(home), null);
         var device = volumes.open("photos")) {
       device.write(0, MemorySegment.ofArray(new byte[65536]).fill((byte) 7));
       device.flush();
@@ -65,7 +65,7 @@ class CopyVerificationTest {
 
   @Test
   void anIncompleteCopyCanOnlyBeListedAndDeleted() throws IOException {
-    try (var volumes = Volumes.open(PoolFiles.in(backup), null)) {
+    try (var volumes = ThinVolumeManager.open(PoolFiles.in(backup), null)) {
       volumes.createVolume("half", 4 << 20, Set.of(OwnTags.arriving(null)), null, null);
     }
     var there = " --dir " + backup;

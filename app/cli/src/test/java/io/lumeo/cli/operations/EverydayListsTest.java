@@ -13,7 +13,7 @@ import io.lumeo.cli.lvm.HostFixture;
 import io.lumeo.service.local.ConfiguredHosts;
 import io.lumeo.state.Database;
 import io.lumeo.thin.volume.PoolFiles;
-import io.lumeo.thin.volume.Volumes;
+import io.lumeo.thin.volume.ThinVolumeManager;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.nio.file.Files;
@@ -57,7 +57,7 @@ class EverydayListsTest {
   }
 
   private void write(int blocks) throws IOException {
-    try (var volumes = Volumes.open(PoolFiles.in(directory.resolve("lumeo-data")), null);
+    try (var volumes = ThinVolumeManager.open(PoolFiles.in(directory.resolve("lumeo-data")), null);
         var device = volumes.open("photos");
         var arena = Arena.ofConfined()) {
       device.write(0, arena.allocate(blocks * 65536L).fill((byte) 7));

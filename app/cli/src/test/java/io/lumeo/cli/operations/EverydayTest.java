@@ -13,7 +13,7 @@ import io.lumeo.lvm.SimulatedHost;
 import io.lumeo.testing.ScriptedCommands;
 import io.lumeo.thin.PoolOptions;
 import io.lumeo.thin.volume.PoolFiles;
-import io.lumeo.thin.volume.Volumes;
+import io.lumeo.thin.volume.ThinVolumeManager;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.foreign.Arena;
@@ -49,8 +49,8 @@ class EverydayTest {
     lumeo = new HostFixture(directory, ScriptedCommands.answering(this::answer));
     lumeo.now = Instant.now(); // the pool dates its snapshots by the machine's clock
     pool = Files.createDirectory(directory.resolve("demo"));
-    var format = new Volumes.Format(64 << 10, 4L * MIB, 4L * MIB, PoolOptions.DEFAULT);
-    try (var volumes = Volumes.create(PoolFiles.in(pool), format)) {
+    var format = new ThinVolumeManager.FormatOptions(64 << 10, 4L * MIB, 4L * MIB, PoolOptions.DEFAULT);
+    try (var volumes = ThinVolumeManager.create(PoolFiles.in(pool), format)) {
       volumes.createVolume("photos", 4L * MIB, Set.of(), null, null);
     }
     write(MIB, 1);
@@ -91,7 +91,7 @@ class EverydayTest {
   }
 
   private void write(int bytes, int value) throws IOException {
-    try (var volumes = Volumes.open(PoolFiles.in(pool), null);
+    try (var volumes = ThinVolumeManager.open(PoolFiles.in(pool), null);
         var device = volumes.open("photos");
         var arena = Arena.ofConfined()) {
       device.write(0, arena.allocate(bytes).fill((byte) value));
@@ -173,7 +173,7 @@ class EverydayTest {
     assertThat(paste(second, "snapshot copy")).contains("already");
     paste(second, "--to NAME");
     lumeo.ok("snapshot restore " + backup + ":photos@monday --to of-monday");
-    try (var volumes = Volumes.open(PoolFiles.in(backup), null);
+    try (var volumes = ThinVolumeManager.open(PoolFiles.in(backup), null);
         var again = volumes.open("again");
         var arena = Arena.ofConfined()) {
       var read = arena.allocate(MIB);

@@ -13,7 +13,7 @@ import io.lumeo.storage.naming.OwnTags;
 import io.lumeo.testing.ScriptedCommands;
 import io.lumeo.thin.PoolOptions;
 import io.lumeo.thin.volume.PoolFiles;
-import io.lumeo.thin.volume.Volumes;
+import io.lumeo.thin.volume.ThinVolumeManager;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.foreign.Arena;
@@ -41,9 +41,9 @@ class MigrationCommandsTest {
   void configure() throws IOException {
     lumeo = new HostFixture(directory, ScriptedCommands.answering(this::answer));
     lumeo.now = Instant.now(); // a pool dates its snapshots by the machine's clock
-    var format = new Volumes.Format(64 << 10, 16L * MIB, 4L * MIB, PoolOptions.DEFAULT);
+    var format = new ThinVolumeManager.FormatOptions(64 << 10, 16L * MIB, 4L * MIB, PoolOptions.DEFAULT);
     for (var pool : List.of("old", "new")) {
-      Volumes.create(PoolFiles.in(Files.createDirectory(directory.resolve(pool))), format).close();
+      ThinVolumeManager.create(PoolFiles.in(Files.createDirectory(directory.resolve(pool))), format).close();
     }
     try (var volumes = open("old")) {
       volumes.createVolume("photos", 4L * MIB, Set.of("family"), null, null);
@@ -88,8 +88,8 @@ class MigrationCommandsTest {
     return result.out();
   }
 
-  private Volumes open(String pool) throws IOException {
-    return Volumes.open(PoolFiles.in(directory.resolve(pool)), null);
+  private ThinVolumeManager open(String pool) throws IOException {
+    return ThinVolumeManager.open(PoolFiles.in(directory.resolve(pool)), null);
   }
 
   private void write(String pool, int mebibyte, int value) throws IOException {

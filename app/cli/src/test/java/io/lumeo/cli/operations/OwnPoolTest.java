@@ -18,7 +18,7 @@ import io.lumeo.storage.StorageFailure;
 import io.lumeo.testing.ScriptedCommands;
 import io.lumeo.thin.PoolOptions;
 import io.lumeo.thin.volume.PoolFiles;
-import io.lumeo.thin.volume.Volumes;
+import io.lumeo.thin.volume.ThinVolumeManager;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.file.Files;
@@ -59,8 +59,8 @@ class OwnPoolTest {
     // The pool writes down by the machine's clock when a snapshot was made.
     lumeo.now = Instant.now().truncatedTo(ChronoUnit.SECONDS);
     pool = Files.createDirectory(directory.resolve("images"));
-    var format = new Volumes.Format(64 << 10, 32L * MIB, 4L * MIB, PoolOptions.DEFAULT);
-    try (var volumes = Volumes.create(PoolFiles.in(pool), format)) {
+    var format = new ThinVolumeManager.FormatOptions(64 << 10, 32L * MIB, 4L * MIB, PoolOptions.DEFAULT);
+    try (var volumes = ThinVolumeManager.create(PoolFiles.in(pool), format)) {
       volumes.createVolume("web", 64L * MIB, Set.of(), null, null);
       volumes.createVolume("scratch", MIB, Set.of(), null, null);
     }
@@ -106,7 +106,7 @@ class OwnPoolTest {
   }
 
   private void write(int firstMib, int mib, int value) throws IOException {
-    try (var volumes = Volumes.open(PoolFiles.in(pool), null);
+    try (var volumes = ThinVolumeManager.open(PoolFiles.in(pool), null);
         var web = volumes.open("web")) {
       var bytes = MemorySegment.ofArray(new byte[mib * MIB]).fill((byte) value);
       web.write((long) firstMib * MIB, bytes);

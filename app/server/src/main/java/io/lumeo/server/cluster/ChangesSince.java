@@ -2,13 +2,13 @@ package io.lumeo.server.cluster;
 
 import io.lumeo.block.ExtentState;
 import io.lumeo.nbd.MetadataContext;
-import io.lumeo.thin.volume.Volumes;
+import io.lumeo.thin.volume.ThinVolumeManager;
 import java.io.IOException;
 
 /// The NBD metadata context `lumeo:since:OTHER`, which shows where a snapshot differs from another.
 /// Flag 1 means possibly changed, as in QEMU's dirty bitmaps; flag 2 beside it means reads as
 /// zeroes.
-public record ChangesSince(Volumes volumes, String snapshot, String since)
+public record ChangesSince(ThinVolumeManager volumes, String snapshot, String since)
     implements MetadataContext {
   public static final String NAMESPACE = "lumeo:since:";
   private static final int CHANGED = 1;

@@ -4,7 +4,7 @@ import static io.lumeo.cluster.store.Bytes.U32;
 import static io.lumeo.cluster.store.Bytes.U64;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.thin.Pool;
+import io.lumeo.thin.ThinPool;
 import io.lumeo.thin.ThinDevice;
 import io.lumeo.thin.ThinId;
 import java.io.IOException;
@@ -53,7 +53,7 @@ final class ExtentTable {
 
   private final Journal journal;
   private final StoreFile file;
-  private final Pool pool;
+  private final ThinPool pool;
   private final long extentBytes;
   private final Map<Long, Row> rows = new ConcurrentHashMap<>();
   private final BitSet usedRows = new BitSet();
@@ -63,7 +63,7 @@ final class ExtentTable {
   ///
   /// @throws StorageException.Damaged if a row is damaged or the rows do not match the pool's
   ///     devices
-  ExtentTable(Journal journal, Pool pool, long extentBytes) throws IOException {
+  ExtentTable(Journal journal, ThinPool pool, long extentBytes) throws IOException {
     this.journal = journal;
     this.file = journal.file(Part.EXTENTS);
     this.pool = pool;

@@ -4,11 +4,11 @@ import io.lumeo.block.ExtentState;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.ZeroMode;
 import io.lumeo.cluster.protocol.Geometry;
-import io.lumeo.thin.Pool;
+import io.lumeo.thin.ThinPool;
 import io.lumeo.thin.PoolOptions;
-import io.lumeo.thin.Progress;
+import io.lumeo.thin.PoolProgressMonitor;
 import io.lumeo.thin.ThinDevice;
-import io.lumeo.thin.repair.MetadataTools;
+import io.lumeo.thin.repair.OfflineMetadataTools;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.file.Path;
@@ -32,7 +32,7 @@ public final class LoggedStore implements ExtentStore {
 
   private final StoreFiles files;
   private final Geometry geometry;
-  private final Pool pool;
+  private final ThinPool pool;
   private final long blockBytes;
   private final Health health;
   private final Journal journal;
@@ -129,7 +129,7 @@ public final class LoggedStore implements ExtentStore {
     this.health = new Health(files.get(Part.DATA).name());
     this.journal = new Journal(files, Replay.run(files, geometry), background, health);
     this.pool =
-        Pool.open(
+        ThinPool.open(
             checkedMetadata(),
             new ChecksummedDevice(journal, geometry.blockBytes()),
             PoolOptions.DEFAULT.withErrorIfNoSpace(true),
@@ -147,7 +147,7 @@ public final class LoggedStore implements ExtentStore {
   /// Checks the metadata up front: damage found later would stop the store after every start.
   private JournaledDevice checkedMetadata() throws IOException {
     var metadata = new JournaledDevice(journal, Part.METADATA);
-    var problems = MetadataTools.check(metadata, Progress.NONE).problems();
+    var problems = OfflineMetadataTools.check(metadata, PoolProgressMonitor.NONE).problems();
     if (!problems.isEmpty()) {
       throw files.get(Part.METADATA).damaged(problems.getFirst());
     }

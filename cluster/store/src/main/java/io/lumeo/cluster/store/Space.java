@@ -1,7 +1,7 @@
 package io.lumeo.cluster.store;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.thin.Pool;
+import io.lumeo.thin.ThinPool;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.util.List;
@@ -24,7 +24,7 @@ final class Space {
     long blocks() throws IOException;
   }
 
-  private final Pool pool;
+  private final ThinPool pool;
   private final StoreFiles files;
   private final long blockBytes;
   private volatile long totalBlocks;
@@ -33,7 +33,7 @@ final class Space {
   private volatile boolean metadataLow;
   private long claimedBlocks;
 
-  Space(Pool pool, StoreFiles files) {
+  Space(ThinPool pool, StoreFiles files) {
     this.pool = pool;
     this.files = files;
     this.blockBytes = pool.status().dataBlockBytes();

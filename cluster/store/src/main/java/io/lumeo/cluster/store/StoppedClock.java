@@ -13,7 +13,7 @@ final class StoppedClock implements PoolClock {
   }
 
   @Override
-  public Scheduled schedule(Duration delay, Runnable action) {
+  public ScheduledTask schedule(Duration delay, Runnable action) {
     return () -> {};
   }
 }

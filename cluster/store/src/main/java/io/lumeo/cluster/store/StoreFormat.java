@@ -2,7 +2,7 @@ package io.lumeo.cluster.store;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.cluster.protocol.Geometry;
-import io.lumeo.thin.Pool;
+import io.lumeo.thin.ThinPool;
 import java.io.IOException;
 import java.security.SecureRandom;
 
@@ -50,7 +50,7 @@ record StoreFormat(long capacityBytes, Geometry geometry, long logBytes) {
     var label =
         new Label(new SecureRandom().nextLong(), geometry, (int) (logBytes / Bytes.SECTOR), 0, 0);
     var journal = new Journal(files, label, Runnable::run, new Health(files.get(Part.LOG).name()));
-    Pool.format(
+    ThinPool.format(
         new JournaledDevice(journal, Part.METADATA),
         new JournaledDevice(journal, Part.DATA),
         geometry.blockBytes());

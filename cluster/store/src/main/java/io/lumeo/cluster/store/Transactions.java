@@ -1,7 +1,7 @@
 package io.lumeo.cluster.store;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.thin.Pool;
+import io.lumeo.thin.ThinPool;
 import io.lumeo.thin.PoolMode;
 import java.io.IOException;
 import java.util.concurrent.Semaphore;
@@ -20,7 +20,7 @@ final class Transactions {
     void run() throws IOException;
   }
 
-  private final Pool pool;
+  private final ThinPool pool;
   private final Journal journal;
   private final Space space;
   private final Health health;
@@ -36,7 +36,7 @@ final class Transactions {
   private long begunCommits;
   private long endedCommits;
 
-  Transactions(Pool pool, Journal journal, Space space, Health health) {
+  Transactions(ThinPool pool, Journal journal, Space space, Health health) {
     this.pool = pool;
     this.journal = journal;
     this.space = space;

@@ -5,18 +5,18 @@ import io.lumeo.block.StorageException;
 import io.lumeo.persistentdata.BTree;
 import io.lumeo.persistentdata.BlockChecksum;
 import io.lumeo.persistentdata.BlockKind;
-import io.lumeo.persistentdata.DifferenceVisitor;
+import io.lumeo.persistentdata.BTreeDiffVisitor;
 import io.lumeo.persistentdata.DiskSpaceMap;
-import io.lumeo.persistentdata.FreedBlocks;
+import io.lumeo.persistentdata.FreedBlockSet;
 import io.lumeo.persistentdata.KeyRange;
 import io.lumeo.persistentdata.SealedTransaction;
 import io.lumeo.persistentdata.SpaceMapRoot;
 import io.lumeo.persistentdata.TransactionManager;
-import io.lumeo.persistentdata.ValueType;
+import io.lumeo.persistentdata.BTreeValueType;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.thin.ClosingNote;
-import io.lumeo.thin.DeviceDetails;
-import io.lumeo.thin.Pool;
+import io.lumeo.thin.ShutdownRecord;
+import io.lumeo.thin.ThinDeviceDetails;
+import io.lumeo.thin.ThinPool;
 import io.lumeo.thin.ThinId;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -43,9 +43,9 @@ import org.jspecify.annotations.Nullable;
 /// running transaction inconsistent: the caller must abort it by discarding this object and
 /// reopening the last commit.
 ///
-/// **Roots.** A modified device's root is kept in [DeviceState], and the top-level tree is updated
+/// **Roots.** A modified device's root is kept in [ThinDeviceState], and the top-level tree is updated
 /// when the transaction is sealed. This is safe because the first modification in a transaction
-/// unshares the device's path in the top-level tree ([#change]), so the stale root cannot gain a
+/// unshares the device's path in the top-level tree ([#markChanged]), so the stale root cannot gain a
 /// reference.
 public final class PoolMetadata {
   /// The minimum metadata size in blocks: enough for the trees, the space maps and one commit.
@@ -74,13 +74,13 @@ public final class PoolMetadata {
   private volatile boolean needsCheck;
 
   /// Whether the disk may hold the previous commit instead of this one.
-  private boolean doubted;
+  private boolean durabilityUnknown;
 
   private int deviceCount;
 
   private boolean changed;
-  private final Map<ThinId, DeviceState> states = new HashMap<>();
-  private final List<DeviceState> changedDevices = new ArrayList<>();
+  private final Map<ThinId, ThinDeviceState> states = new HashMap<>();
+  private final List<ThinDeviceState> changedDevices = new ArrayList<>();
 
   private PoolMetadata(
       TransactionManager transaction,
@@ -91,9 +91,9 @@ public final class PoolMetadata {
     this.dataMap = dataMap;
     this.dataBlockSectors = dataBlockSectors;
     this.formattedBlocks = formattedBlocks;
-    this.mappings = new BTree(transaction, new MappingValues(dataMap));
-    this.topLevel = new BTree(transaction, new SubtreeRoots(transaction, mappings));
-    this.details = new BTree(transaction, ValueType.plain(DetailsLayout.BYTES));
+    this.mappings = new BTree(transaction, new MappingValueType(dataMap));
+    this.topLevel = new BTree(transaction, new SubtreeValueType(transaction, mappings));
+    this.details = new BTree(transaction, BTreeValueType.plain(DeviceDetailsLayout.BYTES));
   }
 
   /// Writes and commits the metadata of an empty pool, overwriting `device`.
@@ -258,7 +258,7 @@ public final class PoolMetadata {
   }
 
   /// Returns whether `blocks` metadata blocks can be allocated before the next commit.
-  public boolean hasRoom(long blocks) {
+  public boolean canAllocate(long blocks) {
     return transaction.allocatableBlockCount() >= blocks;
   }
 
@@ -270,77 +270,77 @@ public final class PoolMetadata {
   /// Returns the metadata blocks that updates can use before they are rejected, assuming that
   /// everything is committed.
   public long blocksLeftForChanges() {
-    var idle = new MetadataRoom(transaction, dataMap, deviceCount, 0, heldRoot != 0);
-    return Math.max(0, transaction.freeBlockCount() - roomForAChange(idle));
+    var idle = new MetadataSpaceEstimator(transaction, dataMap, deviceCount, 0, heldRoot != 0);
+    return Math.max(0, transaction.freeBlockCount() - blocksForUpdate(idle));
   }
 
   /// The free blocks required for an update that adds a mapping or a device.
-  public long roomForAChange() {
-    return roomForAChange(room());
+  public long blocksForUpdate() {
+    return blocksForUpdate(estimator());
   }
 
-  private long roomForAChange(MetadataRoom room) {
-    return leavingRoomToFree(room, Math.max(room.toMap(), room.toAddDevices(1, 1)));
+  private long blocksForUpdate(MetadataSpaceEstimator estimator) {
+    return withHeadroom(estimator, Math.max(estimator.toMap(), estimator.toAddDevices(1, 1)));
   }
 
   /// The free blocks required to create the snapshots in one transaction.
-  public long roomForSnapshots(List<Pool.SnapshotPair> pairs) {
-    long origins = pairs.stream().map(Pool.SnapshotPair::origin).distinct().count();
-    var room = room();
-    return leavingRoomToFree(room, room.toAddDevices(pairs.size(), origins));
+  public long blocksForSnapshots(List<ThinPool.SnapshotPair> pairs) {
+    long origins = pairs.stream().map(ThinPool.SnapshotPair::origin).distinct().count();
+    var estimator = estimator();
+    return withHeadroom(estimator, estimator.toAddDevices(pairs.size(), origins));
   }
 
   /// The free blocks required to roll back a device.
   ///
-  /// @param heir as for [#rollBack]
+  /// @param displaced as for [#rollBack]
   /// @throws StorageException.NotFound if the device does not exist
-  public long roomToRollBack(ThinId target, @Nullable ThinId heir) throws IOException {
-    var room = room();
-    return heir == null
-        ? roomForAChange() + room.toDelete(mappedBlocks(target))
-        : leavingRoomToFree(room, room.toAddDevices(1, 2));
+  public long blocksToRollBack(ThinId target, @Nullable ThinId displaced) throws IOException {
+    var estimator = estimator();
+    return displaced == null
+        ? blocksForUpdate() + estimator.toDelete(mappedBlocks(target))
+        : withHeadroom(estimator, estimator.toAddDevices(1, 2));
   }
 
   /// The free blocks required to extend the data device to `blocks`.
-  public long roomToExtendData(long blocks) {
-    var room = room();
-    return leavingRoomToFree(room, room.toExtendData(blocks));
+  public long blocksToExtendData(long blocks) {
+    var estimator = estimator();
+    return withHeadroom(estimator, estimator.toExtendData(blocks));
   }
 
   /// Adds headroom to an estimate. An allocating update leaves space to discard, and a discard
   /// leaves space to delete, so a full pool can always recover. The headroom is capped for very
   /// small metadata.
-  private long leavingRoomToFree(MetadataRoom room, long change) {
-    long discardAndDelete = Math.min(2 * room.toFreeAnything(), metadataBlocks() / 4);
+  private long withHeadroom(MetadataSpaceEstimator estimator, long change) {
+    long discardAndDelete = Math.min(2 * estimator.toFreeMinimum(), metadataBlocks() / 4);
     return Math.max(reserveBlocks() + 1, change + discardAndDelete);
   }
 
   /// The free blocks required to discard `virtualBlocks` blocks. May be less than the reserve,
   /// which exists for this purpose.
-  public long roomToDiscard(long virtualBlocks) {
-    var room = room();
-    return room.toFree(virtualBlocks) + Math.min(room.toFreeAnything(), metadataBlocks() / 8);
+  public long blocksToDiscard(long virtualBlocks) {
+    var estimator = estimator();
+    return estimator.toFree(virtualBlocks) + Math.min(estimator.toFreeMinimum(), metadataBlocks() / 8);
   }
 
   /// The free blocks required to unmap `virtualBlocks` blocks of a device that is being deleted.
-  public long roomToEmpty(long virtualBlocks) {
-    return room().toFree(virtualBlocks);
+  public long blocksForDeletionStep(long virtualBlocks) {
+    return estimator().toFree(virtualBlocks);
   }
 
   /// The free blocks required to delete a device in one update.
   ///
   /// @throws StorageException.NotFound if the device does not exist
-  public long roomToDelete(ThinId id) throws IOException {
-    return room().toDelete(mappedBlocks(id));
+  public long blocksToDelete(ThinId id) throws IOException {
+    return estimator().toDelete(mappedBlocks(id));
   }
 
   /// The free blocks required to release the metadata snapshot.
-  public long roomToReleaseMetadataSnapshot() {
-    return room().toReleaseHeld();
+  public long blocksToReleaseMetadataSnapshot() {
+    return estimator().toReleaseMetadataSnapshot();
   }
 
-  private MetadataRoom room() {
-    return new MetadataRoom(
+  private MetadataSpaceEstimator estimator() {
+    return new MetadataSpaceEstimator(
         transaction, dataMap, deviceCount, changedDevices.size(), heldRoot != 0);
   }
 
@@ -392,24 +392,24 @@ public final class PoolMetadata {
   ///
   /// @throws StorageException.NotFound if the device does not exist
   /// @throws StorageException.Damaged if it has details but no mapping tree
-  public DeviceState device(ThinId id) throws IOException {
+  public ThinDeviceState device(ThinId id) throws IOException {
     var known = states.get(id);
     if (known != null) {
       return known;
     }
-    var value = MemorySegment.ofArray(new byte[DetailsLayout.BYTES]);
+    var value = MemorySegment.ofArray(new byte[DeviceDetailsLayout.BYTES]);
     if (!details.get(detailsRoot, id.value(), value)) {
       throw new StorageException.NotFound(
           "thin device %s does not exist".formatted(id),
           RemedyAction.LIST_VOLUMES.of().withInstruction("run '{command}' to list volumes"));
     }
-    long root = topLevel.lookup(topLevelRoot, id.value(), Mapping.HOLE);
-    if (root == Mapping.HOLE) {
+    long root = topLevel.lookup(topLevelRoot, id.value(), BlockMapping.HOLE);
+    if (root == BlockMapping.HOLE) {
       throw new StorageException.Damaged(
           "thin device %s has details but no mappings".formatted(id),
           RemedyAction.CHECK_POOL.of().withInstruction("run '{command}'"));
     }
-    return new DeviceState(DetailsLayout.read(id, value, 0), root);
+    return new ThinDeviceState(DeviceDetailsLayout.read(id, value, 0), root);
   }
 
   long mappedBlocks(ThinId id) throws IOException {
@@ -422,46 +422,46 @@ public final class PoolMetadata {
   public boolean exists(ThinId id) throws IOException {
     return states.containsKey(id)
         || details.get(
-            detailsRoot, id.value(), MemorySegment.ofArray(new byte[DetailsLayout.BYTES]));
+            detailsRoot, id.value(), MemorySegment.ofArray(new byte[DeviceDetailsLayout.BYTES]));
   }
 
   /// Keeps the device in memory until a matching [#unpin].
   ///
   /// @throws StorageException.NotFound if the device does not exist
   /// @throws StorageException.Busy if it is being deleted
-  public DeviceState pin(ThinId id) throws IOException {
+  public ThinDeviceState pin(ThinId id) throws IOException {
     var state = device(id);
-    requireNotCondemned(state);
+    requireNotDeleting(state);
     state.openCount++;
     states.put(id, state);
     return state;
   }
 
-  public void unpin(DeviceState state) {
+  public void unpin(ThinDeviceState state) {
     state.openCount--;
-    forgetIfIdle(state);
+    evictIfIdle(state);
   }
 
-  /// Pins a closed device for incremental deletion. Until [#reprieve], it cannot be opened,
+  /// Pins a closed device for incremental deletion. Until [#endDeletion], it cannot be opened,
   /// snapshotted or used in a rollback.
   ///
   /// @throws StorageException.Busy if it is open or already being deleted
-  public DeviceState condemn(ThinId id) throws IOException {
+  public ThinDeviceState beginDeletion(ThinId id) throws IOException {
     requireClosed(id);
     var state = pin(id);
-    state.condemned = true;
+    state.deleting = true;
     return state;
   }
 
-  public void reprieve(DeviceState state) {
-    if (state.condemned) {
-      state.condemned = false;
+  public void endDeletion(ThinDeviceState state) {
+    if (state.deleting) {
+      state.deleting = false;
       unpin(state);
     }
   }
 
-  private static void requireNotCondemned(DeviceState state) throws StorageException {
-    if (state.condemned) {
+  private static void requireNotDeleting(ThinDeviceState state) throws StorageException {
+    if (state.deleting) {
       throw new StorageException.Busy(
           "thin device %s is being deleted; wait for the deletion to finish".formatted(state.id));
     }
@@ -472,33 +472,33 @@ public final class PoolMetadata {
   /// @throws StorageException.Busy if it is open or being deleted
   public void requireClosed(ThinId id) throws IOException {
     var state = device(id);
-    requireNotCondemned(state);
+    requireNotDeleting(state);
     if (state.openCount > 0) {
       throw new StorageException.Busy(
           "thin device %s is open; close it and try again".formatted(id));
     }
   }
 
-  private void forgetIfIdle(DeviceState state) {
+  private void evictIfIdle(ThinDeviceState state) {
     if (state.openCount == 0 && !state.changed) {
       states.remove(state.id, state);
     }
   }
 
   /// Returns the device if it is open, otherwise null.
-  public @Nullable DeviceState pinned(ThinId id) {
+  public @Nullable ThinDeviceState pinned(ThinId id) {
     var state = states.get(id);
     return state == null || state.openCount == 0 ? null : state;
   }
 
-  public Collection<DeviceState> pinned() {
+  public Collection<ThinDeviceState> pinned() {
     return states.values().stream().filter(state -> state.openCount > 0).toList();
   }
 
   /// Takes over a device that was open before an abort: resets it to this commit, or marks it lost.
   ///
   /// @throws IOException if a metadata block is unreadable or damaged
-  public void adopt(DeviceState state) throws IOException {
+  public void adopt(ThinDeviceState state) throws IOException {
     if (exists(state.id)) {
       state.reset(device(state.id));
       states.put(state.id, state);
@@ -518,7 +518,7 @@ public final class PoolMetadata {
         (key, node, offset) -> {
           var id = new ThinId((int) key);
           var state = states.get(id);
-          visitor.device(state == null ? DetailsLayout.read(id, node, offset) : state.details());
+          visitor.device(state == null ? DeviceDetailsLayout.read(id, node, offset) : state.details());
           return true;
         });
   }
@@ -529,7 +529,7 @@ public final class PoolMetadata {
     /// Visits one device.
     ///
     /// @throws IOException to abort the traversal
-    void device(DeviceDetails details) throws IOException;
+    void device(ThinDeviceDetails details) throws IOException;
   }
 
   /// Creates an empty thin device.
@@ -540,7 +540,7 @@ public final class PoolMetadata {
     checkNew(id);
     begin();
     addDevice(
-        new DeviceDetails(id, 0, transactionId, snapshotTime, snapshotTime),
+        new ThinDeviceDetails(id, 0, transactionId, snapshotTime, snapshotTime),
         mappings.createEmpty());
   }
 
@@ -551,9 +551,9 @@ public final class PoolMetadata {
     }
   }
 
-  private void addDevice(DeviceDetails made, long root) throws IOException {
-    topLevelRoot = topLevel.insert(topLevelRoot, made.id().value(), root);
-    detailsRoot = details.insert(detailsRoot, made.id().value(), DetailsLayout.write(made));
+  private void addDevice(ThinDeviceDetails created, long root) throws IOException {
+    topLevelRoot = topLevel.insert(topLevelRoot, created.id().value(), root);
+    detailsRoot = details.insert(detailsRoot, created.id().value(), DeviceDetailsLayout.write(created));
     deviceCount++;
   }
 
@@ -563,18 +563,18 @@ public final class PoolMetadata {
   /// @throws StorageException.AlreadyExists if a snapshot id is in use or repeated
   /// @throws StorageException.NotFound if an origin does not exist
   /// @throws StorageException.Unsupported if the snapshot clock is exhausted
-  public void createSnapshots(List<Pool.SnapshotPair> pairs) throws IOException {
-    checkTick();
-    Set<ThinId> made = new HashSet<>();
+  public void createSnapshots(List<ThinPool.SnapshotPair> pairs) throws IOException {
+    checkSnapshotClock();
+    Set<ThinId> created = new HashSet<>();
     for (var pair : pairs) {
       checkNew(pair.snapshot());
-      if (!made.add(pair.snapshot())) {
+      if (!created.add(pair.snapshot())) {
         throw new StorageException.AlreadyExists(
             "thin device %s appears twice in one batch; choose another id"
                 .formatted(pair.snapshot()));
       }
-      if (!made.contains(pair.origin())) {
-        requireNotCondemned(device(pair.origin()));
+      if (!created.contains(pair.origin())) {
+        requireNotDeleting(device(pair.origin()));
       }
     }
     begin();
@@ -584,56 +584,56 @@ public final class PoolMetadata {
     }
   }
 
-  private void createSnapshot(Pool.SnapshotPair pair) throws IOException {
+  private void createSnapshot(ThinPool.SnapshotPair pair) throws IOException {
     var origin = device(pair.origin());
-    change(origin);
+    markChanged(origin);
     transaction.increment(origin.root);
     addDevice(
-        new DeviceDetails(
+        new ThinDeviceDetails(
             pair.snapshot(), origin.mappedBlocks, transactionId, snapshotTime, snapshotTime),
         origin.root);
     origin.snapshotTime = snapshotTime;
   }
 
-  private void checkTick() throws StorageException {
-    if (snapshotTime >= Mapping.MAX_TIME) {
+  private void checkSnapshotClock() throws StorageException {
+    if (snapshotTime >= BlockMapping.MAX_TIME) {
       throw new StorageException.Unsupported(
           "the pool's snapshot clock is exhausted after %d snapshots; copy the volumes to a new pool"
-              .formatted(Mapping.MAX_TIME));
+              .formatted(BlockMapping.MAX_TIME));
     }
   }
 
   /// Replaces the mappings of `target` with those of `source`, which they then share. The caller
   /// pauses I/O to both.
   ///
-  /// @param heir a new device for the old mappings of `target`, or null to drop them immediately
+  /// @param displaced a new device for the old mappings of `target`, or null to drop them immediately
   /// @throws StorageException.NotFound if either device does not exist
   /// @throws StorageException.Unsupported if the snapshot clock is exhausted
-  public void rollBack(ThinId target, ThinId source, @Nullable ThinId heir) throws IOException {
-    checkTick();
-    if (heir != null) {
-      checkNew(heir);
+  public void rollBack(ThinId target, ThinId source, @Nullable ThinId displaced) throws IOException {
+    checkSnapshotClock();
+    if (displaced != null) {
+      checkNew(displaced);
     }
     var to = device(target);
     var from = device(source);
-    requireNotCondemned(to);
-    requireNotCondemned(from);
+    requireNotDeleting(to);
+    requireNotDeleting(from);
     begin();
-    change(to);
-    change(from);
+    markChanged(to);
+    markChanged(from);
     snapshotTime++;
     transaction.increment(from.root);
-    long left = to.root;
-    long leftBlocks = to.mappedBlocks;
-    to.moveTo(from.root);
+    long oldRoot = to.root;
+    long oldMappedBlocks = to.mappedBlocks;
+    to.setRoot(from.root);
     to.mappedBlocks = from.mappedBlocks;
     to.snapshotTime = snapshotTime;
     from.snapshotTime = snapshotTime;
-    if (heir == null) {
-      mappings.delete(left);
+    if (displaced == null) {
+      mappings.delete(oldRoot);
     } else {
       addDevice(
-          new DeviceDetails(heir, leftBlocks, transactionId, snapshotTime, snapshotTime), left);
+          new ThinDeviceDetails(displaced, oldMappedBlocks, transactionId, snapshotTime, snapshotTime), oldRoot);
     }
   }
 
@@ -657,15 +657,15 @@ public final class PoolMetadata {
 
   // Mappings
 
-  /// Returns the packed mapping of a virtual block, or [Mapping#HOLE]. Takes no pool lock: it reads
+  /// Returns the packed mapping of a virtual block, or [BlockMapping#HOLE]. Takes no pool lock: it reads
   /// optimistically, and retries under the device's lock if the tree changed concurrently.
   ///
   /// @throws IOException if a metadata block is unreadable or damaged
-  public long lookup(DeviceState state, long virtualBlock) throws IOException {
+  public long lookup(ThinDeviceState state, long virtualBlock) throws IOException {
     long stamp = state.tree.tryOptimisticRead();
     if (stamp != 0) {
       try {
-        long mapping = mappings.lookup(state.root, virtualBlock, Mapping.HOLE);
+        long mapping = mappings.lookup(state.root, virtualBlock, BlockMapping.HOLE);
         if (state.tree.validate(stamp)) {
           return mapping;
         }
@@ -677,23 +677,23 @@ public final class PoolMetadata {
     }
     stamp = state.tree.readLock();
     try {
-      return mappings.lookup(state.root, virtualBlock, Mapping.HOLE);
+      return mappings.lookup(state.root, virtualBlock, BlockMapping.HOLE);
     } finally {
       state.tree.unlockRead(stamp);
     }
   }
 
-  /// Like [#lookup], but returns [Mapping#UNKNOWN] instead of waiting for a disk or another thread.
-  public long lookupAtOnce(DeviceState state, long virtualBlock) {
+  /// Like [#lookup], but returns [BlockMapping#UNKNOWN] instead of waiting for a disk or another thread.
+  public long lookupCached(ThinDeviceState state, long virtualBlock) {
     long stamp = state.tree.tryOptimisticRead();
     if (stamp == 0) {
-      return Mapping.UNKNOWN;
+      return BlockMapping.UNKNOWN;
     }
     try {
-      long mapping = mappings.lookupAtOnce(state.root, virtualBlock, Mapping.HOLE, Mapping.UNKNOWN);
-      return state.tree.validate(stamp) ? mapping : Mapping.UNKNOWN;
+      long mapping = mappings.lookupCached(state.root, virtualBlock, BlockMapping.HOLE, BlockMapping.UNKNOWN);
+      return state.tree.validate(stamp) ? mapping : BlockMapping.UNKNOWN;
     } catch (IOException | RuntimeException _) {
-      return Mapping.UNKNOWN; // a concurrent update, or damage that #lookup will report
+      return BlockMapping.UNKNOWN; // a concurrent update, or damage that #lookup will report
     }
   }
 
@@ -706,23 +706,23 @@ public final class PoolMetadata {
   /// A block unshared only by the running transaction still counts as shared: after a crash the
   /// other reference would reappear, and must not see an in-place overwrite.
   ///
-  /// If this commit's [durability is unknown][#doubt], every block counts as shared.
+  /// If this commit's [durability is unknown][#markDurabilityUnknown], every block counts as shared.
   ///
   /// The caller blocks snapshots of this device, so no count on an exclusive path can rise, and a
   /// stale count causes at worst an unnecessary copy.
   ///
   /// @throws IOException if a metadata block is unreadable or damaged
-  public boolean isShared(DeviceState state, long virtualBlock, long mapping) throws IOException {
-    if (doubted) {
+  public boolean isShared(ThinDeviceState state, long virtualBlock, long mapping) throws IOException {
+    if (durabilityUnknown) {
       return true;
     }
-    if (Mapping.time(mapping) >= state.snapshotTime) {
+    if (BlockMapping.time(mapping) >= state.snapshotTime) {
       return false;
     }
     long stamp = state.tree.readLock();
     try {
       return mappings.isPathShared(state.root, virtualBlock)
-          || dataMap.isSharedOrWas(Mapping.dataBlock(mapping));
+          || dataMap.isOrWasShared(BlockMapping.dataBlock(mapping));
     } finally {
       state.tree.unlockRead(stamp);
     }
@@ -743,11 +743,11 @@ public final class PoolMetadata {
   /// Maps a hole to a reserved block whose content has already been written.
   ///
   /// @throws IOException if the metadata is full, unreadable or damaged
-  public void provision(DeviceState state, long virtualBlock, long reservedBlock)
+  public void provision(ThinDeviceState state, long virtualBlock, long reservedBlock)
       throws IOException {
     begin();
-    change(state);
-    dataMap.take(reservedBlock);
+    markChanged(state);
+    dataMap.claim(reservedBlock);
     map(state, virtualBlock, reservedBlock);
     state.addMapped(1);
   }
@@ -755,19 +755,19 @@ public final class PoolMetadata {
   /// Remaps a shared virtual block to a reserved block, and drops the reference to the shared one.
   ///
   /// @throws IOException if the metadata is full, unreadable or damaged
-  public void unshare(DeviceState state, long virtualBlock, long reservedBlock, long sharedBlock)
+  public void unshare(ThinDeviceState state, long virtualBlock, long reservedBlock, long sharedBlock)
       throws IOException {
     begin();
-    change(state);
-    dataMap.take(reservedBlock);
+    markChanged(state);
+    dataMap.claim(reservedBlock);
     map(state, virtualBlock, reservedBlock);
     dataMap.decrement(sharedBlock, sharedBlock + 1);
   }
 
-  private void map(DeviceState state, long virtualBlock, long dataBlock) throws IOException {
+  private void map(ThinDeviceState state, long virtualBlock, long dataBlock) throws IOException {
     long stamp = state.tree.writeLock();
     try {
-      state.root = mappings.insert(state.root, virtualBlock, Mapping.pack(dataBlock, snapshotTime));
+      state.root = mappings.insert(state.root, virtualBlock, BlockMapping.pack(dataBlock, snapshotTime));
     } finally {
       state.tree.unlockWrite(stamp);
     }
@@ -776,9 +776,9 @@ public final class PoolMetadata {
   /// Unmaps the virtual blocks in `[begin, end)`. Returns the number that were mapped.
   ///
   /// @throws IOException if the metadata is full, unreadable or damaged
-  public long unmap(DeviceState state, long begin, long end) throws IOException {
+  public long unmap(ThinDeviceState state, long begin, long end) throws IOException {
     begin();
-    change(state);
+    markChanged(state);
     long stamp = state.tree.writeLock();
     try {
       var removal = mappings.removeRange(state.root, begin, end);
@@ -794,7 +794,7 @@ public final class PoolMetadata {
   /// read lock, so the visitor must be quick.
   ///
   /// @throws IOException if a node is unreadable or damaged, or the visitor fails
-  public void forEachMapping(DeviceState state, long begin, long end, MappingVisitor visitor)
+  public void forEachMapping(ThinDeviceState state, long begin, long end, MappingVisitor visitor)
       throws IOException {
     long stamp = state.tree.readLock();
     try {
@@ -819,20 +819,20 @@ public final class PoolMetadata {
   /// @param older null for an empty device
   /// @throws IOException if a node is unreadable or damaged, or the visitor fails
   public void forEachDifference(
-      @Nullable DeviceState older,
-      DeviceState newer,
+      @Nullable ThinDeviceState older,
+      ThinDeviceState newer,
       long begin,
       long end,
-      DifferenceVisitor visitor)
+      BTreeDiffVisitor visitor)
       throws IOException {
     if (older == null) {
       mappings.forEach(
           newer.root,
           begin,
           end,
-          (virtualBlock, mapping) -> visitor.difference(virtualBlock, Mapping.HOLE, mapping));
+          (virtualBlock, mapping) -> visitor.difference(virtualBlock, BlockMapping.HOLE, mapping));
     } else {
-      mappings.forEachDifference(older.root, newer.root, begin, end, Mapping.HOLE, visitor);
+      mappings.forEachDifference(older.root, newer.root, begin, end, BlockMapping.HOLE, visitor);
     }
   }
 
@@ -840,7 +840,7 @@ public final class PoolMetadata {
   /// in the device's unshared leaves; empty if none remain.
   ///
   /// @throws IOException if a metadata block is unreadable or damaged
-  public KeyRange exclusiveBlocks(DeviceState state, long begin, long maxBlocks)
+  public KeyRange exclusiveBlocks(ThinDeviceState state, long begin, long maxBlocks)
       throws IOException {
     return mappings.exclusiveKeys(state.root, begin, maxBlocks);
   }
@@ -848,7 +848,7 @@ public final class PoolMetadata {
   /// The lowest mapped virtual block, or -1.
   ///
   /// @throws IOException if a metadata block is unreadable or damaged
-  public long lowestMapped(DeviceState state) throws IOException {
+  public long lowestMapped(ThinDeviceState state) throws IOException {
     long[] found = {-1};
     forEachMapping(
         state,
@@ -864,7 +864,7 @@ public final class PoolMetadata {
   /// The highest mapped virtual block, or -1.
   ///
   /// @throws IOException if a metadata block is unreadable or damaged
-  public long highestMapped(DeviceState state) throws IOException {
+  public long highestMapped(ThinDeviceState state) throws IOException {
     long stamp = state.tree.readLock();
     try {
       return mappings.highestKey(state.root).orElse(-1);
@@ -877,8 +877,8 @@ public final class PoolMetadata {
   /// subtrees.
   ///
   /// @throws IOException if a metadata block is unreadable or damaged
-  public long countExclusive(DeviceState state, long begin, long end) throws IOException {
-    var counter = new ExclusiveBlocks(transaction, dataMap, begin, end);
+  public long countExclusive(ThinDeviceState state, long begin, long end) throws IOException {
+    var counter = new ExclusiveBlockCounter(transaction, dataMap, begin, end);
     long stamp = state.tree.readLock();
     try {
       mappings.walk(state.root, begin, end, counter);
@@ -963,27 +963,27 @@ public final class PoolMetadata {
   /// Records that the disk may hold the previous commit instead of this one. Call before publishing
   /// this object. Blocks unshared by this commit must then not be overwritten, and it is unknown
   /// which they are.
-  public void doubt() {
-    doubted = true;
+  public void markDurabilityUnknown() {
+    durabilityUnknown = true;
   }
 
-  public void release(FreedBlocks freed) {
+  public void release(FreedBlockSet freed) {
     dataMap.release(freed);
   }
 
   /// Creates the shutdown record after the final commit to `device`.
   ///
   /// @throws IOException if the device cannot be read
-  public ClosingNote closingNote(BlockDevice device) throws IOException {
+  public ShutdownRecord shutdownRecord(BlockDevice device) throws IOException {
     var free = new ArrayList<Long>();
     for (long block = 1;
-        block < metadataBlocks() && free.size() < ClosingNote.FREE_BLOCKS;
+        block < metadataBlocks() && free.size() < ShutdownRecord.FREE_BLOCKS;
         block++) {
       if (transaction.count(block) == 0) {
         free.add(block);
       }
     }
-    return ClosingNote.of(device, topLevelRoot, detailsRoot, free);
+    return ShutdownRecord.of(device, topLevelRoot, detailsRoot, free);
   }
 
   // Transactions
@@ -991,7 +991,7 @@ public final class PoolMetadata {
   /// Ends the running transaction in memory and starts the next.
   ///
   /// @throws IOException if the metadata is full, unreadable or damaged
-  public Sealed seal() throws IOException {
+  public SealedCommit seal() throws IOException {
     storeChangedDevices();
     var dataRoot = dataMap.commit();
     var freed = dataMap.sealFreed();
@@ -999,7 +999,7 @@ public final class PoolMetadata {
     var block = MemorySegment.ofArray(new byte[Superblock.BLOCK_BYTES]);
     superblock(dataRoot, sealed.metadataRoot()).write(block);
     changed = false;
-    return new Sealed(sealed, dataMap, block, freed);
+    return new SealedCommit(sealed, dataMap, block, freed);
   }
 
   /// Writes the modified devices to the trees. The next modification of each must unshare its
@@ -1008,21 +1008,21 @@ public final class PoolMetadata {
     for (var state : changedDevices) {
       topLevelRoot = topLevel.insert(topLevelRoot, state.id.value(), state.root);
       detailsRoot =
-          details.insert(detailsRoot, state.id.value(), DetailsLayout.write(state.details()));
+          details.insert(detailsRoot, state.id.value(), DeviceDetailsLayout.write(state.details()));
     }
     for (var state : changedDevices) {
       state.changed = false;
-      forgetIfIdle(state);
+      evictIfIdle(state);
     }
     changedDevices.clear();
   }
 
   /// A transaction that is complete in memory and not yet on disk.
-  public record Sealed(
+  public record SealedCommit(
       SealedTransaction transaction,
       DiskSpaceMap dataMap,
       MemorySegment superblock,
-      FreedBlocks freed) {
+      FreedBlockSet freed) {
     /// Makes the transaction durable. Call without the metadata lock.
     ///
     /// @throws IOException if a write or flush fails
@@ -1056,7 +1056,7 @@ public final class PoolMetadata {
     changed = true;
   }
 
-  private void change(DeviceState state) throws IOException {
+  private void markChanged(ThinDeviceState state) throws IOException {
     if (state.changed) {
       return;
     }
@@ -1068,7 +1068,7 @@ public final class PoolMetadata {
 
   /// The values of the top-level tree: roots of mapping trees, each counted as a reference to that
   /// block.
-  private record SubtreeRoots(TransactionManager transaction, BTree mappings) implements ValueType {
+  private record SubtreeValueType(TransactionManager transaction, BTree mappings) implements BTreeValueType {
     private static final ValueLayout.OfLong U64 =
         ValueLayout.JAVA_LONG_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
 

@@ -177,15 +177,15 @@ public record Superblock(
               .formatted(readOnlyCompatible));
     }
     int snapshotTime = block.get(U32, TIME);
-    if (writable && Integer.compareUnsigned(snapshotTime, Mapping.MAX_TIME) > 0) {
+    if (writable && Integer.compareUnsigned(snapshotTime, BlockMapping.MAX_TIME) > 0) {
       throw new StorageException.Damaged(
           ("the pool's snapshot clock is %s, above the maximum of %d, so writes would"
               + " corrupt its mappings")
-              .formatted(Integer.toUnsignedString(snapshotTime), Mapping.MAX_TIME),
+              .formatted(Integer.toUnsignedString(snapshotTime), BlockMapping.MAX_TIME),
           Remedy.manual("open the pool read-only and copy its volumes"));
     }
     int dataBlockSectors = block.get(U32, DATA_BLOCK_SIZE);
-    if (!DataBlocks.isValidSectors(dataBlockSectors)) {
+    if (!DataBlockSize.isValidSectors(dataBlockSectors)) {
       throw new StorageException.Damaged(
           ("invalid data block size of %d sectors in the superblock: expected a multiple of"
               + " 128 from 128 to 2097152")

@@ -5,11 +5,11 @@ import io.lumeo.persistentdata.BTree;
 import io.lumeo.persistentdata.BTreeLoader;
 import io.lumeo.persistentdata.DiskSpaceMap;
 import io.lumeo.persistentdata.TransactionManager;
-import io.lumeo.persistentdata.ValueType;
-import io.lumeo.thin.DeviceDetails;
+import io.lumeo.persistentdata.BTreeValueType;
+import io.lumeo.thin.ThinDeviceDetails;
 import io.lumeo.thin.ThinId;
-import io.lumeo.thin.metadata.DetailsLayout;
-import io.lumeo.thin.metadata.MappingValues;
+import io.lumeo.thin.metadata.DeviceDetailsLayout;
+import io.lumeo.thin.metadata.MappingValueType;
 import io.lumeo.thin.metadata.PoolMetadata;
 import io.lumeo.thin.metadata.Superblock;
 import java.io.IOException;
@@ -36,8 +36,8 @@ final class MetadataBuilder {
     this.dataBlockSectors = dataBlockSectors;
     transaction = TransactionManager.create(device, PoolMetadata.usableBlocks(device), CACHE_BYTES);
     dataMap = DiskSpaceMap.create(transaction, dataBlocks);
-    loader = new BTreeLoader(transaction, new MappingValues(dataMap));
-    topLevel = new BTree(transaction, ValueType.plain(Long.BYTES));
+    loader = new BTreeLoader(transaction, new MappingValueType(dataMap));
+    topLevel = new BTree(transaction, BTreeValueType.plain(Long.BYTES));
     topLevelRoot = topLevel.createEmpty();
   }
 
@@ -50,7 +50,7 @@ final class MetadataBuilder {
   void map(BTreeLoader.Level leaves, long virtualBlock, long mapping, long length)
       throws IOException {
     for (long i = 0; i < length; i++) {
-      leaves.add(virtualBlock + i, mapping + i * MappingNode.STEP);
+      leaves.add(virtualBlock + i, mapping + i * MappingTreeNode.STEP);
       writeIfDue();
     }
   }
@@ -58,7 +58,7 @@ final class MetadataBuilder {
   /// Adds a device with the given mappings and returns their count.
   long addDevice(ThinId id, BTreeLoader.Level leaves) throws IOException {
     var nodes = leaves.finish();
-    topLevelRoot = topLevel.insert(topLevelRoot, id.value(), loader.tree(nodes));
+    topLevelRoot = topLevel.insert(topLevelRoot, id.value(), loader.buildTree(nodes));
     writeIfDue();
     return nodes.stream().mapToLong(BTreeLoader.Node::entryCount).sum();
   }
@@ -75,13 +75,13 @@ final class MetadataBuilder {
   /// Commits the metadata.
   ///
   /// @param devices the details of exactly the added devices
-  void finish(Collection<DeviceDetails> devices, int snapshotTime, long transactionId)
+  void finish(Collection<ThinDeviceDetails> devices, int snapshotTime, long transactionId)
       throws IOException {
     loader.finish();
-    var details = new BTree(transaction, ValueType.plain(DetailsLayout.BYTES));
+    var details = new BTree(transaction, BTreeValueType.plain(DeviceDetailsLayout.BYTES));
     long detailsRoot = details.createEmpty();
     for (var device : devices) {
-      detailsRoot = details.insert(detailsRoot, device.id().value(), DetailsLayout.write(device));
+      detailsRoot = details.insert(detailsRoot, device.id().value(), DeviceDetailsLayout.write(device));
     }
     var dataRoot = dataMap.commit();
     var sealed = transaction.seal();

@@ -29,7 +29,7 @@ public record PoolFiles(Path metadata, Path data, Path catalog) {
         metadata, data, metadata.resolveSibling(metadata.getFileName() + ".catalog"));
   }
 
-  /// Returns the files for standalone metadata, for [io.lumeo.thin.repair.MetadataTools]. The data
+  /// Returns the files for standalone metadata, for [io.lumeo.thin.repair.OfflineMetadataTools]. The data
   /// path is `/dev/null`, so they cannot be opened as a pool.
   public static PoolFiles ofMetadata(Path metadata) {
     return of(metadata, Path.of("/dev/null"));
@@ -77,11 +77,11 @@ public record PoolFiles(Path metadata, Path data, Path catalog) {
   ///     directory, exists
   public void requireNoCatalog() throws IOException {
     var dir = in(metadata.resolveSibling(""));
-    var places = dir.metadata.equals(metadata) ? List.of(catalog, dir.catalog) : List.of(catalog);
-    for (var place : places) {
-      if (Files.exists(place) && Files.size(place) > 0) {
+    var candidates = dir.metadata.equals(metadata) ? List.of(catalog, dir.catalog) : List.of(catalog);
+    for (var candidate : candidates) {
+      if (Files.exists(candidate) && Files.size(candidate) > 0) {
         throw new StorageException.AlreadyExists(
-            "catalog %s already exists".formatted(place),
+            "catalog %s already exists".formatted(candidate),
             RemedyAction.REPAIR_POOL
                 .of()
                 .withInstruction(

@@ -17,14 +17,14 @@ final class SnapshotComparer {
 
   void changes(String snapshot, @Nullable String since, long begin, ExtentVisitor visitor)
       throws IOException {
-    var newer = unchanging(snapshot);
+    var newer = requireSnapshot(snapshot);
     if (since == null) {
       try (var device = registry.open(newer.id())) {
         device.changes(null, begin, visitor);
       }
       return;
     }
-    var older = unchanging(since);
+    var older = requireSnapshot(since);
     if (!Objects.equals(newer.externalOrigin(), older.externalOrigin())) {
       throw new StorageException.InvalidArgument(
           ("cannot compare '%s' and '%s': they have different external origins; request the"
@@ -38,12 +38,12 @@ final class SnapshotComparer {
   }
 
   void inherited(String snapshot, ExtentVisitor visitor) throws IOException {
-    try (var device = registry.open(unchanging(snapshot).id())) {
+    try (var device = registry.open(requireSnapshot(snapshot).id())) {
       device.inherited(visitor);
     }
   }
 
-  private Volume unchanging(String name) throws StorageException {
+  private ThinVolume requireSnapshot(String name) throws StorageException {
     var volume = registry.get(name);
     if (!volume.isSnapshot()) {
       throw new StorageException.InvalidArgument(

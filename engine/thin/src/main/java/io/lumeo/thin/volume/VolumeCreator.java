@@ -1,9 +1,9 @@
 package io.lumeo.thin.volume;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.thin.Pool;
+import io.lumeo.thin.ThinPool;
 import io.lumeo.thin.PoolClock;
-import io.lumeo.thin.PoolMessage;
+import io.lumeo.thin.ThinPoolMessage;
 import io.lumeo.thin.ThinId;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -16,12 +16,12 @@ import org.jspecify.annotations.Nullable;
 
 /// Creates volumes, snapshots and clones, by name or from dm-thin pool messages. Thread-safe.
 final class VolumeCreator {
-  private final Pool pool;
-  private final Catalog catalog;
+  private final ThinPool pool;
+  private final VolumeCatalog catalog;
   private final PoolClock clock;
   private final VolumeRegistry registry;
 
-  VolumeCreator(Pool pool, Catalog catalog, PoolClock clock, VolumeRegistry registry) {
+  VolumeCreator(ThinPool pool, VolumeCatalog catalog, PoolClock clock, VolumeRegistry registry) {
     this.pool = pool;
     this.catalog = catalog;
     this.clock = clock;
@@ -30,68 +30,68 @@ final class VolumeCreator {
 
   void message(String message) throws IOException {
     try (var _ = registry.lock()) {
-      switch (PoolMessage.parse(message)) {
-        case PoolMessage.CreateThin(var id) -> {
+      switch (ThinPoolMessage.parse(message)) {
+        case ThinPoolMessage.CreateThin(var id) -> {
           pool.message(message);
-          registry.forget(id); // even without an entry, to advance the change count
-          registry.names().bind(VolumeRules.unnamed(id), id);
-          registry.names().used(id);
+          registry.remove(id); // even without an entry, to advance the change count
+          registry.names().bind(VolumeValidator.defaultName(id), id);
+          registry.names().markUsed(id);
         }
-        case PoolMessage.CreateSnapshot(var id, var origin) -> {
+        case ThinPoolMessage.CreateSnapshot(var id, var origin) -> {
           registry.requireWritable();
-          registry.settleRollbacks();
+          registry.resolveRollbacks();
           pool.message(message);
-          registry.forgetDeleted(id);
-          registry.names().bind(VolumeRules.unnamed(id), id);
-          registry.names().used(id);
+          registry.removeDeleted(id);
+          registry.names().bind(VolumeValidator.defaultName(id), id);
+          registry.names().markUsed(id);
           var from = registry.volume(origin);
-          var made =
-              new Volume(
-                  VolumeRules.unnamed(id),
+          var created =
+              new ThinVolume(
+                  VolumeValidator.defaultName(id),
                   id,
                   from.sizeBytes(),
-                  Volume.Kind.CLONE,
+                  ThinVolume.Kind.CLONE,
                   from.name(),
                   clock.now(),
                   Collections.emptySortedSet(),
                   null,
                   from.externalOrigin());
-          catalog.put(List.of(registry.entry(made, origin)));
+          catalog.put(List.of(registry.entry(created, origin)));
         }
-        case PoolMessage.Delete(var id) -> {
+        case ThinPoolMessage.Delete(var id) -> {
           pool.message(message);
-          registry.forget(id);
+          registry.remove(id);
         }
-        case PoolMessage.SetTransactionId _,
-            PoolMessage.ReserveMetadataSnapshot _,
-            PoolMessage.ReleaseMetadataSnapshot _ ->
+        case ThinPoolMessage.SetTransactionId _,
+            ThinPoolMessage.ReserveMetadataSnapshot _,
+            ThinPoolMessage.ReleaseMetadataSnapshot _ ->
             pool.message(message);
       }
     }
   }
 
-  Volume createVolume(
+  ThinVolume createVolume(
       String name,
       long sizeBytes,
       Set<String> tags,
       @Nullable Long quotaBytes,
       @Nullable String externalOrigin)
       throws IOException {
-    VolumeRules.checkSize(sizeBytes);
-    VolumeRules.checkQuota(quotaBytes);
-    var sorted = VolumeRules.sorted(tags);
+    VolumeValidator.checkSize(sizeBytes);
+    VolumeValidator.checkQuota(quotaBytes);
+    var sorted = VolumeValidator.validateTags(tags);
     try (var _ = registry.lock()) {
       registry.requireWritable();
-      registry.checkFree(name);
+      registry.checkNameAvailable(name);
       if (externalOrigin != null) {
-        ExternalOrigins.check(externalOrigin);
+        ExternalOriginCache.check(externalOrigin);
       }
       var volume =
-          new Volume(
+          new ThinVolume(
               name,
-              registry.names().newIds(1).getFirst(),
+              registry.names().allocateIds(1).getFirst(),
               sizeBytes,
-              Volume.Kind.VOLUME,
+              ThinVolume.Kind.VOLUME,
               null,
               clock.now(),
               sorted,
@@ -107,20 +107,20 @@ final class VolumeCreator {
   }
 
   /// Writes the catalog entries, creates the devices and commits. Removes the entries on failure.
-  private void add(List<Volume> volumes, long creationTime, DeviceChange change)
+  private void add(List<ThinVolume> volumes, long creationTime, DeviceChange change)
       throws IOException {
     long transactionId = pool.status().transactionId();
-    var entries = new ArrayList<Catalog.Entry>(volumes.size());
+    var entries = new ArrayList<VolumeCatalog.Entry>(volumes.size());
     for (var volume : volumes) {
       var originId = volume.origin() == null ? null : registry.names().id(volume.origin());
-      entries.add(new Catalog.Entry(volume, transactionId, (int) creationTime, originId));
+      entries.add(new VolumeCatalog.Entry(volume, transactionId, (int) creationTime, originId));
     }
     catalog.put(entries);
     try {
       change.run();
       pool.commit();
     } catch (IOException | RuntimeException e) {
-      takeBack(volumes, e);
+      undoEntries(volumes, e);
       throw e;
     }
     for (var volume : volumes) {
@@ -130,34 +130,34 @@ final class VolumeCreator {
 
   /// Removes the entries. After a failed commit the devices may exist nevertheless, so the next
   /// open decides instead.
-  private void takeBack(List<Volume> volumes, Exception cause) {
+  private void undoEntries(List<ThinVolume> volumes, Exception cause) {
     try {
       if (registry.isIntact()) {
-        catalog.drop(volumes.stream().map(Volume::id).toList());
+        catalog.drop(volumes.stream().map(ThinVolume::id).toList());
       }
     } catch (IOException e) {
       cause.addSuppressed(e);
     }
   }
 
-  Volume createClone(String name, ThinId origin, Set<String> tags, @Nullable Long quotaBytes)
+  ThinVolume createClone(String name, ThinId origin, Set<String> tags, @Nullable Long quotaBytes)
       throws IOException {
-    VolumeRules.checkQuota(quotaBytes);
-    var request = new Volumes.SnapshotRequest(name, origin, tags);
-    return share(List.of(request), Volume.Kind.CLONE, quotaBytes).getFirst();
+    VolumeValidator.checkQuota(quotaBytes);
+    var request = new ThinVolumeManager.SnapshotRequest(name, origin, tags);
+    return createFromOrigins(List.of(request), ThinVolume.Kind.CLONE, quotaBytes).getFirst();
   }
 
-  List<Volume> share(
-      List<Volumes.SnapshotRequest> requests, Volume.Kind kind, @Nullable Long quotaBytes)
+  List<ThinVolume> createFromOrigins(
+      List<ThinVolumeManager.SnapshotRequest> requests, ThinVolume.Kind kind, @Nullable Long quotaBytes)
       throws IOException {
     try (var _ = registry.lock()) {
       registry.requireWritable();
-      var asked = new HashSet<String>();
+      var requested = new HashSet<String>();
       for (var request : requests) {
-        registry.checkFree(request.name());
-        registry.known(request.origin());
-        VolumeRules.sorted(request.tags());
-        if (!asked.add(request.name())) {
+        registry.checkNameAvailable(request.name());
+        registry.requireVolume(request.origin());
+        VolumeValidator.validateTags(request.tags());
+        if (!requested.add(request.name())) {
           throw new StorageException.AlreadyExists(
               "'%s' appears twice in one batch; choose another name"
                   .formatted(request.name()));
@@ -166,29 +166,29 @@ final class VolumeCreator {
       if (requests.isEmpty()) {
         return List.of();
       }
-      registry.settleRollbacks();
-      var made = new ArrayList<Volume>(requests.size());
-      var pairs = new ArrayList<Pool.SnapshotPair>(requests.size());
+      registry.resolveRollbacks();
+      var created = new ArrayList<ThinVolume>(requests.size());
+      var pairs = new ArrayList<ThinPool.SnapshotPair>(requests.size());
       var now = clock.now();
-      var free = registry.names().newIds(requests.size()).iterator();
+      var free = registry.names().allocateIds(requests.size()).iterator();
       for (var request : requests) {
-        var origin = registry.known(request.origin());
+        var origin = registry.requireVolume(request.origin());
         var volume =
-            new Volume(
+            new ThinVolume(
                 request.name(),
                 free.next(),
                 origin.sizeBytes(),
                 kind,
                 origin.name(),
                 now,
-                VolumeRules.sorted(request.tags()),
-                kind == Volume.Kind.CLONE && quotaBytes == null ? origin.quotaBytes() : quotaBytes,
+                VolumeValidator.validateTags(request.tags()),
+                kind == ThinVolume.Kind.CLONE && quotaBytes == null ? origin.quotaBytes() : quotaBytes,
                 origin.externalOrigin());
-        made.add(volume);
-        pairs.add(new Pool.SnapshotPair(volume.id(), origin.id()));
+        created.add(volume);
+        pairs.add(new ThinPool.SnapshotPair(volume.id(), origin.id()));
       }
-      add(made, pool.status().snapshotTime() + 1, () -> pool.createSnapshots(pairs));
-      return List.copyOf(made);
+      add(created, pool.status().snapshotTime() + 1, () -> pool.createSnapshots(pairs));
+      return List.copyOf(created);
     }
   }
 }

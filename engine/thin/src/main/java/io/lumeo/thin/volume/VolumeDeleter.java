@@ -1,8 +1,8 @@
 package io.lumeo.thin.volume;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.thin.Pool;
-import io.lumeo.thin.Progress;
+import io.lumeo.thin.ThinPool;
+import io.lumeo.thin.PoolProgressMonitor;
 import io.lumeo.thin.ThinDevice;
 import io.lumeo.thin.ThinId;
 import java.io.IOException;
@@ -12,44 +12,44 @@ import java.io.IOException;
 final class VolumeDeleter {
   private static final System.Logger LOG = System.getLogger(VolumeDeleter.class.getName());
 
-  private final Pool pool;
-  private final Catalog catalog;
+  private final ThinPool pool;
+  private final VolumeCatalog catalog;
   private final VolumeRegistry registry;
 
-  VolumeDeleter(Pool pool, Catalog catalog, VolumeRegistry registry) {
+  VolumeDeleter(ThinPool pool, VolumeCatalog catalog, VolumeRegistry registry) {
     this.pool = pool;
     this.catalog = catalog;
     this.registry = registry;
   }
 
-  void delete(ThinId id, Progress progress) throws IOException {
-    if (!deleteAtOnce(id, progress)) {
-      giveBack(id, progress);
+  void delete(ThinId id, PoolProgressMonitor progress) throws IOException {
+    if (!deleteOrUnlink(id, progress)) {
+      reclaim(id, progress);
     }
   }
 
   /// Deletes a small volume in one update. For a large one, durably removes only the name and
   /// returns false.
-  private boolean deleteAtOnce(ThinId id, Progress progress) throws IOException {
+  private boolean deleteOrUnlink(ThinId id, PoolProgressMonitor progress) throws IOException {
     try (var _ = registry.lock()) {
-      var volume = registry.known(id);
-      Pool.stopIfAsked(progress, 0, 1, "deleting " + volume.name());
+      var volume = registry.requireVolume(id);
+      ThinPool.reportProgress(progress, 0, 1, "deleting " + volume.name());
       registry.requireWritable();
       requireDeletable(volume);
       if (isLarge(id)) {
         catalog.beginDeletion(registry.entry(volume));
-        registry.names().unname(id);
+        registry.names().unlink(id);
         return false;
       }
       pool.delete(id);
       pool.commit();
-      registry.forget(id);
+      registry.remove(id);
       progress.update(1, 1);
       return true;
     }
   }
 
-  void requireDeletable(Volume volume) throws IOException {
+  void requireDeletable(ThinVolume volume) throws IOException {
     try {
       pool.requireDeletable(volume.id());
     } catch (StorageException.Busy e) {
@@ -66,20 +66,20 @@ final class VolumeDeleter {
     return pool.details(id).mappedBlocks() > ThinDevice.UNMAP_STEP_BLOCKS;
   }
 
-  void giveBack(Progress progress) {
+  void reclaim(PoolProgressMonitor progress) {
     for (var id = registry.pollDeletion(); id != null; id = registry.pollDeletion()) {
-      if (!giveBack(id, progress)) {
+      if (!reclaim(id, progress)) {
         return;
       }
     }
   }
 
   /// Returns false if work remains.
-  private boolean giveBack(ThinId id, Progress progress) {
+  private boolean reclaim(ThinId id, PoolProgressMonitor progress) {
     try {
-      if (pool.deleteInSteps(id, progress)) {
+      if (pool.deleteIncrementally(id, progress)) {
         pool.commit();
-        registry.forgetDeleted(id);
+        registry.removeDeleted(id);
         return true;
       }
     } catch (IOException e) {
@@ -89,12 +89,12 @@ final class VolumeDeleter {
           e.getMessage());
     }
     try (var _ = registry.lock()) {
-      boolean isLeft =
-          registry.names().isNameless(id); // otherwise its id may have been reused
-      if (isLeft) {
+      boolean remains =
+          registry.names().isUnlinked(id); // otherwise its id may have been reused
+      if (remains) {
         registry.queueDeletion(id);
       }
-      return !isLeft;
+      return !remains;
     }
   }
 }

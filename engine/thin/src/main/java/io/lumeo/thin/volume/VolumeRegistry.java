@@ -3,8 +3,8 @@ package io.lumeo.thin.volume;
 import io.lumeo.block.BlockDevice;
 import io.lumeo.block.StorageException;
 import io.lumeo.problem.RemedyAction;
-import io.lumeo.thin.DeviceDetails;
-import io.lumeo.thin.Pool;
+import io.lumeo.thin.ThinDeviceDetails;
+import io.lumeo.thin.ThinPool;
 import io.lumeo.thin.PoolMode;
 import io.lumeo.thin.ThinDevice;
 import io.lumeo.thin.ThinId;
@@ -34,35 +34,35 @@ import org.jspecify.annotations.Nullable;
 public final class VolumeRegistry implements Closeable {
   private static final System.Logger LOG = System.getLogger(VolumeRegistry.class.getName());
 
-  private final Pool pool;
-  private final Catalog catalog;
+  private final ThinPool pool;
+  private final VolumeCatalog catalog;
 
   private final ReentrantLock lock = new ReentrantLock();
 
-  private final VolumeNames names = new VolumeNames();
+  private final VolumeNameIndex names = new VolumeNameIndex();
 
   /// The cached sizes of devices created by other programs. Writes cannot map blocks beyond them.
   private final Map<ThinId, Long> foreignSizes = new HashMap<>();
 
-  private final ExternalOrigins externalOrigins = new ExternalOrigins();
+  private final ExternalOriginCache externalOrigins = new ExternalOriginCache();
 
   /// Deleted devices that still hold blocks and are not currently being reclaimed.
   private final Queue<ThinId> pendingDeletions = new ArrayDeque<>();
 
   /// A held lock.
-  interface Guard extends AutoCloseable {
+  interface LockGuard extends AutoCloseable {
     @Override
     void close();
   }
 
-  VolumeRegistry(Pool pool, Catalog catalog) {
+  VolumeRegistry(ThinPool pool, VolumeCatalog catalog) {
     this.pool = pool;
     this.catalog = catalog;
-    pool.holdEventsWhile(lock::isHeldByCurrentThread);
+    pool.deferEventsWhile(lock::isHeldByCurrentThread);
   }
 
   /// Takes the reentrant lock. Pool events raised under it are delivered when it is released.
-  Guard lock() {
+  LockGuard lock() {
     lock.lock();
     return () -> {
       lock.unlock();
@@ -70,7 +70,7 @@ public final class VolumeRegistry implements Closeable {
     };
   }
 
-  VolumeNames names() {
+  VolumeNameIndex names() {
     return names;
   }
 
@@ -89,36 +89,36 @@ public final class VolumeRegistry implements Closeable {
   /// committed or another program deleted it. A read-only pool keeps them, because a repair may
   /// bring the device back.
   void reconcile() throws IOException {
-    var present = new HashMap<ThinId, DeviceDetails>();
+    var present = new HashMap<ThinId, ThinDeviceDetails>();
     for (var details : pool.devices()) {
       present.put(details.id(), details);
-      names.used(details.id());
+      names.markUsed(details.id());
     }
-    var settled = settle(present);
-    var gone = new ArrayList<ThinId>();
-    var grown = new ArrayList<Catalog.Entry>();
+    var resolved = resolve(present);
+    var stale = new ArrayList<ThinId>();
+    var grown = new ArrayList<VolumeCatalog.Entry>();
     for (var entry : catalog.entries()) {
       var volume = entry.volume();
-      if (!isSame(entry, present.get(volume.id()))) {
-        gone.add(volume.id());
+      if (!matchesDevice(entry, present.get(volume.id()))) {
+        stale.add(volume.id());
       } else if (catalog.isBeingDeleted(volume.id())) {
-        names.unname(volume.id());
+        names.unlink(volume.id());
         pendingDeletions.add(volume.id());
       } else if (!names.contains(volume.name())) {
         names.bind(volume.name(), volume.id());
-        if (VolumeRules.isUnnamed(volume.name()) && mappedSize(volume.id()) > volume.sizeBytes()) {
+        if (VolumeValidator.isDefaultName(volume.name()) && mappedSize(volume.id()) > volume.sizeBytes()) {
           grown.add(entry(volume.withSize(mappedSize(volume.id()))));
         }
       }
     }
     if (pool.status().mode() == PoolMode.WRITE) {
-      catalog.put(settled);
-      catalog.drop(gone);
+      catalog.put(resolved);
+      catalog.drop(stale);
       catalog.put(grown);
     }
     for (var details : present.values()) {
       if (!names.contains(details.id()) && !pendingDeletions.contains(details.id())) {
-        names.bind(VolumeRules.unnamed(details.id()), details.id());
+        names.bind(VolumeValidator.defaultName(details.id()), details.id());
         if (details.mappedBlocks() == 0) {
           foreignSizes.put(details.id(), 0L);
         }
@@ -128,33 +128,33 @@ public final class VolumeRegistry implements Closeable {
 
   /// Records the outcome of rollbacks that could not be recorded at the time. The outcome is
   /// inferred from the device's snapshot time, which the next snapshot overwrites.
-  void settleRollbacks() throws IOException {
+  void resolveRollbacks() throws IOException {
     if (catalog.rollbacks().isEmpty()) {
       return;
     }
-    var present = new HashMap<ThinId, DeviceDetails>();
+    var present = new HashMap<ThinId, ThinDeviceDetails>();
     for (var rollback : catalog.rollbacks()) {
       var id = rollback.entry().volume().id();
       present.put(id, pool.details(id));
     }
-    catalog.put(settle(present));
+    catalog.put(resolve(present));
   }
 
   /// Determines the valid entry of each device with a pending rollback.
-  private List<Catalog.Entry> settle(Map<ThinId, DeviceDetails> present) {
-    var settled = new ArrayList<Catalog.Entry>();
+  private List<VolumeCatalog.Entry> resolve(Map<ThinId, ThinDeviceDetails> present) {
+    var resolved = new ArrayList<VolumeCatalog.Entry>();
     for (var rollback : catalog.rollbacks()) {
       var id = rollback.entry().volume().id();
       var details = present.get(id);
       var before = catalog.entry(id);
-      if (before != null && details != null && isSame(before, details)) {
+      if (before != null && details != null && matchesDevice(before, details)) {
         boolean done = details.snapshotTime() == rollback.snapshotTime();
         var entry = done ? rollback.entry() : before;
-        catalog.assume(entry);
-        settled.add(entry);
+        catalog.putInMemory(entry);
+        resolved.add(entry);
       }
     }
-    return settled;
+    return resolved;
   }
 
   private void unbind(ThinId id) {
@@ -162,34 +162,34 @@ public final class VolumeRegistry implements Closeable {
     foreignSizes.remove(id);
   }
 
-  public static boolean isSame(Catalog.Entry entry, @Nullable DeviceDetails details) {
+  public static boolean matchesDevice(VolumeCatalog.Entry entry, @Nullable ThinDeviceDetails details) {
     return details != null
         && details.creationTime() == entry.creationTime()
         && details.transactionId() == entry.transactionId();
   }
 
-  List<Volume> list() {
+  List<ThinVolume> list() {
     try (var _ = lock()) {
       return names.ids().stream().map(this::volume).toList();
     }
   }
 
-  Volume get(String name) throws StorageException {
+  ThinVolume get(String name) throws StorageException {
     try (var _ = lock()) {
       return volume(names.id(name));
     }
   }
 
-  Volume get(ThinId id) throws StorageException {
+  ThinVolume get(ThinId id) throws StorageException {
     try (var _ = lock()) {
-      return known(id);
+      return requireVolume(id);
     }
   }
 
   /// As [#get(ThinId)], under the lock.
   ///
   /// @throws StorageException.NotFound if it was deleted
-  Volume known(ThinId id) throws StorageException {
+  ThinVolume requireVolume(ThinId id) throws StorageException {
     if (!names.contains(id)) {
       throw new StorageException.NotFound(
           "thin device %s was deleted concurrently".formatted(id),
@@ -198,21 +198,21 @@ public final class VolumeRegistry implements Closeable {
     return volume(id);
   }
 
-  Volume volume(ThinId id) {
+  ThinVolume volume(ThinId id) {
     var entry = catalog.entry(id);
     return entry != null && entry.volume().name().equals(names.name(id))
         ? entry.volume()
-        : foreign(id);
+        : foreignVolume(id);
   }
 
   /// Describes a device created by another program. Its size is the end of its mappings when first
   /// seen.
-  private Volume foreign(ThinId id) {
-    return new Volume(
-        VolumeRules.unnamed(id),
+  private ThinVolume foreignVolume(ThinId id) {
+    return new ThinVolume(
+        VolumeValidator.defaultName(id),
         id,
         foreignSizes.computeIfAbsent(id, this::mappedSize),
-        Volume.Kind.VOLUME,
+        ThinVolume.Kind.VOLUME,
         null,
         null,
         Collections.emptySortedSet(),
@@ -230,8 +230,8 @@ public final class VolumeRegistry implements Closeable {
     }
   }
 
-  void checkFree(String name) throws StorageException {
-    VolumeRules.checkNewName(name);
+  void checkNameAvailable(String name) throws StorageException {
+    VolumeValidator.checkNewName(name);
     try (var _ = lock()) {
       if (names.contains(name)) {
         throw new StorageException.AlreadyExists(
@@ -253,15 +253,15 @@ public final class VolumeRegistry implements Closeable {
   }
 
   /// Removes the entry of a deleted device exactly once, because its id may soon be reused.
-  void forgetDeleted(ThinId id) throws IOException {
+  void removeDeleted(ThinId id) throws IOException {
     try (var _ = lock()) {
-      if (names.isNameless(id)) {
-        forget(id);
+      if (names.isUnlinked(id)) {
+        remove(id);
       }
     }
   }
 
-  void forget(ThinId id) throws IOException {
+  void remove(ThinId id) throws IOException {
     var entry = catalog.entry(id);
     unbind(id);
     pendingDeletions.remove(id); // must not delete the id's next owner
@@ -279,81 +279,81 @@ public final class VolumeRegistry implements Closeable {
     }
   }
 
-  Volume update(Volume before, UnaryOperator<Volume> change) throws IOException {
+  ThinVolume update(ThinVolume before, UnaryOperator<ThinVolume> change) throws IOException {
     requireWritable();
     var after = change.apply(before);
-    var changed = new ArrayList<Catalog.Entry>();
+    var changed = new ArrayList<VolumeCatalog.Entry>();
     changed.add(entry(after));
     if (!after.name().equals(before.name())) {
       var origin = entry(before);
       for (var entry : catalog.entries()) {
-        if (entry.isMadeFrom(origin)) {
+        if (entry.isDerivedFrom(origin)) {
           changed.add(entry.withOrigin(after.name()));
         }
       }
     }
-    catalog.putTogether(changed);
+    catalog.putAtomically(changed);
     unbind(before.id());
     names.bind(after.name(), after.id());
     return after;
   }
 
   /// Creates an entry that keeps the recorded origin id.
-  Catalog.Entry entry(Volume volume) throws IOException {
+  VolumeCatalog.Entry entry(ThinVolume volume) throws IOException {
     var known = catalog.entry(volume.id());
     return entry(volume, known == null ? null : known.originId());
   }
 
-  Catalog.Entry entry(Volume volume, @Nullable ThinId originId) throws IOException {
+  VolumeCatalog.Entry entry(ThinVolume volume, @Nullable ThinId originId) throws IOException {
     var details = pool.details(volume.id());
-    return new Catalog.Entry(volume, details.transactionId(), details.creationTime(), originId);
+    return new VolumeCatalog.Entry(volume, details.transactionId(), details.creationTime(), originId);
   }
 
-  Volume rename(String name, String newName) throws IOException {
+  ThinVolume rename(String name, String newName) throws IOException {
     try (var _ = lock()) {
       var before = volume(names.id(name));
-      checkFree(newName);
+      checkNameAvailable(newName);
       return update(before, volume -> volume.withName(newName));
     }
   }
 
-  Volume relabel(ThinId id, String newName, Set<String> tags) throws IOException {
-    var sorted = VolumeRules.sorted(tags);
+  ThinVolume relabel(ThinId id, String newName, Set<String> tags) throws IOException {
+    var sorted = VolumeValidator.validateTags(tags);
     try (var _ = lock()) {
-      var before = known(id);
-      if (!newName.equals(before.name()) && !newName.equals(VolumeRules.unnamed(id))) {
-        checkFree(newName);
+      var before = requireVolume(id);
+      if (!newName.equals(before.name()) && !newName.equals(VolumeValidator.defaultName(id))) {
+        checkNameAvailable(newName);
       }
       return update(before, volume -> volume.withName(newName).withTags(sorted));
     }
   }
 
-  Volume setTags(String name, Set<String> tags) throws IOException {
+  ThinVolume setTags(String name, Set<String> tags) throws IOException {
     try (var _ = lock()) {
       var before = volume(names.id(name));
-      var sorted = VolumeRules.sorted(tags);
+      var sorted = VolumeValidator.validateTags(tags);
       return update(before, volume -> volume.withTags(sorted));
     }
   }
 
-  Volume setQuota(ThinId id, @Nullable Long quotaBytes) throws IOException {
-    VolumeRules.checkQuota(quotaBytes);
+  ThinVolume setQuota(ThinId id, @Nullable Long quotaBytes) throws IOException {
+    VolumeValidator.checkQuota(quotaBytes);
     try (var _ = lock()) {
-      var before = known(id);
+      var before = requireVolume(id);
       var after = update(before, volume -> volume.withQuota(quotaBytes));
       pool.setQuota(before.id(), quotaBlocks(after));
       return after;
     }
   }
 
-  private long quotaBlocks(Volume volume) {
+  private long quotaBlocks(ThinVolume volume) {
     var quota = volume.quotaBytes();
     return quota == null ? Long.MAX_VALUE : quota / pool.dataBlockBytes();
   }
 
   ThinDevice open(ThinId id) throws IOException {
     try (var _ = lock()) {
-      var volume = known(id);
+      var volume = requireVolume(id);
       if (catalog.entry(volume.id()) == null && pool.status().mode() == PoolMode.WRITE) {
         update(volume, UnaryOperator.identity());
       }
@@ -365,7 +365,7 @@ public final class VolumeRegistry implements Closeable {
     }
   }
 
-  @Nullable BlockDevice externalOrigin(Volume volume) throws IOException {
+  @Nullable BlockDevice externalOrigin(ThinVolume volume) throws IOException {
     var path = volume.externalOrigin();
     return path == null ? null : externalOrigins.open(path, catalog.foreignOwner());
   }

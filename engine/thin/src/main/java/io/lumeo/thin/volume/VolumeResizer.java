@@ -1,43 +1,43 @@
 package io.lumeo.thin.volume;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.thin.Pool;
+import io.lumeo.thin.ThinPool;
 import io.lumeo.thin.ThinDevice;
 import io.lumeo.thin.ThinId;
 import java.io.IOException;
 
 /// Grows and shrinks volumes, and detects a concurrent resize or rollback. Thread-safe.
 final class VolumeResizer {
-  private final Pool pool;
+  private final ThinPool pool;
   private final VolumeRegistry registry;
 
-  VolumeResizer(Pool pool, VolumeRegistry registry) {
+  VolumeResizer(ThinPool pool, VolumeRegistry registry) {
     this.pool = pool;
     this.registry = registry;
   }
 
-  Volume resize(ThinId id, long sizeBytes) throws IOException {
-    VolumeRules.checkSize(sizeBytes);
-    return resize(resizable(id), sizeBytes);
+  ThinVolume resize(ThinId id, long sizeBytes) throws IOException {
+    VolumeValidator.checkSize(sizeBytes);
+    return resize(requireResizable(id), sizeBytes);
   }
 
-  Volume resize(ThinId id, long fromBytes, long sizeBytes) throws IOException {
-    VolumeRules.checkSize(sizeBytes);
-    var before = resizable(id);
+  ThinVolume resize(ThinId id, long fromBytes, long sizeBytes) throws IOException {
+    VolumeValidator.checkSize(sizeBytes);
+    var before = requireResizable(id);
     if (before.sizeBytes() != fromBytes) {
-      throw changedMeanwhile(before);
+      throw concurrentResize(before);
     }
     return resize(before, sizeBytes);
   }
 
-  private Volume resize(Volume before, long sizeBytes) throws IOException {
-    return sizeBytes < before.sizeBytes() ? shrink(before, sizeBytes) : record(before, sizeBytes);
+  private ThinVolume resize(ThinVolume before, long sizeBytes) throws IOException {
+    return sizeBytes < before.sizeBytes() ? shrink(before, sizeBytes) : recordSize(before, sizeBytes);
   }
 
-  private Volume resizable(ThinId id) throws IOException {
+  private ThinVolume requireResizable(ThinId id) throws IOException {
     try (var _ = registry.lock()) {
       registry.requireWritable();
-      var volume = registry.known(id);
+      var volume = registry.requireVolume(id);
       if (volume.isSnapshot()) {
         throw new StorageException.InvalidArgument(
             "cannot resize '%s': it is a snapshot; clone it and resize the clone"
@@ -49,7 +49,7 @@ final class VolumeResizer {
 
   /// Runs without the lock until the size is recorded, because it may wait for another thread to
   /// free space.
-  private Volume shrink(Volume before, long sizeBytes) throws IOException {
+  private ThinVolume shrink(ThinVolume before, long sizeBytes) throws IOException {
     try (var device = registry.open(before.id())) {
       var shrink = shrink(device, before, sizeBytes);
       try {
@@ -58,47 +58,47 @@ final class VolumeResizer {
         device.flush();
         return recordShrunk(before, device, shrink, sizeBytes);
       } catch (IOException | RuntimeException e) {
-        openAsListed(device, shrink, e);
+        restoreCatalogSize(device, shrink, e);
         throw e;
       }
     }
   }
 
-  private static ThinDevice.Shrink shrink(ThinDevice device, Volume before, long sizeBytes)
+  private static ThinDevice.PendingShrink shrink(ThinDevice device, ThinVolume before, long sizeBytes)
       throws IOException {
     try {
       return device.shrink(sizeBytes);
     } catch (StorageException.Busy e) {
-      throw changedMeanwhile(before, e);
+      throw concurrentResize(before, e);
     }
   }
 
-  private Volume recordShrunk(
-      Volume before, ThinDevice device, ThinDevice.Shrink shrink, long sizeBytes)
+  private ThinVolume recordShrunk(
+      ThinVolume before, ThinDevice device, ThinDevice.PendingShrink shrink, long sizeBytes)
       throws IOException {
     try (var _ = registry.lock()) {
       // A rollback to a snapshot of the old size changes nothing in the catalog.
-      device.requireInForce(shrink);
-      return record(before, sizeBytes);
+      device.requireCurrent(shrink);
+      return recordSize(before, sizeBytes);
     } catch (StorageException.Busy e) {
-      throw changedMeanwhile(before, e);
+      throw concurrentResize(before, e);
     }
   }
 
   /// Resets open handles to the catalog's size after a failed shrink.
-  private void openAsListed(ThinDevice device, ThinDevice.Shrink shrink, Exception cause) {
+  private void restoreCatalogSize(ThinDevice device, ThinDevice.PendingShrink shrink, Exception cause) {
     try (var _ = registry.lock()) {
-      device.takeBack(shrink, registry.known(device.id()).sizeBytes());
+      device.abortShrink(shrink, registry.requireVolume(device.id()).sizeBytes());
     } catch (StorageException e) {
       cause.addSuppressed(e);
     }
   }
 
-  private Volume record(Volume before, long sizeBytes) throws IOException {
+  private ThinVolume recordSize(ThinVolume before, long sizeBytes) throws IOException {
     try (var _ = registry.lock()) {
-      var now = registry.known(before.id());
+      var now = registry.requireVolume(before.id());
       if (now.sizeBytes() != before.sizeBytes()) {
-        throw changedMeanwhile(now);
+        throw concurrentResize(now);
       }
       var after = registry.update(now, volume -> volume.withSize(sizeBytes));
       pool.setSize(before.id(), sizeBytes);
@@ -106,13 +106,13 @@ final class VolumeResizer {
     }
   }
 
-  private static StorageException changedMeanwhile(Volume volume, StorageException cause) {
-    var changed = changedMeanwhile(volume);
+  private static StorageException concurrentResize(ThinVolume volume, StorageException cause) {
+    var changed = concurrentResize(volume);
     changed.initCause(cause);
     return changed;
   }
 
-  private static StorageException changedMeanwhile(Volume volume) {
+  private static StorageException concurrentResize(ThinVolume volume) {
     return new StorageException.Busy(
         "the size of '%s' was changed concurrently; check it and retry if needed"
             .formatted(volume.name()));

@@ -3,7 +3,7 @@ package io.lumeo.thin.metadata;
 import io.lumeo.block.MemoryDevice;
 import io.lumeo.testing.Nightly;
 import io.lumeo.testing.Timeouts;
-import io.lumeo.thin.Pool;
+import io.lumeo.thin.ThinPool;
 import io.lumeo.thin.ThinId;
 import java.io.IOException;
 import java.util.List;
@@ -23,7 +23,7 @@ public final class MappingLincheckTest {
   private static final int SPREAD = 100;
 
   private final PoolMetadata metadata;
-  private final DeviceState device;
+  private final ThinDeviceState device;
   private int nextSnapshot = 1;
 
   /// A device whose tree has two levels, so that nodes come and go.
@@ -44,14 +44,14 @@ public final class MappingLincheckTest {
   /// Whether the block is mapped.
   @Operation
   public boolean lookup(@Param(name = "block") int block) throws IOException {
-    return metadata.lookup(device, (long) block * SPREAD) != Mapping.HOLE;
+    return metadata.lookup(device, (long) block * SPREAD) != BlockMapping.HOLE;
   }
 
   /// Maps a hole. Returns whether it was one.
   @Operation(nonParallelGroup = "metadata lock")
   public boolean map(@Param(name = "block") int block) throws IOException {
     long virtualBlock = (long) block * SPREAD;
-    if (metadata.lookup(device, virtualBlock) != Mapping.HOLE) {
+    if (metadata.lookup(device, virtualBlock) != BlockMapping.HOLE) {
       return false;
     }
     metadata.provision(device, virtualBlock, metadata.reserveDataBlock());
@@ -66,7 +66,7 @@ public final class MappingLincheckTest {
 
   @Operation(nonParallelGroup = "metadata lock")
   public void snapshot() throws IOException {
-    metadata.createSnapshots(List.of(new Pool.SnapshotPair(new ThinId(nextSnapshot++), device.id)));
+    metadata.createSnapshots(List.of(new ThinPool.SnapshotPair(new ThinId(nextSnapshot++), device.id)));
   }
 
   @Operation(nonParallelGroup = "metadata lock")
@@ -102,7 +102,7 @@ public final class MappingLincheckTest {
 
   @Nightly
   @Test
-  void aLookUpAnswersWhatWasSoAtOneMoment() {
+  void lookupsAreLinearizable() {
     new StressOptions()
         .invocationTimeout$lincheck(Timeouts.HANG.toMillis()) // the default is 20 s
         .iterations(10)

@@ -1,8 +1,8 @@
 package io.lumeo.thin.repair;
 
-import static io.lumeo.thin.repair.ScenarioPool.BLOCK;
-import static io.lumeo.thin.repair.ScenarioPool.assertHolds;
-import static io.lumeo.thin.repair.ScenarioPool.bytes;
+import static io.lumeo.thin.repair.ThinPoolFixture.BLOCK;
+import static io.lumeo.thin.repair.ThinPoolFixture.assertHolds;
+import static io.lumeo.thin.repair.ThinPoolFixture.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -11,16 +11,16 @@ import io.lumeo.block.ZeroMode;
 import io.lumeo.testing.Fault;
 import io.lumeo.testing.Fault.Operation;
 import io.lumeo.testing.SeededTest;
-import io.lumeo.thin.Background;
+import io.lumeo.thin.BackgroundTask;
 import io.lumeo.thin.ModelPool;
-import io.lumeo.thin.Pool;
+import io.lumeo.thin.ThinPool;
 import io.lumeo.thin.PoolEvent;
 import io.lumeo.thin.PoolMode;
 import io.lumeo.thin.PoolOptions;
-import io.lumeo.thin.Progress;
+import io.lumeo.thin.PoolProgressMonitor;
 import io.lumeo.thin.ThinDevice;
 import io.lumeo.thin.ThinId;
-import io.lumeo.thin.Traffic;
+import io.lumeo.thin.DiskIoCounter;
 import io.lumeo.thin.metadata.PoolMetadata;
 import java.io.IOException;
 import java.util.Random;
@@ -33,7 +33,7 @@ class NeedsCheckScenariosTest {
 
   /// Asserts that the pool is read-only, needs a check, and still has the device's two committed
   /// blocks (1 and 2).
-  private static void assertBackAtLastCommit(ScenarioPool scenario, ThinDevice device)
+  private static void assertBackAtLastCommit(ThinPoolFixture scenario, ThinDevice device)
       throws IOException {
     var pool = scenario.pool();
     assertThat(pool.status().mode()).isEqualTo(PoolMode.READ_ONLY);
@@ -55,10 +55,10 @@ class NeedsCheckScenariosTest {
   }
 
   /// Asserts that the pool reopens read-only until the flag is cleared.
-  private static void assertReadOnlyUntilCleared(ScenarioPool scenario) throws IOException {
-    scenario.checkSound();
+  private static void assertReadOnlyUntilCleared(ThinPoolFixture scenario) throws IOException {
+    scenario.checkConsistent();
     try (var again =
-        Pool.open(scenario.metadata, scenario.data, PoolOptions.DEFAULT, scenario.clock)) {
+        ThinPool.open(scenario.metadata, scenario.data, PoolOptions.DEFAULT, scenario.clock)) {
       assertThat(again.status().mode()).isEqualTo(PoolMode.READ_ONLY);
       assertThat(again.status().needsCheck()).isTrue();
       var device = again.openDevice(new ThinId(0), 8 * BLOCK, false, null);
@@ -72,7 +72,7 @@ class NeedsCheckScenariosTest {
     }
     PoolMetadata.clearNeedsCheck(scenario.metadata);
     try (var again =
-        Pool.open(scenario.metadata, scenario.data, PoolOptions.DEFAULT, scenario.clock)) {
+        ThinPool.open(scenario.metadata, scenario.data, PoolOptions.DEFAULT, scenario.clock)) {
       assertThat(again.status().mode()).isEqualTo(PoolMode.WRITE);
       assertThat(again.status().needsCheck()).isFalse();
       var device = again.openDevice(new ThinId(0), 8 * BLOCK, false, null);
@@ -81,10 +81,10 @@ class NeedsCheckScenariosTest {
       assertHolds(device, 0, BLOCK, 1);
       assertHolds(device, 4 * BLOCK, BLOCK, 9);
     }
-    scenario.checkSound();
+    scenario.checkConsistent();
   }
 
-  private static ThinDevice committed(ScenarioPool scenario) throws IOException {
+  private static ThinDevice committed(ThinPoolFixture scenario) throws IOException {
     var device = scenario.create(0, 8);
     device.write(0, bytes(1, BLOCK));
     device.write(BLOCK, bytes(2, BLOCK));
@@ -93,10 +93,10 @@ class NeedsCheckScenariosTest {
   }
 
   /// An injected disk failure.
-  private static final class Broken extends IOException {
+  private static final class DiskFailureException extends IOException {
     private static final long serialVersionUID = 1;
 
-    Broken() {
+    DiskFailureException() {
       super("injected");
     }
   }
@@ -107,7 +107,7 @@ class NeedsCheckScenariosTest {
     return (operation, at, _) -> {
       if (operation == kind && !done[0] && offset.apply(at)) {
         done[0] = true;
-        throw new Broken();
+        throw new DiskFailureException();
       }
     };
   }
@@ -120,7 +120,7 @@ class NeedsCheckScenariosTest {
 
   @Test
   void aRollBackThatCannotBeCommittedLeavesContentAndSizeAsTheyWere() throws IOException {
-    var scenario = new ScenarioPool(16);
+    var scenario = new ThinPoolFixture(16);
     var device = committed(scenario);
     scenario.pool().createSnapshot(new ThinId(1), new ThinId(0));
     device.write(0, bytes(7, BLOCK));
@@ -129,12 +129,12 @@ class NeedsCheckScenariosTest {
 
     assertThatThrownBy(
             () -> scenario.pool().rollBack(new ThinId(0), new ThinId(1), null, 4 * BLOCK, null))
-        .isInstanceOf(Broken.class);
+        .isInstanceOf(DiskFailureException.class);
 
     assertThat(device.sizeBytes()).isEqualTo(8 * BLOCK);
     assertHolds(device, 0, BLOCK, 7);
     assertThatThrownBy(scenario.pool()::close).isInstanceOf(StorageException.Failed.class);
-    scenario.checkSound();
+    scenario.checkConsistent();
   }
 
   @Test
@@ -157,12 +157,12 @@ class NeedsCheckScenariosTest {
 
   private static void commitFails(
       Operation operation, LongFunction<Boolean> offset, boolean ofMetadata) throws IOException {
-    var scenario = new ScenarioPool(16);
+    var scenario = new ThinPoolFixture(16);
     var device = committed(scenario);
     device.write(2 * BLOCK, bytes(3, BLOCK));
     var disk = ofMetadata ? scenario.metadata : scenario.data;
     disk.inject(once(operation, offset));
-    assertThatThrownBy(device::flush).isInstanceOf(Broken.class);
+    assertThatThrownBy(device::flush).isInstanceOf(DiskFailureException.class);
     assertBackAtLastCommit(scenario, device);
     assertReadOnlyUntilCleared(scenario);
   }
@@ -172,7 +172,7 @@ class NeedsCheckScenariosTest {
     boolean broke = false;
     // The n-th read of a change, for each n there is.
     for (int n = 1; ; n++) {
-      var scenario = new ScenarioPool(2048);
+      var scenario = new ThinPoolFixture(2048);
       try (var device = committed(scenario)) {
         for (int id = 1; id <= 300; id++) {
           scenario.pool().createThin(new ThinId(id * 2));
@@ -204,12 +204,12 @@ class NeedsCheckScenariosTest {
 
   @Test
   void aMetadataBlockThatCannotBeReadFailsTheReadAndNothingElse() throws IOException {
-    try (var scenario = new ScenarioPool(16)) {
+    try (var scenario = new ThinPoolFixture(16)) {
       committed(scenario).close();
       scenario.reopen(PoolOptions.DEFAULT.withMetadataCacheBytes(0));
       var device = scenario.device(0, 8);
       scenario.metadata.inject(Fault.always(Operation.READ));
-      assertThatThrownBy(() -> ScenarioPool.read(device)).hasMessageContaining("injected");
+      assertThatThrownBy(() -> ThinPoolFixture.read(device)).hasMessageContaining("injected");
       scenario.metadata.inject(Fault.NONE);
       assertHolds(device, 0, BLOCK, 1);
       device.write(0, bytes(1, BLOCK));
@@ -218,16 +218,16 @@ class NeedsCheckScenariosTest {
   }
 
   @Test
-  void aDeviceWhoseCreationIsLostFailsClearlyAndOthersGoOn() throws IOException {
-    var scenario = new ScenarioPool(16);
+  void lostDeviceFailsClearlyAndOthersContinue() throws IOException {
+    var scenario = new ThinPoolFixture(16);
     var device = committed(scenario);
     var lost = scenario.snapshot(1, 0, 8);
     var empty = scenario.create(2, 8);
     lost.write(0, bytes(5, BLOCK));
     scenario.metadata.inject(once(Operation.WRITE, _ -> true));
-    assertThatThrownBy(lost::flush).isInstanceOf(Broken.class);
+    assertThatThrownBy(lost::flush).isInstanceOf(DiskFailureException.class);
     for (var gone : new ThinDevice[] {lost, empty}) {
-      assertThatThrownBy(() -> ScenarioPool.read(gone))
+      assertThatThrownBy(() -> ThinPoolFixture.read(gone))
           .isInstanceOf(StorageException.Failed.class)
           .hasMessageContaining("was lost");
       assertThatThrownBy(() -> gone.write(0, bytes(6, BLOCK)))
@@ -244,15 +244,15 @@ class NeedsCheckScenariosTest {
 
   @Test
   @DisplayName("needs-check-blocks-writing")
-  void aPoolThatNeedsACheckTakesOverwritesAtMost() throws IOException {
-    var scenario = new ScenarioPool(16);
+  void poolThatNeedsACheckAllowsOnlyOverwrites() throws IOException {
+    var scenario = new ThinPoolFixture(16);
     var device = committed(scenario);
     scenario.pool().createSnapshot(new ThinId(1), new ThinId(0));
     device.write(0, bytes(1, BLOCK));
     scenario.pool().commit();
     device.write(2 * BLOCK, bytes(3, BLOCK));
     scenario.data.inject(once(Operation.FLUSH, _ -> true));
-    assertThatThrownBy(device::flush).isInstanceOf(Broken.class);
+    assertThatThrownBy(device::flush).isInstanceOf(DiskFailureException.class);
     // As in the kernel, mapped exclusive blocks can be overwritten.
     device.write(0, bytes(7, 100));
     assertHolds(device, 0, 100, 7);
@@ -279,8 +279,8 @@ class NeedsCheckScenariosTest {
   /// The superblock was written but its flush failed, so either commit may survive a power failure.
   /// Blocks that the last commit unshared still belong to a snapshot in the previous one.
   @Test
-  void nothingIsOverwrittenWhileTheLastCommitMayBeAnother() throws IOException {
-    var scenario = new ScenarioPool(16);
+  void nothingIsOverwrittenWhileTheLastCommitIsUncertain() throws IOException {
+    var scenario = new ThinPoolFixture(16);
     var device = committed(scenario);
     scenario.pool().createSnapshot(new ThinId(1), new ThinId(0));
     scenario.pool().commit();
@@ -288,10 +288,10 @@ class NeedsCheckScenariosTest {
     int[] flushes = {0};
     scenario.metadata.inject((operation, _, _) -> {
       if (operation == Operation.FLUSH && ++flushes[0] > 1) {
-        throw new Broken();
+        throw new DiskFailureException();
       }
     });
-    assertThatThrownBy(device::flush).isInstanceOf(Broken.class);
+    assertThatThrownBy(device::flush).isInstanceOf(DiskFailureException.class);
 
     assertThatThrownBy(() -> device.write(0, bytes(7, 100)))
         .isInstanceOf(StorageException.ReadOnly.class);
@@ -299,7 +299,7 @@ class NeedsCheckScenariosTest {
     var random = new Random(1);
     for (int i = 0; i < 20; i++) {
       var pool =
-          Pool.open(
+          ThinPool.open(
               scenario.metadata.crash(random),
               scenario.data.copy(),
               PoolOptions.DEFAULT,
@@ -312,13 +312,13 @@ class NeedsCheckScenariosTest {
 
   /// A file system mounted with `discard` sends them whatever the pool's mode is.
   @Test
-  void aPoolThatNeedsACheckTakesDiscardsAndDoesNothing() throws IOException {
-    var scenario = new ScenarioPool(16);
+  void poolThatNeedsACheckIgnoresDiscards() throws IOException {
+    var scenario = new ThinPoolFixture(16);
     var device = committed(scenario);
     scenario.data.inject(once(Operation.FLUSH, _ -> true));
     device.write(2 * BLOCK, bytes(3, BLOCK));
-    assertThatThrownBy(device::flush).isInstanceOf(Broken.class);
-    var traffic = new Traffic();
+    assertThatThrownBy(device::flush).isInstanceOf(DiskFailureException.class);
+    var traffic = new DiskIoCounter();
     scenario.metadata.inject(traffic);
     scenario.data.inject(traffic);
 
@@ -336,29 +336,29 @@ class NeedsCheckScenariosTest {
 
   @Test
   @DisplayName("needs-check-cleared-by-check")
-  void theMarkIsKeptUntilItIsTakenAway() throws IOException {
-    try (var scenario = new ScenarioPool(16)) {
+  void needsCheckPersistsUntilCleared() throws IOException {
+    try (var scenario = new ThinPoolFixture(16)) {
       committed(scenario);
       scenario.pool().close();
       var metadata = PoolMetadata.open(scenario.metadata, 1 << 20, true);
       metadata.setNeedsCheck(true);
       metadata.seal().write();
-      var report = new MetadataCheck(scenario.metadata, Progress.NONE).run();
+      var report = new MetadataChecker(scenario.metadata, PoolProgressMonitor.NONE).run();
       assertThat(report.needsCheck()).isTrue();
       assertThat(report.problems()).isEmpty();
-      assertThat(report.isSound()).isFalse();
+      assertThat(report.isClean()).isFalse();
       assertReadOnlyUntilCleared(scenario);
     }
   }
 
   @Test
   void aPoolWhoseLastCommitCannotBeReadFails() throws IOException {
-    var scenario = new ScenarioPool(16);
+    var scenario = new ThinPoolFixture(16);
     var device = committed(scenario);
     device.write(2 * BLOCK, bytes(3, BLOCK));
     scenario.metadata.inject((operation, _, _) -> {
       if (operation != Operation.FLUSH) {
-        throw new Broken();
+        throw new DiskFailureException();
       }
     });
     assertThatThrownBy(device::flush).isInstanceOf(IOException.class);
@@ -366,8 +366,8 @@ class NeedsCheckScenariosTest {
     assertThat(scenario.pool().statusLine()).isEqualTo("Fail");
     assertThat(scenario.pool().thinStatusLine(new ThinId(0))).isEqualTo("Fail");
     for (var refused :
-        new Background.Work[] {
-          () -> ScenarioPool.read(device),
+        new BackgroundTask.Work[] {
+          () -> ThinPoolFixture.read(device),
           () -> device.write(0, bytes(1, 1)),
           device::flush,
           () -> scenario.pool().message("create_thin 4"),
@@ -380,7 +380,7 @@ class NeedsCheckScenariosTest {
     device.close();
     scenario.pool().close();
     scenario.metadata.inject(Fault.NONE);
-    scenario.checkSound();
+    scenario.checkConsistent();
   }
 
   /// Fails any single operation of either disk, at any point of a history. The pool must stay
@@ -388,7 +388,7 @@ class NeedsCheckScenariosTest {
   @SeededTest(seeds = 60)
   void oneFailureAnywhereLosesNothingThatWasAcknowledged(Random random) throws IOException {
     var scenario =
-        new ScenarioPool(1 << 20, 128, BLOCK, PoolOptions.DEFAULT.withMetadataCacheBytes(0));
+        new ThinPoolFixture(1 << 20, 128, BLOCK, PoolOptions.DEFAULT.withMetadataCacheBytes(0));
     var model = new ModelPool(random, scenario.pool());
     var kinds = Operation.values();
     var disk = random.nextInt(3) == 0 ? scenario.data : scenario.metadata;
@@ -408,12 +408,12 @@ class NeedsCheckScenariosTest {
     } catch (StorageException.Failed e) {
       assertThat(failed).isTrue();
     }
-    scenario.checkSound();
+    scenario.checkConsistent();
     if (PoolMetadata.open(scenario.metadata, 0, false).needsCheck()) {
       PoolMetadata.clearNeedsCheck(scenario.metadata);
     }
     try (var again =
-        Pool.open(scenario.metadata, scenario.data, PoolOptions.DEFAULT, scenario.clock)) {
+        ThinPool.open(scenario.metadata, scenario.data, PoolOptions.DEFAULT, scenario.clock)) {
       model.checkAfterCrash(again);
     }
   }

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.thin.DeviceDetails;
-import io.lumeo.thin.Progress;
+import io.lumeo.thin.ThinDeviceDetails;
+import io.lumeo.thin.PoolProgressMonitor;
 import io.lumeo.thin.ThinId;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -21,7 +21,7 @@ class TransactionIdScenariosTest {
   @Test
   @DisplayName("transaction id: set")
   void itIsSetWhenTheCurrentOneIsKnown() throws IOException {
-    try (var scenario = new ScenarioPool(16)) {
+    try (var scenario = new ThinPoolFixture(16)) {
       scenario.pool().message("set_transaction_id 0 5");
       scenario.pool().message("set_transaction_id 5 3");
       assertThat(scenario.pool().status().transactionId()).isEqualTo(3);
@@ -32,7 +32,7 @@ class TransactionIdScenariosTest {
   @Test
   @DisplayName("transaction id: mismatch fails")
   void aMismatchIsRefused() throws IOException {
-    try (var scenario = new ScenarioPool(16)) {
+    try (var scenario = new ThinPoolFixture(16)) {
       scenario.pool().message("set_transaction_id 0 5");
       assertThatThrownBy(() -> scenario.pool().message("set_transaction_id 4 6"))
           .isInstanceOf(StorageException.InvalidArgument.class)
@@ -44,7 +44,7 @@ class TransactionIdScenariosTest {
   @Test
   @DisplayName("transaction id: survives reopen")
   void itSurvivesReopeningAndAPowerCut() throws IOException {
-    try (var scenario = new ScenarioPool(16)) {
+    try (var scenario = new ThinPoolFixture(16)) {
       scenario.pool().message("set_transaction_id 0 9223372036854775807");
       assertThat(scenario.reopen().status().transactionId()).isEqualTo(Long.MAX_VALUE);
       scenario.pool().message("set_transaction_id 9223372036854775807 7");
@@ -53,8 +53,8 @@ class TransactionIdScenariosTest {
   }
 
   @Test
-  void itHas64BitsAndNoSign() throws IOException {
-    try (var scenario = new ScenarioPool(16)) {
+  void isAnUnsigned64BitNumber() throws IOException {
+    try (var scenario = new ThinPoolFixture(16)) {
       scenario.pool().message("set_transaction_id 0 18446744073709551615");
       scenario.pool().message("create_thin 0");
       assertThat(scenario.reopen().statusLine()).startsWith("18446744073709551615 ");
@@ -70,7 +70,7 @@ class TransactionIdScenariosTest {
       scenario.pool().close();
 
       var dump = new ByteArrayOutputStream();
-      new MetadataDump(scenario.metadata, dump, Progress.NONE).run();
+      new MetadataDumper(scenario.metadata, dump, PoolProgressMonitor.NONE).run();
       assertThat(dump.toString(StandardCharsets.US_ASCII))
           .contains(" transaction=\"7\"")
           .contains("dev_id=\"0\" mapped_blocks=\"0\" transaction=\"18446744073709551615\"");
@@ -79,14 +79,14 @@ class TransactionIdScenariosTest {
 
   @Test
   void aDeviceKeepsTheTransactionIdOfItsCreation() throws IOException {
-    try (var scenario = new ScenarioPool(16)) {
+    try (var scenario = new ThinPoolFixture(16)) {
       scenario.pool().message("create_thin 0");
       scenario.pool().message("set_transaction_id 0 4");
       scenario.pool().message("create_snap 1 0");
       assertThat(scenario.reopen().devices())
           .containsExactly(
-              new DeviceDetails(new ThinId(0), 0, 0, 0, 1),
-              new DeviceDetails(new ThinId(1), 0, 4, 1, 1));
+              new ThinDeviceDetails(new ThinId(0), 0, 0, 0, 1),
+              new ThinDeviceDetails(new ThinId(1), 0, 4, 1, 1));
     }
   }
 }

@@ -7,9 +7,9 @@ import io.lumeo.block.FileDevice;
 import io.lumeo.block.StorageException;
 import io.lumeo.testing.Timeouts;
 import io.lumeo.testing.rig.ThinTools;
-import io.lumeo.thin.ForgetfulDevice;
+import io.lumeo.thin.NullDataDevice;
 import io.lumeo.thin.PoolOptions;
-import io.lumeo.thin.Progress;
+import io.lumeo.thin.PoolProgressMonitor;
 import io.lumeo.thin.SimulatedPoolClock;
 import io.lumeo.thin.ThinId;
 import java.io.IOException;
@@ -38,15 +38,15 @@ class LargeDeletionIT {
   @TempDir private Path directory;
 
   private PoolFiles files;
-  private Volumes volumes;
+  private ThinVolumeManager volumes;
 
   @BeforeEach
   void createALargeVolume() throws IOException {
     files = PoolFiles.in(Files.createDirectory(directory.resolve("pool")));
     var format =
-        new Volumes.Format(
+        new ThinVolumeManager.FormatOptions(
             BLOCK, BLOCKS * BLOCK, 8 << 20, PoolOptions.DEFAULT.withErrorIfNoSpace(true));
-    Volumes.create(files, format, new SimulatedPoolClock()).close();
+    ThinVolumeManager.create(files, format, new SimulatedPoolClock()).close();
     volumes = open(files);
     volumes.createVolume("large", BLOCKS * BLOCK, Set.of(), null, null);
     volumes.createVolume("small", BLOCKS * BLOCK, Set.of(), null, null);
@@ -55,11 +55,11 @@ class LargeDeletionIT {
   }
 
   /// The data content is irrelevant here.
-  private static Volumes open(PoolFiles files) throws IOException {
-    return Volumes.open(
+  private static ThinVolumeManager open(PoolFiles files) throws IOException {
+    return ThinVolumeManager.open(
         files,
         FileDevice.open(files.metadata(), FileDevice.AccessMode.READ_WRITE),
-        new ForgetfulDevice(BLOCKS * BLOCK),
+        new NullDataDevice(BLOCKS * BLOCK),
         null,
         new SimulatedPoolClock());
   }
@@ -77,11 +77,11 @@ class LargeDeletionIT {
   @AfterEach
   void closeAndCheck() throws IOException {
     volumes.close();
-    assertSound(files);
+    assertConsistent(files);
   }
 
-  private static void assertSound(PoolFiles files) throws IOException {
-    assertThat(Volumes.check(files, Progress.NONE).problems()).isEmpty();
+  private static void assertConsistent(PoolFiles files) throws IOException {
+    assertThat(ThinVolumeManager.check(files, PoolProgressMonitor.NONE).problems()).isEmpty();
     ThinTools.expectClean(files.metadata());
   }
 
@@ -89,12 +89,12 @@ class LargeDeletionIT {
     return names(volumes);
   }
 
-  private static List<String> names(Volumes of) {
-    return of.list().stream().map(Volume::name).toList();
+  private static List<String> names(ThinVolumeManager of) {
+    return of.list().stream().map(ThinVolume::name).toList();
   }
 
   /// Records the reported progress, and runs an action at each step.
-  private static final class Steps implements Progress {
+  private static final class ProgressRecorder implements PoolProgressMonitor {
     final List<Long> done = new ArrayList<>();
     private final Step step;
 
@@ -102,7 +102,7 @@ class LargeDeletionIT {
       boolean take(int number) throws Exception;
     }
 
-    Steps(Step step) {
+    ProgressRecorder(Step step) {
       this.step = step;
     }
 
@@ -122,7 +122,7 @@ class LargeDeletionIT {
   void othersAreServedWhileItIsDeleted() throws IOException {
     // The first report precedes all work and is made under the lock.
     var steps =
-        new Steps(number ->
+        new ProgressRecorder(number ->
             number == 1
                 || CompletableFuture.supplyAsync(() -> useOthers(number))
                     .get(Timeouts.HANG.toSeconds(), TimeUnit.SECONDS));
@@ -134,11 +134,11 @@ class LargeDeletionIT {
 
   /// A thread that waits for the id gets it before the deletion returns.
   @Test
-  void whoTakesItsNumberAtOnceKeepsIt() throws Exception {
+  void immediatelyReusedIdIsNotDeleted() throws Exception {
     var id = volumes.get("large").id();
     var next = new CompletableFuture<Void>();
     Thread.ofPlatform().start(() -> next.completeAsync(() -> takeNumber(id), Runnable::run));
-    volumes.delete("large", Progress.NONE);
+    volumes.delete("large", PoolProgressMonitor.NONE);
     next.get(Timeouts.HANG.toSeconds(), TimeUnit.SECONDS);
     assertThat(names()).containsExactlyInAnyOrder("small", "thin-" + id);
     volumes.close();
@@ -165,7 +165,7 @@ class LargeDeletionIT {
       volumes.createSnapshot("s" + number, "small", Set.of());
       write("small", 100 + number, 1);
       volumes.createVolume("large", BLOCK, Set.of(), null, null);
-      volumes.delete("large", Progress.NONE);
+      volumes.delete("large", PoolProgressMonitor.NONE);
       return true;
     } catch (IOException e) {
       throw new AssertionError(e);
@@ -173,10 +173,10 @@ class LargeDeletionIT {
   }
 
   @Test
-  void whereverADeletionIsCutTheNextOpeningEndsIt() throws IOException {
+  void interruptedDeletionCompletesAtTheNextOpen() throws IOException {
     var cut = new ArrayList<PoolFiles>();
     var steps =
-        new Steps(number -> {
+        new ProgressRecorder(number -> {
           if (number > 1) {
             volumes.flush();
             cut.add(copy("cut" + number));
@@ -189,7 +189,7 @@ class LargeDeletionIT {
     Files.copy(cut.getFirst().catalog(), beforeItsEndWasWrittenDown.catalog(), REPLACE_EXISTING);
     cut.add(beforeItsEndWasWrittenDown);
     for (var pool : cut) {
-      assertThatAllIsGivenBack(pool, 10);
+      assertAllReclaimed(pool, 10);
     }
   }
 
@@ -200,57 +200,57 @@ class LargeDeletionIT {
     return copy;
   }
 
-  private static void assertThatAllIsGivenBack(PoolFiles pool, long expectedBlocks)
+  private static void assertAllReclaimed(PoolFiles pool, long expectedBlocks)
       throws IOException {
     try (var found = open(pool)) {
       assertThat(names(found)).doesNotContain("large").noneMatch(name -> name.startsWith("thin-"));
       assertThat(found.status().dataUsedBlocks()).isEqualTo(expectedBlocks);
     }
-    assertSound(pool);
+    assertConsistent(pool);
   }
 
   @Test
-  void whatWasStoppedGoesOnWithTheNext() throws IOException {
-    volumes.delete("large", new Steps(number -> number < 3));
+  void canceledReclaimResumesWithTheNextCall() throws IOException {
+    volumes.delete("large", new ProgressRecorder(number -> number < 3));
     assertThat(names()).containsExactly("small");
     assertThat(volumes.status().dataUsedBlocks()).isBetween(1_000L, LARGE - 1_000L);
 
-    volumes.giveBack(Progress.NONE);
+    volumes.reclaim(PoolProgressMonitor.NONE);
     assertThat(volumes.status().dataUsedBlocks()).isEqualTo(10);
     assertThat(volumes.status().deviceCount()).isEqualTo(1);
   }
 
   /// Pool messages address devices by id, including deleted ones that are not yet reclaimed.
   @Test
-  void whoGetsTheNumberOfADeletedVolumeKeepsWhatItHolds() throws IOException {
+  void deviceThatReusesADeletedIdKeepsItsData() throws IOException {
     var number = volumes.get("large").id();
-    volumes.delete("large", new Steps(step -> step < 3));
+    volumes.delete("large", new ProgressRecorder(step -> step < 3));
     volumes.message("delete " + number);
     volumes.message("create_thin " + number);
 
-    volumes.giveBack(Progress.NONE);
+    volumes.reclaim(PoolProgressMonitor.NONE);
 
     assertThat(names()).containsExactlyInAnyOrder("small", "thin-" + number);
   }
 
   /// The snapshot shares the first half of the leaves; those are not touched.
   @Test
-  void whatASnapshotSharesStays() throws IOException {
+  void blocksSharedWithASnapshotAreKept() throws IOException {
     volumes.createSnapshot("s", "large", Set.of());
     write("large", LARGE / 2, LARGE / 10);
     assertThat(volumes.status().dataUsedBlocks()).isEqualTo(10 + LARGE + LARGE / 10);
-    volumes.delete("large", Progress.NONE);
+    volumes.delete("large", PoolProgressMonitor.NONE);
     assertThat(names()).containsExactly("small", "s");
     assertThat(volumes.status().dataUsedBlocks()).isEqualTo(10 + LARGE);
-    assertThat(volumes.usage("s", Progress.NONE).exclusiveBytes()).isEqualTo(LARGE * BLOCK);
+    assertThat(volumes.usage("s", PoolProgressMonitor.NONE).exclusiveBytes()).isEqualTo(LARGE * BLOCK);
   }
 
   @Test
-  void whatAVolumeHeldBeforeARollbackIsGivenBackInSteps() throws IOException {
+  void rolledBackContentIsReclaimedIncrementally() throws IOException {
     volumes.createSnapshot("s", "small", Set.of());
     volumes.createClone("work", "s", Set.of());
     write("work", 0, 9_000);
-    volumes.delete("large", Progress.NONE);
+    volumes.delete("large", PoolProgressMonitor.NONE);
     write("work", 9_000, 31_000);
     long snapshotOnly = 10;
 
@@ -258,10 +258,10 @@ class LargeDeletionIT {
     volumes.rollback(work.id(), volumes.get("s").id());
     assertThat(names()).containsExactly("small", "s", "work");
     assertThat(volumes.status().dataUsedBlocks()).isGreaterThan(40_000);
-    assertThatAllIsGivenBack(copy("rolled-back"), snapshotOnly);
+    assertAllReclaimed(copy("rolled-back"), snapshotOnly);
 
-    var steps = new Steps(_ -> true);
-    volumes.giveBack(steps);
+    var steps = new ProgressRecorder(_ -> true);
+    volumes.reclaim(steps);
     assertThat(steps.done).hasSizeGreaterThan(3);
     assertThat(volumes.status().dataUsedBlocks()).isEqualTo(snapshotOnly);
     assertThat(volumes.details(work).orElseThrow().mappedBlocks()).isEqualTo(10);

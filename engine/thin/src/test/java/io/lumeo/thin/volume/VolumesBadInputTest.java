@@ -6,15 +6,15 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.lumeo.block.FileDevice;
 import io.lumeo.block.MemoryDevice;
 import io.lumeo.block.StorageException;
-import io.lumeo.thin.AutoExtension;
+import io.lumeo.thin.AutoExtendConfig;
 import io.lumeo.thin.FormatIT;
 import io.lumeo.thin.MetadataImage;
-import io.lumeo.thin.Pool;
+import io.lumeo.thin.ThinPool;
 import io.lumeo.thin.PoolMode;
 import io.lumeo.thin.PoolOptions;
-import io.lumeo.thin.Progress;
-import io.lumeo.thin.metadata.Mapping;
-import io.lumeo.thin.repair.MetadataTools;
+import io.lumeo.thin.PoolProgressMonitor;
+import io.lumeo.thin.metadata.BlockMapping;
+import io.lumeo.thin.repair.OfflineMetadataTools;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.RandomAccessFile;
@@ -46,7 +46,7 @@ class VolumesBadInputTest {
   @BeforeEach
   void create() throws IOException {
     files = PoolFiles.in(directory);
-    try (var volumes = Volumes.create(files, format(8 * MIB, MIB))) {
+    try (var volumes = ThinVolumeManager.create(files, format(8 * MIB, MIB))) {
       volumes.createVolume("v", 4 * MIB, Set.of(), null, null);
       try (var device = volumes.open("v")) {
         device.write(0, MemorySegment.ofArray(new byte[(int) MIB]).fill((byte) 1));
@@ -55,14 +55,14 @@ class VolumesBadInputTest {
     }
   }
 
-  private static Volumes.Format format(long dataBytes, long metadataBytes) {
-    return new Volumes.Format(BLOCK, dataBytes, metadataBytes, PoolOptions.DEFAULT);
+  private static ThinVolumeManager.FormatOptions format(long dataBytes, long metadataBytes) {
+    return new ThinVolumeManager.FormatOptions(BLOCK, dataBytes, metadataBytes, PoolOptions.DEFAULT);
   }
 
   @Test
-  void noMoreMetadataIsMadeThanTheFormatCanAddress() {
-    assertThat(Volumes.metadataBytes(format(8 * MIB, 7L << 60), 0))
-        .isEqualTo(Volumes.maxMetadataBytes())
+  void metadataSizeIsCappedAtTheFormatLimit() {
+    assertThat(ThinVolumeManager.metadataBytes(format(8 * MIB, 7L << 60), 0))
+        .isEqualTo(ThinVolumeManager.maxMetadataBytes())
         .isEqualTo(255L * 16_320 * 4096);
   }
 
@@ -86,7 +86,7 @@ class VolumesBadInputTest {
   private void assertRefused(
       Class<? extends StorageException> type, String word, PoolOptions options) throws IOException {
     var before = content(directory);
-    assertThatThrownBy(() -> Volumes.open(files, options))
+    assertThatThrownBy(() -> ThinVolumeManager.open(files, options))
         .isInstanceOf(type)
         .hasMessageContaining(word)
         .message()
@@ -112,12 +112,12 @@ class VolumesBadInputTest {
     assertRefused(StorageException.NotFound.class, "pool.data");
     Files.move(files.metadata(), files.data());
     assertRefused(StorageException.NotFound.class, "pool.meta");
-    assertThatThrownBy(() -> Volumes.check(files, Progress.NONE))
+    assertThatThrownBy(() -> ThinVolumeManager.check(files, PoolProgressMonitor.NONE))
         .isInstanceOf(StorageException.NotFound.class);
     assertThatThrownBy(
-            () -> MetadataTools.dump(files, OutputStream.nullOutputStream(), Progress.NONE))
+            () -> OfflineMetadataTools.dump(files, OutputStream.nullOutputStream(), PoolProgressMonitor.NONE))
         .isInstanceOf(StorageException.NotFound.class);
-    assertThatThrownBy(() -> MetadataTools.clearNeedsCheck(files, Progress.NONE))
+    assertThatThrownBy(() -> OfflineMetadataTools.clearNeedsCheck(files, PoolProgressMonitor.NONE))
         .isInstanceOf(StorageException.NotFound.class);
   }
 
@@ -151,7 +151,7 @@ class VolumesBadInputTest {
   void theDataWhereTheMetadataBelongs() throws IOException {
     var swapped = new PoolFiles(files.data(), files.metadata(), directory.resolve("none"));
 
-    assertThatThrownBy(() -> Volumes.open(swapped, null))
+    assertThatThrownBy(() -> ThinVolumeManager.open(swapped, null))
         .isInstanceOf(StorageException.Damaged.class);
     assertThat(directory.resolve("none")).doesNotExist();
   }
@@ -177,7 +177,7 @@ class VolumesBadInputTest {
     changeMetadata(MetadataImage.INCOMPAT_FLAGS, 0);
     changeMetadata(MetadataImage.COMPAT_RO_FLAGS, 0x20);
     assertRefused(StorageException.Unsupported.class, "only be opened read-only", null);
-    try (var volumes = Volumes.open(files, READ_ONLY)) {
+    try (var volumes = ThinVolumeManager.open(files, READ_ONLY)) {
       assertThat(volumes.list()).hasSize(2);
     }
     changeMetadata(MetadataImage.COMPAT_RO_FLAGS, 0);
@@ -187,11 +187,11 @@ class VolumesBadInputTest {
 
   /// The kernel keeps counting; a time that overflows a mapping would change its data block number.
   @ParameterizedTest
-  @ValueSource(ints = {Mapping.MAX_TIME + 1, -1})
-  void aSnapshotClockBeyondWhatAMappingHolds(int time) throws IOException {
+  @ValueSource(ints = {BlockMapping.MAX_TIME + 1, -1})
+  void snapshotClockOutOfRange(int time) throws IOException {
     changeMetadata(MetadataImage.TIME, time);
     assertRefused(StorageException.Damaged.class, "snapshot clock", null);
-    try (var volumes = Volumes.open(files, READ_ONLY)) {
+    try (var volumes = ThinVolumeManager.open(files, READ_ONLY)) {
       assertThat(volumes.list()).hasSize(2);
     }
   }
@@ -209,48 +209,48 @@ class VolumesBadInputTest {
 
     assertRefused(StorageException.Damaged.class, "not a Lumeo catalog");
     Files.delete(files.catalog());
-    try (var volumes = Volumes.open(files, null)) {
-      assertThat(volumes.list()).extracting(Volume::name).containsExactly("thin-0", "thin-1");
+    try (var volumes = ThinVolumeManager.open(files, null)) {
+      assertThat(volumes.list()).extracting(ThinVolume::name).containsExactly("thin-0", "thin-1");
       assertThat(volumes.get("thin-0").sizeBytes()).isEqualTo(MIB);
     }
   }
 
   @Test
   void aSecondOpener() throws IOException {
-    try (var first = Volumes.open(files, null)) {
+    try (var first = ThinVolumeManager.open(files, null)) {
       var pid = Long.toString(ProcessHandle.current().pid());
       assertRefused(StorageException.Busy.class, pid);
-      assertThatThrownBy(() -> Volumes.check(files, Progress.NONE))
+      assertThatThrownBy(() -> ThinVolumeManager.check(files, PoolProgressMonitor.NONE))
           .isInstanceOf(StorageException.Busy.class);
       assertThatThrownBy(
-              () -> MetadataTools.dump(files, OutputStream.nullOutputStream(), Progress.NONE))
+              () -> OfflineMetadataTools.dump(files, OutputStream.nullOutputStream(), PoolProgressMonitor.NONE))
           .isInstanceOf(StorageException.Busy.class);
-      assertThatThrownBy(() -> MetadataTools.clearNeedsCheck(files, Progress.NONE))
+      assertThatThrownBy(() -> OfflineMetadataTools.clearNeedsCheck(files, PoolProgressMonitor.NONE))
           .isInstanceOf(StorageException.Busy.class);
       assertThat(first.list()).hasSize(2);
     }
     var same = PoolFiles.of(files.metadata(), files.metadata());
-    assertThatThrownBy(() -> Volumes.open(same, null)).isInstanceOf(StorageException.Busy.class);
-    Volumes.open(files, null).close();
+    assertThatThrownBy(() -> ThinVolumeManager.open(same, null)).isInstanceOf(StorageException.Busy.class);
+    ThinVolumeManager.open(files, null).close();
   }
 
   /// Both files are locked, so using this data with another pool's metadata fails too.
   @Test
   void dataThatAnotherPoolHasOpenIsNotTaken() throws IOException {
     var other = PoolFiles.in(Files.createDirectory(directory.resolve("other")));
-    Volumes.create(other, format(8 * MIB, MIB)).close();
+    ThinVolumeManager.create(other, format(8 * MIB, MIB)).close();
     var mixed = new PoolFiles(other.metadata(), files.data(), other.catalog());
     var fresh = PoolFiles.of(directory.resolve("fresh.meta"), files.data());
 
-    try (var first = Volumes.open(files, null)) {
+    try (var first = ThinVolumeManager.open(files, null)) {
       var before = content(directory);
-      assertBusyData(() -> Volumes.open(mixed, null).close());
-      assertBusyData(() -> Volumes.open(mixed, READ_ONLY).close());
-      assertBusyData(() -> Volumes.create(fresh, format(8 * MIB, MIB)).close());
+      assertBusyData(() -> ThinVolumeManager.open(mixed, null).close());
+      assertBusyData(() -> ThinVolumeManager.open(mixed, READ_ONLY).close());
+      assertBusyData(() -> ThinVolumeManager.create(fresh, format(8 * MIB, MIB)).close());
       assertThat(content(directory)).isEqualTo(before);
       assertThat(first.list()).hasSize(2);
     }
-    Volumes.open(other, null).close();
+    ThinVolumeManager.open(other, null).close();
   }
 
   private static void assertBusyData(Step step) {
@@ -264,15 +264,15 @@ class VolumesBadInputTest {
   void openingAndClosingWritesNothing() throws IOException {
     var before = content(directory);
 
-    try (var volumes = Volumes.open(files, null)) {
+    try (var volumes = ThinVolumeManager.open(files, null)) {
       assertThat(volumes.list()).hasSize(2);
-      volumes.usage("s", Progress.NONE);
+      volumes.usage("s", PoolProgressMonitor.NONE);
       try (var device = volumes.open("v")) {
         device.read(0, MemorySegment.ofArray(new byte[512]));
       }
     }
-    Volumes.check(files, Progress.NONE);
-    MetadataTools.dump(files, OutputStream.nullOutputStream(), Progress.NONE);
+    ThinVolumeManager.check(files, PoolProgressMonitor.NONE);
+    OfflineMetadataTools.dump(files, OutputStream.nullOutputStream(), PoolProgressMonitor.NONE);
 
     assertThat(content(directory)).isEqualTo(before);
   }
@@ -282,11 +282,11 @@ class VolumesBadInputTest {
     Files.delete(files.catalog());
     var before = content(directory);
 
-    try (var volumes = Volumes.open(files, READ_ONLY)) {
+    try (var volumes = ThinVolumeManager.open(files, READ_ONLY)) {
       assertReadOnly(() -> volumes.createVolume("w", MIB, Set.of(), null, null));
       assertReadOnly(() -> volumes.createSnapshot("t", "thin-0", Set.of()));
       assertReadOnly(() -> volumes.createClone("t", "thin-0", Set.of()));
-      assertReadOnly(() -> volumes.delete("thin-0", Progress.NONE));
+      assertReadOnly(() -> volumes.delete("thin-0", PoolProgressMonitor.NONE));
       assertReadOnly(() -> volumes.rename("thin-0", "w"));
       assertReadOnly(() -> volumes.setTags("thin-0", Set.of()));
       assertReadOnly(() -> volumes.setQuota("thin-0", 1L));
@@ -325,39 +325,39 @@ class VolumesBadInputTest {
     Files.copy(files.metadata(), old);
     try (var empty = new MemoryDevice(MIB);
         var data = new MemoryDevice(8 * MIB)) {
-      Pool.format(empty, data, BLOCK);
+      ThinPool.format(empty, data, BLOCK);
       FormatIT.save(empty, files.metadata());
     }
     changeMetadata(MetadataImage.FLAGS, 1);
-    try (var volumes = Volumes.open(files, null)) {
+    try (var volumes = ThinVolumeManager.open(files, null)) {
       assertThat(volumes.status().mode()).isEqualTo(PoolMode.READ_ONLY);
       assertThat(volumes.list()).isEmpty();
     }
     Files.move(old, files.metadata(), StandardCopyOption.REPLACE_EXISTING);
 
-    assertThat(Volumes.check(files, Progress.NONE).needsCheck()).isTrue();
-    MetadataTools.clearNeedsCheck(files, Progress.NONE);
+    assertThat(ThinVolumeManager.check(files, PoolProgressMonitor.NONE).needsCheck()).isTrue();
+    OfflineMetadataTools.clearNeedsCheck(files, PoolProgressMonitor.NONE);
 
-    assertThat(Volumes.check(files, Progress.NONE).needsCheck()).isFalse();
-    try (var volumes = Volumes.open(files, null)) {
-      assertThat(volumes.list()).extracting(Volume::name).containsExactly("v", "s");
-      volumes.delete("s", Progress.NONE);
+    assertThat(ThinVolumeManager.check(files, PoolProgressMonitor.NONE).needsCheck()).isFalse();
+    try (var volumes = ThinVolumeManager.open(files, null)) {
+      assertThat(volumes.list()).extracting(ThinVolume::name).containsExactly("v", "s");
+      volumes.delete("s", PoolProgressMonitor.NONE);
     }
   }
 
   // Creating
 
   @Test
-  void aPoolIsNotMadeOverAnother() throws IOException {
+  void existingPoolIsNotOverwritten() throws IOException {
     var before = content(directory);
-    assertThatThrownBy(() -> Volumes.create(files, format(100 * MIB, 2 * MIB)))
+    assertThatThrownBy(() -> ThinVolumeManager.create(files, format(100 * MIB, 2 * MIB)))
         .isInstanceOf(StorageException.AlreadyExists.class)
         .hasMessageContaining("pool.catalog");
     assertThat(content(directory)).isEqualTo(before);
 
     Files.delete(files.catalog());
     before = content(directory);
-    assertThatThrownBy(() -> Volumes.create(files, format(100 * MIB, 2 * MIB)))
+    assertThatThrownBy(() -> ThinVolumeManager.create(files, format(100 * MIB, 2 * MIB)))
         .isInstanceOf(StorageException.AlreadyExists.class)
         .hasMessageContaining("pool.meta");
     assertThat(content(directory)).as("not even grown").isEqualTo(before);
@@ -365,44 +365,44 @@ class VolumesBadInputTest {
   }
 
   @Test
-  void aPoolThatCannotBeMadeLeavesNothing() throws IOException {
+  void failedCreationLeavesNoFiles() throws IOException {
     var empty = Files.createDirectory(directory.resolve("empty"));
     var there = PoolFiles.in(empty);
     for (long block : new long[] {0, -1, 512, 32 << 10, (64 << 10) + 512, 96 << 10, 2L << 30}) {
       assertThatThrownBy(
-              () -> Volumes.create(there, new Volumes.Format(block, MIB, MIB, PoolOptions.DEFAULT)))
+              () -> ThinVolumeManager.create(there, new ThinVolumeManager.FormatOptions(block, MIB, MIB, PoolOptions.DEFAULT)))
           .as("block of " + block)
           .isInstanceOf(StorageException.InvalidArgument.class);
     }
     for (var format :
-        new Volumes.Format[] {
+        new ThinVolumeManager.FormatOptions[] {
           format(0, MIB),
           format(-1, MIB),
           format(BLOCK - 1, MIB),
           format(MIB, 4096 * 63),
           format(MIB, -1)
         }) {
-      assertThatThrownBy(() -> Volumes.create(there, format))
+      assertThatThrownBy(() -> ThinVolumeManager.create(there, format))
           .as(format.toString())
           .isInstanceOf(StorageException.InvalidArgument.class);
     }
     assertThat(empty).isEmptyDirectory();
     assertThatThrownBy(
-            () -> Volumes.create(PoolFiles.in(directory.resolve("missing")), format(MIB, MIB)))
+            () -> ThinVolumeManager.create(PoolFiles.in(directory.resolve("missing")), format(MIB, MIB)))
         .isInstanceOf(StorageException.NotFound.class);
   }
 
   @Test
-  void aPoolIsMadeOnFilesThatAreThere() throws IOException {
+  void poolIsCreatedOnExistingFiles() throws IOException {
     var other = Files.createDirectory(directory.resolve("other"));
     var there = PoolFiles.of(other.resolve("m"), other.resolve("d"));
     Files.write(there.metadata(), new byte[(int) MIB]);
     Files.write(there.data(), new byte[(int) (5 * MIB)]);
-    var format = new Volumes.Format(BLOCK, 0, 0, PoolOptions.DEFAULT);
+    var format = new ThinVolumeManager.FormatOptions(BLOCK, 0, 0, PoolOptions.DEFAULT);
     var nowhere = there.withCatalog(other.resolve("missing/catalog"));
-    assertThatThrownBy(() -> Volumes.create(nowhere, format)).isInstanceOf(IOException.class);
+    assertThatThrownBy(() -> ThinVolumeManager.create(nowhere, format)).isInstanceOf(IOException.class);
 
-    try (var volumes = Volumes.create(there, format)) {
+    try (var volumes = ThinVolumeManager.create(there, format)) {
       assertThat(volumes.status().dataTotalBytes()).isEqualTo(5 * MIB);
       assertThat(volumes.status().metadataTotalBytes()).isEqualTo(MIB);
     }
@@ -412,9 +412,9 @@ class VolumesBadInputTest {
   @Test
   void theMetadataIsAsLargeAsTheDataWillNeed() throws IOException {
     var other = Files.createDirectory(directory.resolve("other"));
-    var options = PoolOptions.DEFAULT.withAutoExtension(new AutoExtension(MIB, (1L << 20) * BLOCK));
+    var options = PoolOptions.DEFAULT.withAutoExtension(new AutoExtendConfig(MIB, (1L << 20) * BLOCK));
     try (var volumes =
-        Volumes.create(PoolFiles.in(other), new Volumes.Format(BLOCK, 8 * MIB, 0, options))) {
+        ThinVolumeManager.create(PoolFiles.in(other), new ThinVolumeManager.FormatOptions(BLOCK, 8 * MIB, 0, options))) {
       assertThat(volumes.status().metadataTotalBytes()).isEqualTo(64 * MIB);
       assertThat(volumes.options()).isEqualTo(options);
     }
@@ -425,43 +425,43 @@ class VolumesBadInputTest {
   /// The catalog is cut at every byte, as the machine can stop while it is written; the metadata is
   /// that of before the batch, or of after it.
   @Test
-  void aBatchIsThereWholeOrNotAtAllWhereverTheMachineStopped() throws IOException {
+  void batchIsAtomicAtAnyCrashPoint() throws IOException {
     var before = Files.readAllBytes(files.metadata());
     long begin = Files.size(files.catalog());
-    try (var volumes = Volumes.open(files, null)) {
+    try (var volumes = ThinVolumeManager.open(files, null)) {
       volumes.createSnapshots(
           java.util.List.of(
-              new Volumes.SnapshotRequest("a", volumes.get("v").id(), Set.of()),
-              new Volumes.SnapshotRequest("b", volumes.get("s").id(), Set.of()),
-              new Volumes.SnapshotRequest("c", volumes.get("v").id(), Set.of())));
+              new ThinVolumeManager.SnapshotRequest("a", volumes.get("v").id(), Set.of()),
+              new ThinVolumeManager.SnapshotRequest("b", volumes.get("s").id(), Set.of()),
+              new ThinVolumeManager.SnapshotRequest("c", volumes.get("v").id(), Set.of())));
     }
     var after = Files.readAllBytes(files.metadata());
     var catalog = Files.readAllBytes(files.catalog());
     for (int length = (int) begin; length <= catalog.length; length++) {
       Files.write(files.metadata(), before);
       Files.write(files.catalog(), Arrays.copyOf(catalog, length));
-      try (var volumes = Volumes.open(files, null)) {
-        assertThat(volumes.list()).extracting(Volume::name).containsExactly("v", "s");
+      try (var volumes = ThinVolumeManager.open(files, null)) {
+        assertThat(volumes.list()).extracting(ThinVolume::name).containsExactly("v", "s");
         assertThat(volumes.createVolume("a", MIB, Set.of(), null, null).name()).isEqualTo("a");
       }
     }
     Files.write(files.metadata(), after);
     Files.write(files.catalog(), catalog);
-    try (var volumes = Volumes.open(files, null)) {
-      assertThat(volumes.list()).extracting(Volume::name).containsExactly("v", "s", "a", "b", "c");
+    try (var volumes = ThinVolumeManager.open(files, null)) {
+      assertThat(volumes.list()).extracting(ThinVolume::name).containsExactly("v", "s", "a", "b", "c");
     }
   }
 
   @Test
-  void aDeletionThatWasCommittedIsOneThoughItsEntryIsThere() throws IOException {
+  void committedDeletionOverridesItsStaleEntry() throws IOException {
     var catalog = Files.readAllBytes(files.catalog());
-    try (var volumes = Volumes.open(files, null)) {
-      volumes.delete("v", Progress.NONE);
+    try (var volumes = ThinVolumeManager.open(files, null)) {
+      volumes.delete("v", PoolProgressMonitor.NONE);
     }
     Files.write(files.catalog(), catalog);
 
-    try (var volumes = Volumes.open(files, null)) {
-      assertThat(volumes.list()).extracting(Volume::name).containsExactly("s");
+    try (var volumes = ThinVolumeManager.open(files, null)) {
+      assertThat(volumes.list()).extracting(ThinVolume::name).containsExactly("s");
       assertThat(volumes.get("s").origin()).isEqualTo("v");
     }
   }

@@ -4,7 +4,7 @@ import io.lumeo.block.StorageException;
 import io.lumeo.block.TrustedDirectory;
 import io.lumeo.common.json.Json;
 import io.lumeo.common.json.JsonRecordMapper;
-import io.lumeo.thin.volume.Volumes;
+import io.lumeo.thin.volume.ThinVolumeManager;
 import java.io.IOException;
 import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.Files;
@@ -52,7 +52,7 @@ final class MountRecords {
   /// @throws StorageException.Denied if another user could have written it
   Optional<Mount> read(String volume) throws IOException {
     for (var part : volume.split("@", 2)) {
-      Volumes.checkName(part);
+      ThinVolumeManager.checkName(part);
     }
     try (var records = open()) {
       var tree = Json.read("the file", records.read(volume + RECORD, MAX_BYTES));

@@ -5,7 +5,7 @@ import io.lumeo.block.StorageException;
 import io.lumeo.block.TrustedDirectory;
 import io.lumeo.common.text.HumanFormat;
 import io.lumeo.thin.volume.PoolFiles;
-import io.lumeo.thin.volume.Volumes;
+import io.lumeo.thin.volume.ThinVolumeManager;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.file.AccessDeniedException;
@@ -18,9 +18,9 @@ public final class NewPool {
   private static final int SUPERBLOCK_BYTES = 4096;
 
   private final PoolFiles files;
-  private final Volumes.Format format;
+  private final ThinVolumeManager.FormatOptions format;
 
-  NewPool(PoolFiles files, Volumes.Format format) {
+  NewPool(PoolFiles files, ThinVolumeManager.FormatOptions format) {
     this.files = files;
     this.format = format;
   }
@@ -40,7 +40,7 @@ public final class NewPool {
     var format = PoolSpec.DEFAULT.format(files);
     new NewPool(files, format).check();
     TrustedDirectory.openOrCreate(directory).close();
-    Volumes.create(files, format).close();
+    ThinVolumeManager.create(files, format).close();
     return format.dataBytes();
   }
 
@@ -150,7 +150,7 @@ public final class NewPool {
   }
 
   private long metadataBytes() throws IOException {
-    return Math.max(sizeBytes(files.metadata()), Volumes.metadataBytes(format, dataBytes()));
+    return Math.max(sizeBytes(files.metadata()), ThinVolumeManager.metadataBytes(format, dataBytes()));
   }
 
   private long dataBytes() throws IOException {

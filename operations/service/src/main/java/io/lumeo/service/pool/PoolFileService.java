@@ -14,12 +14,12 @@ import io.lumeo.service.client.ServerClient;
 import io.lumeo.service.local.LocalContext;
 import io.lumeo.service.local.PoolRef;
 import io.lumeo.storage.StorageFailure;
-import io.lumeo.thin.repair.CheckReport;
-import io.lumeo.thin.repair.MetadataTools;
-import io.lumeo.thin.repair.Recovery;
-import io.lumeo.thin.repair.RecoveryReport;
-import io.lumeo.thin.repair.RecoveryReport.Loss;
-import io.lumeo.thin.volume.Volumes;
+import io.lumeo.thin.repair.MetadataCheckReport;
+import io.lumeo.thin.repair.OfflineMetadataTools;
+import io.lumeo.thin.repair.MetadataRecovery;
+import io.lumeo.thin.repair.MetadataRecoveryReport;
+import io.lumeo.thin.repair.MetadataRecoveryReport.DataLoss;
+import io.lumeo.thin.volume.ThinVolumeManager;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
@@ -44,12 +44,12 @@ public record PoolFileService(LocalContext context, PoolRef pool) {
   /// @param metadataBytes 0 for the size of the device or of the old metadata
   /// @param preview receives the report before confirmation is requested
   public record Rebuild(
-      @Nullable Path into, long metadataBytes, Consumer<RecoveryReport> preview) {}
+      @Nullable Path into, long metadataBytes, Consumer<MetadataRecoveryReport> preview) {}
 
   /// The result of a repair.
   ///
   /// @param recovery null if the check found nothing to repair
-  public record Repaired(CheckReport check, @Nullable RecoveryReport recovery) {}
+  public record Repaired(MetadataCheckReport check, @Nullable MetadataRecoveryReport recovery) {}
 
   /// Creates the files of the pool.
   ///
@@ -62,14 +62,14 @@ public record PoolFileService(LocalContext context, PoolRef pool) {
     wanted.check();
     var plan = wanted.describe(pool.toString());
     if (context.dryRun()) {
-      return new Created(plan, Volumes.maxMetadataBytes(), null);
+      return new Created(plan, ThinVolumeManager.maxMetadataBytes(), null);
     }
     if (pool.isDirectory()) {
       TrustedDirectory.openOrCreate(pool.directory()).close();
     }
-    try (var volumes = Volumes.create(files, format)) {
+    try (var volumes = ThinVolumeManager.create(files, format)) {
       return new Created(
-          plan, Volumes.maxMetadataBytes(), new OpenPool(volumes, Serving.NOBODY).pool());
+          plan, ThinVolumeManager.maxMetadataBytes(), new OpenPool(volumes, Serving.NOBODY).pool());
     }
   }
 
@@ -95,7 +95,7 @@ public record PoolFileService(LocalContext context, PoolRef pool) {
   /// Checks the metadata, and optionally clears the needs-check flag.
   ///
   /// @throws IOException if the pool is in use or unreadable
-  public CheckReport check(boolean clearNeedsCheck) throws IOException {
+  public MetadataCheckReport check(boolean clearNeedsCheck) throws IOException {
     refuseServed("check");
     var files = pool.filesOrMetadata();
     return clearNeedsCheck
@@ -104,8 +104,8 @@ public record PoolFileService(LocalContext context, PoolRef pool) {
                 pool,
                 "pool.check",
                 () ->
-                    watched("checking", progress -> MetadataTools.clearNeedsCheck(files, progress)))
-        : watched("checking", progress -> MetadataTools.check(files, progress));
+                    watched("checking", progress -> OfflineMetadataTools.clearNeedsCheck(files, progress)))
+        : watched("checking", progress -> OfflineMetadataTools.check(files, progress));
   }
 
   /// Writes the metadata in the XML format of `thin_dump`.
@@ -114,7 +114,7 @@ public record PoolFileService(LocalContext context, PoolRef pool) {
   public void dump(OutputStream out, ProgressMonitor progress) throws IOException {
     refuseServed("dump");
     pool.exclusively(() -> {
-      MetadataTools.dump(pool.filesOrMetadata(), out, labelled("dumping", progress));
+      OfflineMetadataTools.dump(pool.filesOrMetadata(), out, labelled("dumping", progress));
       return pool;
     });
   }
@@ -126,8 +126,8 @@ public record PoolFileService(LocalContext context, PoolRef pool) {
   /// @throws IOException if the pool is in use, the rebuild fails, or the caller declines
   public Repaired repair(long root, long dataBlockBytes, Rebuild target) throws IOException {
     refuseServed("repair");
-    var check = watched("checking", progress -> Volumes.check(pool.files(), progress));
-    if (check.isSound() && target.into() == null) {
+    var check = watched("checking", progress -> ThinVolumeManager.check(pool.files(), progress));
+    if (check.isClean() && target.into() == null) {
       if (root != 0 || target.metadataBytes() != 0) {
         throw new StorageException.InvalidArgument(
             ("the metadata is consistent, so --root and --meta-size require --into; to redo"
@@ -149,7 +149,7 @@ public record PoolFileService(LocalContext context, PoolRef pool) {
   /// Rebuilds the metadata from a dump, after confirmation.
   ///
   /// @throws IOException if the pool is in use, the dump is invalid, or the caller declines
-  public RecoveryReport restore(Path dump, Rebuild target) throws IOException {
+  public MetadataRecoveryReport restore(Path dump, Rebuild target) throws IOException {
     refuseServed("restore");
     return rebuild(
         target,
@@ -160,8 +160,8 @@ public record PoolFileService(LocalContext context, PoolRef pool) {
   }
 
   /// Summarizes what a recovery loses.
-  public static String losses(RecoveryReport report) {
-    long volumes = report.losses().stream().map(Loss::thinId).distinct().count();
+  public static String losses(MetadataRecoveryReport report) {
+    long volumes = report.losses().stream().map(DataLoss::thinId).distinct().count();
     var known = "losses in %d volume%s".formatted(volumes, volumes == 1 ? "" : "s");
     if (isRootUncertain(report)) {
       return (volumes == 0 ? "" : known + ", and ") + "flushed writes may be lost in any volume";
@@ -171,26 +171,26 @@ public record PoolFileService(LocalContext context, PoolRef pool) {
 
   /// Only the superblock or the shutdown record shows that a root is the latest, even if no other
   /// was found.
-  public static boolean isRootUncertain(RecoveryReport report) {
+  public static boolean isRootUncertain(MetadataRecoveryReport report) {
     return report.candidates().stream()
         .limit(1)
         .anyMatch(taken -> !taken.inSuperblock() && !taken.noted());
   }
 
   private interface Build {
-    RecoveryReport with(Recovery recovery, io.lumeo.thin.Progress progress) throws IOException;
+    MetadataRecoveryReport with(MetadataRecovery recovery, io.lumeo.thin.PoolProgressMonitor progress) throws IOException;
   }
 
-  private RecoveryReport rebuild(Rebuild target, String verb, String warning, Build build)
+  private MetadataRecoveryReport rebuild(Rebuild target, String verb, String warning, Build build)
       throws IOException {
     var into = target.into();
-    try (var recovery = new Recovery(pool.files(), into, target.metadataBytes())) {
+    try (var recovery = new MetadataRecovery(pool.files(), into, target.metadataBytes())) {
       var report = watched("rebuilding", progress -> build.with(recovery, progress));
       target.preview().accept(report);
       if (context.dryRun()) {
         return report;
       }
-      PoolRef.Work<RecoveryReport> install =
+      PoolRef.Work<MetadataRecoveryReport> install =
           () ->
               watched(
                   "installing",
@@ -213,7 +213,7 @@ public record PoolFileService(LocalContext context, PoolRef pool) {
   }
 
   private interface Watched<T> {
-    T with(io.lumeo.thin.Progress progress) throws IOException;
+    T with(io.lumeo.thin.PoolProgressMonitor progress) throws IOException;
   }
 
   private <T> T watched(String label, Watched<T> work) throws IOException {
@@ -222,7 +222,7 @@ public record PoolFileService(LocalContext context, PoolRef pool) {
     }
   }
 
-  private static io.lumeo.thin.Progress labelled(String label, ProgressMonitor progress) {
+  private static io.lumeo.thin.PoolProgressMonitor labelled(String label, ProgressMonitor progress) {
     return (done, total) -> {
       progress.report(label, done, total);
       return !progress.isCancelled();

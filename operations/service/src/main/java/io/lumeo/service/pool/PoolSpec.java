@@ -6,7 +6,7 @@ import io.lumeo.common.text.HumanFormat;
 import io.lumeo.pools.PoolOptionChanges;
 import io.lumeo.thin.PoolOptions;
 import io.lumeo.thin.volume.PoolFiles;
-import io.lumeo.thin.volume.Volumes;
+import io.lumeo.thin.volume.ThinVolumeManager;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.List;
@@ -42,7 +42,7 @@ public record PoolSpec(
   /// Computes the format of a new pool in `files`.
   ///
   /// @throws IOException if a size or setting is invalid, or the data file cannot be read
-  public Volumes.Format format(PoolFiles files) throws IOException {
+  public ThinVolumeManager.FormatOptions format(PoolFiles files) throws IOException {
 
     if (blockBytes < LEAST_BLOCK_BYTES
         || blockBytes > MOST_BLOCK_BYTES
@@ -53,7 +53,7 @@ public record PoolSpec(
     }
     var dataBytes = dataBytes(files);
     PoolOptionChanges.requirePossible(settings.options(""), dataBytes);
-    return new Volumes.Format(blockBytes, dataBytes, metadataBytes, options());
+    return new ThinVolumeManager.FormatOptions(blockBytes, dataBytes, metadataBytes, options());
   }
 
   private long dataBytes(PoolFiles files) throws IOException {

@@ -10,7 +10,7 @@ import io.lumeo.testing.Nightly;
 import io.lumeo.testing.Tool;
 import io.lumeo.testing.rig.CephRig;
 import io.lumeo.thin.volume.PoolFiles;
-import io.lumeo.thin.volume.Volumes;
+import io.lumeo.thin.volume.ThinVolumeManager;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.file.Files;
@@ -138,7 +138,7 @@ class CephOverSshIT {
     assertThat(lumeo("snapshot copy big:rbd/disk@tuesday home:")).contains("64 KiB");
 
     var arrived = new byte[model.length];
-    try (var volumes = Volumes.open(PoolFiles.in(directory.resolve("pool")), null);
+    try (var volumes = ThinVolumeManager.open(PoolFiles.in(directory.resolve("pool")), null);
         var device = volumes.open("tuesday")) {
       device.read(0, MemorySegment.ofArray(arrived));
     }

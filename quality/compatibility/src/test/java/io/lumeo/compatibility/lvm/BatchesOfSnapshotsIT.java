@@ -6,7 +6,7 @@ import io.lumeo.compatibility.Contents;
 import io.lumeo.compatibility.pool.KernelPool;
 import io.lumeo.compatibility.pool.OpenPool;
 import io.lumeo.testing.rig.ThinTools;
-import io.lumeo.thin.Pool;
+import io.lumeo.thin.ThinPool;
 import io.lumeo.thin.PoolMode;
 import io.lumeo.thin.ThinId;
 import java.io.IOException;
@@ -90,9 +90,9 @@ class BatchesOfSnapshotsIT {
     pool.createSnapshot(new ThinId(ITS_SNAPSHOT), new ThinId(ROLLED_BACK));
     write(open, ROLLED_BACK, SIZE / 4, SIZE / 2, 7);
     long ticks = pool.status().snapshotTime();
-    var batch = new ArrayList<Pool.SnapshotPair>();
+    var batch = new ArrayList<ThinPool.SnapshotPair>();
     for (int id = 2; id < SNAPSHOTS + 2; id++) {
-      batch.add(new Pool.SnapshotPair(new ThinId(id), new ThinId(id % 2 == 0 ? ORIGIN : OTHER)));
+      batch.add(new ThinPool.SnapshotPair(new ThinId(id), new ThinId(id % 2 == 0 ? ORIGIN : OTHER)));
     }
     pool.createSnapshots(batch);
     assertThat(pool.status().snapshotTime()).isEqualTo(ticks + 1);

@@ -10,9 +10,9 @@ import io.lumeo.nbd.client.NbdClient;
 import io.lumeo.testing.Repetitions;
 import io.lumeo.testing.SeededTest;
 import io.lumeo.testing.rig.ThinTools;
-import io.lumeo.thin.Progress;
+import io.lumeo.thin.PoolProgressMonitor;
 import io.lumeo.thin.volume.PoolFiles;
-import io.lumeo.thin.volume.Volumes;
+import io.lumeo.thin.volume.ThinVolumeManager;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
@@ -64,7 +64,7 @@ class AKilledServerKeepsWhatItFlushedIT {
     for (int round = 0; round < ROUNDS; round++) {
       killUnderLoad(pool, writers, 50 + random.nextInt(1500));
       ThinTools.expectClean(files.metadata());
-      assertThat(Volumes.check(files, Progress.NONE).isSound()).isTrue();
+      assertThat(ThinVolumeManager.check(files, PoolProgressMonitor.NONE).isClean()).isTrue();
       verify(files, writers, snapshots, "round-" + round);
     }
   }
@@ -96,7 +96,7 @@ class AKilledServerKeepsWhatItFlushedIT {
   private static void verify(
       PoolFiles files, List<Writer> writers, Map<String, Long> snapshots, String next)
       throws IOException {
-    try (var volumes = Volumes.open(files, null)) {
+    try (var volumes = ThinVolumeManager.open(files, null)) {
       try (var device = volumes.open("vol0")) {
         for (var writer : writers) {
           writer.verify(device);
@@ -109,7 +109,7 @@ class AKilledServerKeepsWhatItFlushedIT {
       }
       if (snapshots.size() == 3) {
         String oldest = snapshots.keySet().iterator().next();
-        volumes.delete(oldest, Progress.NONE);
+        volumes.delete(oldest, PoolProgressMonitor.NONE);
         snapshots.remove(oldest);
       }
       volumes.createSnapshot(next, "vol0", Set.of());

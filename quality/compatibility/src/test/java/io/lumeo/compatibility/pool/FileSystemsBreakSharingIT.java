@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.lumeo.compatibility.Contents;
 import io.lumeo.compatibility.HostMounts;
 import io.lumeo.testing.Tool;
-import io.lumeo.thin.Progress;
+import io.lumeo.thin.PoolProgressMonitor;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -136,7 +136,7 @@ class FileSystemsBreakSharingIT {
   }
 
   private long exclusiveBytes(String volume) throws IOException {
-    return pool.volumes().usage(volume, Progress.NONE).exclusiveBytes();
+    return pool.volumes().usage(volume, PoolProgressMonitor.NONE).exclusiveBytes();
   }
 
   private static void expectSame(Path expected, Path found) {

@@ -13,14 +13,14 @@ import io.lumeo.testing.SeededTest;
 import io.lumeo.testing.rig.KernelRig;
 import io.lumeo.testing.rig.ThinTools;
 import io.lumeo.thin.DiscardMode;
-import io.lumeo.thin.Pool;
+import io.lumeo.thin.ThinPool;
 import io.lumeo.thin.PoolOptions;
-import io.lumeo.thin.Progress;
+import io.lumeo.thin.PoolProgressMonitor;
 import io.lumeo.thin.ThinId;
-import io.lumeo.thin.repair.Recovery;
+import io.lumeo.thin.repair.MetadataRecovery;
 import io.lumeo.thin.volume.PoolFiles;
-import io.lumeo.thin.volume.Volume;
-import io.lumeo.thin.volume.Volumes;
+import io.lumeo.thin.volume.ThinVolume;
+import io.lumeo.thin.volume.ThinVolumeManager;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.file.Files;
@@ -56,8 +56,8 @@ class KernelAcceptsOurPoolIT {
 
     ThinId volume;
     ThinId snapshot;
-    var format = new Volumes.Format(BLOCK, 512 * MIB, 8 * MIB, PoolOptions.DEFAULT);
-    try (var volumes = Volumes.create(files, format)) {
+    var format = new ThinVolumeManager.FormatOptions(BLOCK, 512 * MIB, 8 * MIB, PoolOptions.DEFAULT);
+    try (var volumes = ThinVolumeManager.create(files, format)) {
       volume = volumes.createVolume("data", size, Set.of(), null, null).id();
       try (var device = volumes.open("data")) {
         Contents.load(image, device);
@@ -101,8 +101,8 @@ class KernelAcceptsOurPoolIT {
     }
 
     ThinTools.expectClean(files.metadata());
-    try (var volumes = Volumes.open(files, null)) {
-      assertThat(volumes.list().stream().map(Volume::name))
+    try (var volumes = ThinVolumeManager.open(files, null)) {
+      assertThat(volumes.list().stream().map(ThinVolume::name))
           .containsExactlyInAnyOrder("data", "data.before", "thin-" + theirs);
       try (var device = volumes.open("data");
           var before = volumes.open("data.before")) {
@@ -122,7 +122,7 @@ class KernelAcceptsOurPoolIT {
         var device = pool.device(theirs, size)) {
       assertThat(Contents.sha256(device)).isEqualTo(atTheirSnapshot);
     }
-    assertThat(Volumes.check(files, Progress.NONE).isSound()).isTrue();
+    assertThat(ThinVolumeManager.check(files, PoolProgressMonitor.NONE).isClean()).isTrue();
     expectRepairToFindTheKernelsSnapshot(files);
   }
 
@@ -131,8 +131,8 @@ class KernelAcceptsOurPoolIT {
     try (var metadata = FileDevice.open(files.metadata(), FileDevice.AccessMode.READ_WRITE)) {
       metadata.writeZeroes(0, 4 * KIB, ZeroMode.KEEP_ALLOCATED);
     }
-    try (var recovery = new Recovery(files, null, 0)) {
-      var report = recovery.repair(0, 0, Progress.NONE);
+    try (var recovery = new MetadataRecovery(files, null, 0)) {
+      var report = recovery.repair(0, 0, PoolProgressMonitor.NONE);
       assertThat(report.deviceCount()).isEqualTo(3);
       assertThat(report.candidates().getFirst().noted()).isFalse();
     }
@@ -203,7 +203,7 @@ class KernelAcceptsOurPoolIT {
     FileDevice.create(files.metadata(), 64 * MIB).close();
     FileDevice.create(files.data(), 20_971_522L * 512).close();
     try (var volumes =
-        Volumes.create(files, new Volumes.Format(BLOCK, 20_971_522L * 512, 64 * MIB, options))) {
+        ThinVolumeManager.create(files, new ThinVolumeManager.FormatOptions(BLOCK, 20_971_522L * 512, 64 * MIB, options))) {
       volumes.message("create_thin 0");
       volumes.message("create_snap 1 0");
       return volumes.statusLine();
@@ -358,7 +358,7 @@ class KernelAcceptsOurPoolIT {
       }
     }
 
-    void changeWithUs(Pool pool, OpenPool open) throws IOException {
+    void changeWithUs(ThinPool pool, OpenPool open) throws IOException {
       for (int step = 0; step < 60; step++) {
         int dice = random.nextInt(12);
         if (devices.isEmpty() || (dice == 0 && devices.size() < 6)) {

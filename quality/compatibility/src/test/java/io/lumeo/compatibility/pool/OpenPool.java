@@ -2,7 +2,7 @@ package io.lumeo.compatibility.pool;
 
 import io.lumeo.block.BlockDevice;
 import io.lumeo.block.FileDevice;
-import io.lumeo.thin.Pool;
+import io.lumeo.thin.ThinPool;
 import io.lumeo.thin.PoolClock;
 import io.lumeo.thin.PoolOptions;
 import io.lumeo.thin.ThinDevice;
@@ -14,12 +14,12 @@ import java.nio.file.Path;
 public final class OpenPool implements AutoCloseable {
   private final BlockDevice metadata;
   private final BlockDevice data;
-  private final Pool pool;
+  private final ThinPool pool;
 
   private OpenPool(BlockDevice metadata, BlockDevice data) throws IOException {
     this.metadata = metadata;
     this.data = data;
-    this.pool = Pool.open(metadata, data, PoolOptions.DEFAULT, PoolClock.system());
+    this.pool = ThinPool.open(metadata, data, PoolOptions.DEFAULT, PoolClock.system());
   }
 
   /// Makes two sparse files and an empty pool on them.
@@ -28,7 +28,7 @@ public final class OpenPool implements AutoCloseable {
       throws IOException {
     try (var metadataFile = FileDevice.create(metadata, metadataBytes);
         var dataFile = FileDevice.create(data, dataBytes)) {
-      Pool.format(metadataFile, dataFile, blockBytes);
+      ThinPool.format(metadataFile, dataFile, blockBytes);
     }
   }
 
@@ -42,7 +42,7 @@ public final class OpenPool implements AutoCloseable {
     return new OpenPool(metadata, data);
   }
 
-  public Pool pool() {
+  public ThinPool pool() {
     return pool;
   }
 

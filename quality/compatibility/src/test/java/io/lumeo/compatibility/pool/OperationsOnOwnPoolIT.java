@@ -11,7 +11,7 @@ import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.StorageSystem;
 import io.lumeo.thin.PoolOptions;
 import io.lumeo.thin.volume.PoolFiles;
-import io.lumeo.thin.volume.Volumes;
+import io.lumeo.thin.volume.ThinVolumeManager;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
@@ -34,8 +34,8 @@ class OperationsOnOwnPoolIT extends OperationsSuite {
 
   @Override
   public Place open(Path directory) throws Exception {
-    var format = new Volumes.Format(BLOCK, 256 * MIB, 4 * MIB, PoolOptions.DEFAULT);
-    var volumes = Volumes.create(PoolFiles.in(directory), format);
+    var format = new ThinVolumeManager.FormatOptions(BLOCK, 256 * MIB, 4 * MIB, PoolOptions.DEFAULT);
+    var volumes = ThinVolumeManager.create(PoolFiles.in(directory), format);
     for (var name : List.of("busy", "quiet", "foreign")) {
       volumes.createVolume(name, 64 * MIB, Set.of(), null, null);
     }
@@ -47,7 +47,7 @@ class OperationsOnOwnPoolIT extends OperationsSuite {
     expectACutPlanIsFoundAndFinished(((InProcess) place()).dyingHalfway());
   }
 
-  private record InProcess(Path directory, Volumes volumes, Writer writer) implements Place {
+  private record InProcess(Path directory, ThinVolumeManager volumes, Writer writer) implements Place {
     @Override
     public StorageSystem system() {
       return system(() -> new OpenPool(volumes, Serving.NOBODY).lend());
@@ -58,7 +58,7 @@ class OperationsOnOwnPoolIT extends OperationsSuite {
       return system(() ->
           new OpenPool(volumes, Serving.NOBODY) {
             @Override
-            public void relabel(io.lumeo.thin.volume.Volume volume, String name, Set<String> tags) {
+            public void relabel(io.lumeo.thin.volume.ThinVolume volume, String name, Set<String> tags) {
               throw new Died();
             }
 
@@ -147,18 +147,18 @@ class OperationsOnOwnPoolIT extends OperationsSuite {
   private static final class Writer {
     private static final int BLOCKS = 48;
 
-    private final Volumes volumes;
+    private final ThinVolumeManager volumes;
     private final Thread thread;
     private final byte[] written = new byte[BLOCKS];
     private final AtomicReference<Throwable> trouble = new AtomicReference<>();
     private volatile boolean stopped;
 
-    private Writer(Volumes volumes) {
+    private Writer(ThinVolumeManager volumes) {
       this.volumes = volumes;
       this.thread = Thread.ofVirtual().unstarted(this::write);
     }
 
-    static Writer start(Volumes volumes) {
+    static Writer start(ThinVolumeManager volumes) {
       var writer = new Writer(volumes);
       writer.thread.start();
       return writer;

@@ -11,16 +11,16 @@ import io.lumeo.testing.CrashingDisk;
 import io.lumeo.testing.Fault;
 import io.lumeo.testing.rig.KernelRig;
 import io.lumeo.testing.rig.ThinTools;
-import io.lumeo.thin.Pool;
+import io.lumeo.thin.ThinPool;
 import io.lumeo.thin.PoolClock;
 import io.lumeo.thin.PoolMode;
 import io.lumeo.thin.PoolOptions;
-import io.lumeo.thin.Progress;
+import io.lumeo.thin.PoolProgressMonitor;
 import io.lumeo.thin.ThinDevice;
 import io.lumeo.thin.ThinId;
-import io.lumeo.thin.repair.MetadataTools;
+import io.lumeo.thin.repair.OfflineMetadataTools;
 import io.lumeo.thin.volume.PoolFiles;
-import io.lumeo.thin.volume.Volumes;
+import io.lumeo.thin.volume.ThinVolumeManager;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
@@ -119,8 +119,8 @@ class PoolStatesGoBothWaysIT {
   void aPoolThatNeedsACheckSaysSoThereAndIsWritableAfterIt() throws IOException {
     var failing = new CrashingDisk(8 * MIB);
     var blocks = new MemoryDevice(32 * MIB);
-    Pool.format(failing, blocks, BLOCK);
-    var pool = Pool.open(failing, blocks, PoolOptions.DEFAULT, PoolClock.system());
+    ThinPool.format(failing, blocks, BLOCK);
+    var pool = ThinPool.open(failing, blocks, PoolOptions.DEFAULT, PoolClock.system());
     pool.createThin(new ThinId(0));
     pool.commit();
     pool.createThin(new ThinId(1));
@@ -176,15 +176,15 @@ class PoolStatesGoBothWaysIT {
 
     var left = PoolFiles.of(metadata, data);
     // The kernel may have taken a data block for a write that it then could not map.
-    var leak = Volumes.check(left, Progress.NONE).problems();
+    var leak = ThinVolumeManager.check(left, PoolProgressMonitor.NONE).problems();
     assertThat(leak.isEmpty()).isEqualTo(ThinTools.check(metadata).exit() == 0);
     assertThat(leak).allMatch(problem -> problem.contains("0 references but a reference count of 1"));
     try (var open = OpenPool.on(metadata, data);
         var device = open.device(0, USED_UP_SIZE)) {
       assertThat(Contents.sha256(device)).isEqualTo(theirs);
     }
-    if (Volumes.check(left, Progress.NONE).needsCheck()) {
-      MetadataTools.clearNeedsCheck(left, Progress.NONE);
+    if (ThinVolumeManager.check(left, PoolProgressMonitor.NONE).needsCheck()) {
+      OfflineMetadataTools.clearNeedsCheck(left, PoolProgressMonitor.NONE);
     }
     try (var open = OpenPool.on(metadata, data);
         var device = open.device(0, USED_UP_SIZE)) {
@@ -194,7 +194,7 @@ class PoolStatesGoBothWaysIT {
       device.flush();
       assertThat(open.pool().status().mode()).isEqualTo(PoolMode.WRITE);
     }
-    assertThat(Volumes.check(left, Progress.NONE).problems()).isEqualTo(leak);
+    assertThat(ThinVolumeManager.check(left, PoolProgressMonitor.NONE).problems()).isEqualTo(leak);
     ThinTools.expectClean(ours.metadata());
     try (var open = OpenPool.on(ours.metadata(), ours.data());
         var device = open.device(0, USED_UP_SIZE)) {
@@ -229,7 +229,7 @@ class PoolStatesGoBothWaysIT {
     return content;
   }
 
-  private static void snapshotAndWriteForEver(Pool pool, ThinDevice device) throws IOException {
+  private static void snapshotAndWriteForEver(ThinPool pool, ThinDevice device) throws IOException {
     for (int snapshot = 1; ; snapshot++) {
       pool.createSnapshot(new ThinId(snapshot), new ThinId(0));
       for (long leaf = 0; leaf < MAPPED; leaf += LEAF_DISTANCE) {

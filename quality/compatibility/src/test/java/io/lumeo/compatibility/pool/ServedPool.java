@@ -6,9 +6,9 @@ import io.lumeo.nbd.server.NbdServer;
 import io.lumeo.server.PoolExports;
 import io.lumeo.testing.rig.ThinTools;
 import io.lumeo.thin.PoolOptions;
-import io.lumeo.thin.Progress;
+import io.lumeo.thin.PoolProgressMonitor;
 import io.lumeo.thin.volume.PoolFiles;
-import io.lumeo.thin.volume.Volumes;
+import io.lumeo.thin.volume.ThinVolumeManager;
 import java.io.IOException;
 import java.net.UnixDomainSocketAddress;
 import java.nio.file.Path;
@@ -21,13 +21,13 @@ final class ServedPool implements ServedVolumes {
 
   private final PoolFiles files;
   private final Path socket;
-  private final Volumes volumes;
+  private final ThinVolumeManager volumes;
   private final NbdServer server;
 
-  private ServedPool(PoolFiles files, Path socket, Volumes.Format format) throws IOException {
+  private ServedPool(PoolFiles files, Path socket, ThinVolumeManager.FormatOptions format) throws IOException {
     this.files = files;
     this.socket = socket;
-    this.volumes = Volumes.create(files, format);
+    this.volumes = ThinVolumeManager.create(files, format);
     this.server =
         NbdServer.builder(new PoolExports(volumes))
             .listen(UnixDomainSocketAddress.of(socket))
@@ -44,7 +44,7 @@ final class ServedPool implements ServedVolumes {
     return new ServedPool(
         PoolFiles.in(directory),
         directory.resolve("nbd.sock"),
-        new Volumes.Format(BLOCK_BYTES, dataBytes, 16 << 20, options));
+        new ThinVolumeManager.FormatOptions(BLOCK_BYTES, dataBytes, 16 << 20, options));
   }
 
   @Override
@@ -60,7 +60,7 @@ final class ServedPool implements ServedVolumes {
   @Override
   public long exclusiveBytes(String volume) throws IOException {
     volumes.flush();
-    return volumes.usage(volume, Progress.NONE).exclusiveBytes();
+    return volumes.usage(volume, PoolProgressMonitor.NONE).exclusiveBytes();
   }
 
   @Override
@@ -69,7 +69,7 @@ final class ServedPool implements ServedVolumes {
     return details.mappedBlocks() * volumes.status().dataBlockBytes();
   }
 
-  Volumes volumes() {
+  ThinVolumeManager volumes() {
     return volumes;
   }
 

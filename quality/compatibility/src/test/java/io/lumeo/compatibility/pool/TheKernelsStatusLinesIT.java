@@ -12,7 +12,7 @@ import io.lumeo.testing.Fault;
 import io.lumeo.testing.Timeouts;
 import io.lumeo.testing.rig.ThinTools;
 import io.lumeo.thin.DiscardMode;
-import io.lumeo.thin.Pool;
+import io.lumeo.thin.ThinPool;
 import io.lumeo.thin.PoolClock;
 import io.lumeo.thin.PoolOptions;
 import io.lumeo.thin.ThinId;
@@ -105,8 +105,8 @@ class TheKernelsStatusLinesIT {
   void ofAPoolThatNeedsACheck() throws IOException {
     var failing = new CrashingDisk(8 * MIB);
     var blocks = new MemoryDevice(DATA);
-    Pool.format(failing, blocks, BLOCK);
-    var pool = Pool.open(failing, blocks, PoolOptions.DEFAULT, PoolClock.system());
+    ThinPool.format(failing, blocks, BLOCK);
+    var pool = ThinPool.open(failing, blocks, PoolOptions.DEFAULT, PoolClock.system());
     pool.createThin(new ThinId(0));
     pool.commit();
     pool.createThin(new ThinId(1));
@@ -178,7 +178,7 @@ class TheKernelsStatusLinesIT {
     assertThat(line).isEqualTo(expected);
   }
 
-  private void writeSomething(Pool pool, int lengthBytes) throws IOException {
+  private void writeSomething(ThinPool pool, int lengthBytes) throws IOException {
     try (var device = pool.openDevice(new ThinId(0), 2 * DATA, false, null)) {
       device.write(0, MemorySegment.ofArray(Contents.random(new Random(1), lengthBytes)));
       device.flush();
@@ -188,7 +188,7 @@ class TheKernelsStatusLinesIT {
   private String lineOf(PoolOptions options) throws IOException {
     try (var metadataFile = FileDevice.open(metadata, FileDevice.AccessMode.READ_WRITE);
         var dataFile = FileDevice.open(data, FileDevice.AccessMode.READ_WRITE);
-        var pool = Pool.open(metadataFile, dataFile, options, PoolClock.system())) {
+        var pool = ThinPool.open(metadataFile, dataFile, options, PoolClock.system())) {
       return pool.statusLine();
     }
   }
@@ -196,7 +196,7 @@ class TheKernelsStatusLinesIT {
   private String lineAfterAWriteThatFindsNoSpace(PoolOptions options) throws IOException {
     try (var metadataFile = FileDevice.open(metadata, FileDevice.AccessMode.READ_WRITE);
         var dataFile = FileDevice.open(data, FileDevice.AccessMode.READ_WRITE);
-        var pool = Pool.open(metadataFile, dataFile, options, PoolClock.system());
+        var pool = ThinPool.open(metadataFile, dataFile, options, PoolClock.system());
         var device = pool.openDevice(new ThinId(0), 2 * DATA, false, null)) {
       assertThatThrownBy(() -> device.write(DATA + BLOCK, MemorySegment.ofArray(new byte[512])))
           .isInstanceOf(StorageException.OutOfSpace.class);

@@ -7,12 +7,12 @@ import io.lumeo.block.FileDevice;
 import io.lumeo.compatibility.Contents;
 import io.lumeo.testing.Tool;
 import io.lumeo.testing.rig.ThinTools;
-import io.lumeo.thin.Progress;
+import io.lumeo.thin.PoolProgressMonitor;
 import io.lumeo.thin.ThinDevice;
 import io.lumeo.thin.ThinId;
-import io.lumeo.thin.repair.MetadataTools;
+import io.lumeo.thin.repair.OfflineMetadataTools;
 import io.lumeo.thin.volume.PoolFiles;
-import io.lumeo.thin.volume.Volumes;
+import io.lumeo.thin.volume.ThinVolumeManager;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -73,7 +73,7 @@ class ThinToolsAcceptOurMetadataIT {
   @Test
   void ourDumpIsTheirsWord() throws IOException {
     var ours = new ByteArrayOutputStream();
-    MetadataTools.dump(files, ours, Progress.NONE);
+    OfflineMetadataTools.dump(files, ours, PoolProgressMonitor.NONE);
     // Theirs writes what devices share once, by name; asked for one device, it is flat.
     for (int id = 1; id <= 4; id++) {
       assertThat(device(ours.toString(StandardCharsets.US_ASCII), id))
@@ -119,7 +119,7 @@ class ThinToolsAcceptOurMetadataIT {
       before = Contents.crc32c(device);
     }
     var restoredFiles = PoolFiles.of(restored, files.data());
-    assertThat(Volumes.check(restoredFiles, Progress.NONE).isSound()).isTrue();
+    assertThat(ThinVolumeManager.check(restoredFiles, PoolProgressMonitor.NONE).isClean()).isTrue();
     try (var open = OpenPool.on(restored, files.data());
         var device = open.device(2, SIZE)) {
       assertThat(open.pool().status().transactionId()).isEqualTo(9);
@@ -140,14 +140,14 @@ class ThinToolsAcceptOurMetadataIT {
   void whatTheirDumpOfOurDumpRestoresIsTheSamePool() throws IOException {
     var xml = directory.resolve("ours.xml");
     try (var out = Files.newOutputStream(xml)) {
-      MetadataTools.dump(files, out, Progress.NONE);
+      OfflineMetadataTools.dump(files, out, PoolProgressMonitor.NONE);
     }
     var restored = directory.resolve("restored.meta");
     FileDevice.create(restored, 8 * MIB).close();
     ThinTools.restore(xml, restored);
     ThinTools.expectClean(restored);
     var again = new ByteArrayOutputStream();
-    MetadataTools.dump(PoolFiles.ofMetadata(restored), again, Progress.NONE);
+    OfflineMetadataTools.dump(PoolFiles.ofMetadata(restored), again, PoolProgressMonitor.NONE);
     assertThat(again.toString(StandardCharsets.US_ASCII)).isEqualTo(Files.readString(xml));
   }
 
@@ -171,7 +171,7 @@ class ThinToolsAcceptOurMetadataIT {
     var ours = new ArrayList<String>();
     try (var open = OpenPool.on(files.metadata(), files.data())) {
       for (var details : open.pool().devices()) {
-        var usage = open.pool().usage(details.id(), Progress.NONE);
+        var usage = open.pool().usage(details.id(), PoolProgressMonitor.NONE);
         ours.add(
             "%s %d %d %d"
                 .formatted(
@@ -187,7 +187,7 @@ class ThinToolsAcceptOurMetadataIT {
   /// Both versions: that of Debian 12 is what hosts have.
   @Test
   void theirDeltaSeesTheChangesBetweenSnapshotsThatWeTell() throws IOException {
-    try (var volumes = Volumes.open(files, null)) {
+    try (var volumes = ThinVolumeManager.open(files, null)) {
       for (int id = 1; id <= 4; id++) {
         volumes.freeze(new ThinId(id));
       }
@@ -204,7 +204,7 @@ class ThinToolsAcceptOurMetadataIT {
   /// The virtual blocks that changed, and whether there is anything in them.
   private SortedMap<Long, Boolean> ourDelta(int older, int newer) throws IOException {
     var blocks = new TreeMap<Long, Boolean>();
-    try (var volumes = Volumes.open(files, null)) {
+    try (var volumes = ThinVolumeManager.open(files, null)) {
       volumes.changes(
           "thin-" + newer,
           "thin-" + older,

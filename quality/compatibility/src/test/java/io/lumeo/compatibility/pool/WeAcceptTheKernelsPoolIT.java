@@ -6,11 +6,11 @@ import io.lumeo.block.FileDevice;
 import io.lumeo.compatibility.Contents;
 import io.lumeo.testing.Tool;
 import io.lumeo.testing.rig.ThinTools;
-import io.lumeo.thin.Progress;
+import io.lumeo.thin.PoolProgressMonitor;
 import io.lumeo.thin.ThinId;
 import io.lumeo.thin.volume.PoolFiles;
-import io.lumeo.thin.volume.Volume;
-import io.lumeo.thin.volume.Volumes;
+import io.lumeo.thin.volume.ThinVolume;
+import io.lumeo.thin.volume.ThinVolumeManager;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.file.Files;
@@ -66,7 +66,7 @@ class WeAcceptTheKernelsPoolIT {
     }
 
     ThinTools.expectClean(files.metadata());
-    assertThat(Volumes.check(files, Progress.NONE).isSound()).isTrue();
+    assertThat(ThinVolumeManager.check(files, PoolProgressMonitor.NONE).isClean()).isTrue();
     String ours = changeWithUs(files, content, origin, snapshot);
     ThinTools.expectClean(files.metadata());
 
@@ -110,8 +110,8 @@ class WeAcceptTheKernelsPoolIT {
   /// which the files are all there; returns the digest of that.
   private static String changeWithUs(PoolFiles files, Path content, String origin, String snapshot)
       throws IOException {
-    try (var volumes = Volumes.open(files, null)) {
-      assertThat(volumes.list().stream().map(Volume::name))
+    try (var volumes = ThinVolumeManager.open(files, null)) {
+      assertThat(volumes.list().stream().map(ThinVolume::name))
           .containsExactlyInAnyOrder("thin-0", "thin-1");
     }
     try (var open = OpenPool.on(files.metadata(), files.data());
@@ -189,7 +189,7 @@ class WeAcceptTheKernelsPoolIT {
   void aPoolItOnlyFormattedIsOursToUse() throws IOException {
     var files = emptyFiles();
     KernelPool.activate(files.metadata(), files.data(), BLOCK).close();
-    try (var volumes = Volumes.open(files, null)) {
+    try (var volumes = ThinVolumeManager.open(files, null)) {
       volumes.createVolume("first", SIZE, Set.of(), null, null);
       try (var device = volumes.open("first")) {
         device.write(0, MemorySegment.ofArray(new byte[100]));

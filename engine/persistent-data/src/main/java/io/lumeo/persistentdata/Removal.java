@@ -1,4 +1,0 @@
-package io.lumeo.persistentdata;
-
-/// The result of a B-tree removal: the new root and the number of entries removed.
-public record Removal(long root, long count) {}

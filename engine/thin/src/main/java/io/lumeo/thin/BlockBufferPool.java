@@ -1,0 +1,31 @@
+package io.lumeo.thin;
+
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
+import java.util.concurrent.ArrayBlockingQueue;
+
+/// A pool of native buffers for copying and zeroing data blocks. Each buffer holds one data block,
+/// up to 1 MiB. Thread-safe.
+final class BlockBufferPool {
+  static final long MAX_BYTES = 1 << 20;
+  private static final int MAX_IDLE = 16;
+  private static final long ALIGNMENT = 4096;
+
+  private final long bytes;
+  private final ArrayBlockingQueue<MemorySegment> idle = new ArrayBlockingQueue<>(MAX_IDLE);
+
+  BlockBufferPool(long dataBlockBytes) {
+    this.bytes = Math.min(dataBlockBytes, MAX_BYTES);
+  }
+
+  /// Returns a buffer with undefined content. Return it with [#release].
+  MemorySegment acquire() {
+    var buffer = idle.poll();
+    return buffer != null ? buffer : Arena.ofAuto().allocate(bytes, ALIGNMENT);
+  }
+
+  void release(MemorySegment buffer) {
+    // Excess buffers are left to the garbage collector.
+    var _ = idle.offer(buffer);
+  }
+}

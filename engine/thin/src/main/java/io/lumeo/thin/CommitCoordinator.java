@@ -1,0 +1,310 @@
+package io.lumeo.thin;
+
+import io.lumeo.persistentdata.FreedBlockSet;
+import io.lumeo.thin.metadata.PoolMetadata;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
+
+/// Commits the transactions of a pool, one at a time.
+///
+/// A commit has three steps so that writes can continue. Under the metadata lock, it seals the
+/// running transaction and starts the next. Without the lock, it flushes the data device and writes
+/// the sealed blocks, then the superblock. Under the lock again, it releases the blocks that the
+/// transaction freed. A mapping enters a transaction only after its data was written, so the data
+/// flush covers every mapping of the sealed transaction.
+///
+/// **Group commit.** The first caller to request the next commit leads it, and is the only one to
+/// wait for the commit lock. Callers that arrive before it starts wait for its completion instead.
+/// If they queued on the lock they could be overtaken, and would wait through later commits
+/// although their writes are durable.
+///
+/// **Batching.** Callers released by a commit often flush again immediately and just miss the next
+/// one. Two groups then alternate, and each pays for three syncs. After a metadata commit the
+/// leader therefore waits briefly.
+final class CommitCoordinator {
+  private static final System.Logger LOG = System.getLogger(ThinPool.class.getName());
+
+  /// Dirty metadata blocks beyond which a commit is started early, to bound memory: 32 MiB.
+  private static final int SOFT_DIRTY_LIMIT = 8192;
+
+  /// The number of dirty metadata blocks above which writers wait for a commit. An early commit may
+  /// be slow, and its blocks also stay in memory until it completes.
+  static final int HARD_DIRTY_LIMIT = SOFT_DIRTY_LIMIT + SOFT_DIRTY_LIMIT / 2;
+
+  /// The maximum time that a leader waits for other callers; the default of ext4's
+  /// `max_batch_time`.
+  private static final Duration MAX_BATCH_DELAY = Duration.ofMillis(15);
+
+  private final PoolState pool;
+  private final FreeSpaceManager space;
+  private final PoolClock clock;
+
+  /// The commit that has a leader but has not started.
+  private final AtomicReference<@Nullable CommitGroup> next = new AtomicReference<>();
+
+  // The number of callers that the next leader waits for, and its deadline. Guarded by the commit
+  // lock.
+  private int expectedCallers;
+  private Instant batchDeadline = Instant.EPOCH;
+
+  private volatile boolean dataDirty;
+
+  /// Null once it has run.
+  private volatile @Nullable Runnable beforeFirstCommit;
+
+  // Guarded by the metadata lock.
+  private boolean scheduled;
+  private boolean scheduledEarly;
+
+  CommitCoordinator(PoolState pool, FreeSpaceManager space, PoolClock clock) {
+    this.pool = pool;
+    this.space = space;
+    this.clock = clock;
+  }
+
+  /// Runs `action` once, under the commit lock, before the next commit writes any metadata.
+  void beforeFirstCommit(Runnable action) {
+    beforeFirstCommit = action;
+  }
+
+  /// Records that the data device needs a flush.
+  void markDataDirty() {
+    if (!dataDirty) {
+      dataDirty = true;
+    }
+  }
+
+  // Scheduled commits; all under the metadata lock
+
+  /// Schedules a commit within the commit period, after a change.
+  void schedule() {
+    if (!scheduled) {
+      scheduled = true;
+      clock.schedule(pool.options().commitPeriod(), this::runScheduledCommit);
+    }
+    if (pool.metadata().dirtyBlockCount() > SOFT_DIRTY_LIMIT) {
+      scheduleEarly();
+    }
+  }
+
+  /// Reschedules a pending commit so that it runs within the new commit period.
+  void onPeriodChanged() {
+    if (scheduled) {
+      clock.schedule(pool.options().commitPeriod(), this::runScheduledCommit);
+    }
+  }
+
+  /// Schedules a commit as soon as possible.
+  void scheduleEarly() {
+    if (!scheduledEarly) {
+      scheduledEarly = true;
+      clock.schedule(Duration.ZERO, this::runScheduledCommit);
+    }
+  }
+
+  private void runScheduledCommit() {
+    pool.lock();
+    try {
+      scheduled = false;
+      scheduledEarly = false;
+    } finally {
+      pool.unlock();
+    }
+    if (pool.isClosed()) {
+      return;
+    }
+    try {
+      commit(BatchMode.IMMEDIATE); // a timer thread must not wait for its own timer
+    } catch (IOException e) {
+      // Closing the pool commits, so a commit rejected just afterwards loses nothing.
+      if (!pool.isClosed()) {
+        LOG.log(
+            System.Logger.Level.ERROR, "periodic pool commit failed: {0}", e.getMessage());
+      }
+    }
+  }
+
+  // Synchronous commits
+
+  /// Makes all earlier data and metadata changes durable.
+  void commit() throws IOException {
+    commit(BatchMode.BATCH);
+  }
+
+  /// Whether the leader of a commit waits for other callers.
+  private enum BatchMode {
+    BATCH,
+    IMMEDIATE
+  }
+
+  private void commit(BatchMode batchMode) throws IOException {
+    try {
+      makeDurable(batchMode);
+    } finally {
+      pool.events.deliver();
+    }
+  }
+
+  /// Waits for a commit if too much metadata is dirty. The caller may hold stripe locks.
+  void throttleDirtyMetadata() throws IOException {
+    if (pool.metadata().dirtyBlockCount() > HARD_DIRTY_LIMIT) {
+      makeDurable();
+    }
+  }
+
+  /// Like [#commit], but delivers no events, so the caller may hold stripe locks.
+  void makeDurable() throws IOException {
+    makeDurable(BatchMode.BATCH);
+  }
+
+  private void makeDurable(BatchMode batchMode) throws IOException {
+    var own = new CommitGroup();
+    while (true) {
+      var joined = next.compareAndExchange(null, own);
+      if (joined == null) {
+        lead(own, batchMode);
+        return;
+      }
+      if (joined.join()) {
+        return;
+      }
+      pool.requireCommitted(); // if nothing was lost, the retry succeeds or reports the error
+    }
+  }
+
+  private void lead(CommitGroup group, BatchMode batchMode) throws IOException {
+    PendingDiscard freed = null;
+    boolean durable = false;
+    pool.commitLock.lock();
+    try {
+      awaitBatch(group, batchMode == BatchMode.BATCH ? expectedCallers : 1);
+      var start = clock.now();
+      var sealed = seal();
+      freed = commitLocked(sealed);
+      planNextBatch(group, sealed == null ? Duration.ZERO : Duration.between(start, clock.now()));
+      pool.requireCommitted();
+      durable = true;
+    } finally {
+      pool.commitLock.unlock();
+      group.complete(durable);
+      if (freed != null) {
+        discardAndRelease(freed);
+      }
+    }
+  }
+
+  private void awaitBatch(CommitGroup group, int callers) {
+    try {
+      group.awaitMembers(callers, bounded(Duration.between(clock.now(), batchDeadline)), clock);
+    } finally {
+      next.set(null); // later writes may miss this commit
+    }
+  }
+
+  /// Sets the size and deadline of the next batch. The callers just completed and those already
+  /// waiting may share it; waiting for them is worth half the duration of this commit.
+  ///
+  /// @param elapsed zero for a data-only flush, because a single sync does not justify waiting
+  private void planNextBatch(CommitGroup completed, Duration elapsed) {
+    var waiting = next.get();
+    expectedCallers = completed.size() + (waiting == null ? 0 : waiting.size());
+    batchDeadline = clock.now().plus(bounded(elapsed.dividedBy(2)));
+  }
+
+  /// Caps the wait, even if the wall clock has jumped.
+  private static Duration bounded(Duration wait) {
+    return wait.compareTo(MAX_BATCH_DELAY) < 0 ? wait : MAX_BATCH_DELAY;
+  }
+
+  /// Data blocks freed by a durable transaction that must be discarded before reuse.
+  private record PendingDiscard(PoolMetadata owner, FreedBlockSet blocks) {}
+
+  private @Nullable PendingDiscard commitLocked(PoolMetadata.@Nullable SealedCommit sealed) throws IOException {
+    try {
+      if (dataDirty) {
+        dataDirty = false;
+        pool.data.flush();
+      }
+      if (sealed != null) {
+        runFirstCommitHook();
+        sealed.write();
+      }
+      return sealed == null ? null : complete(sealed);
+    } catch (IOException | RuntimeException | Error e) {
+      // Includes errors such as OutOfMemoryError: no later commit contains the sealed changes.
+      dataDirty = true;
+      pool.fail(e);
+      throw e;
+    }
+  }
+
+  private void runFirstCommitHook() {
+    var action = beforeFirstCommit;
+    if (action != null) {
+      beforeFirstCommit = null;
+      action.run();
+    }
+  }
+
+  private PoolMetadata.@Nullable SealedCommit seal() throws IOException {
+    pool.lock();
+    try {
+      pool.requireReadable();
+      var metadata = pool.metadata();
+      return !pool.isBroken() && metadata.isChanged() ? pool.runOrAbort(metadata::seal) : null;
+    } finally {
+      pool.unlock();
+    }
+  }
+
+  /// Releases the blocks that the transaction freed. If the data blocks must be discarded first,
+  /// returns them instead of releasing them.
+  private @Nullable PendingDiscard complete(PoolMetadata.SealedCommit sealed) {
+    pool.lock();
+    try {
+      sealed.complete();
+      var freed = new PendingDiscard(pool.metadata(), sealed.freed());
+      if (pool.options().discard() == DiscardMode.PASSDOWN && !freed.blocks().isEmpty()) {
+        space.beginPunching();
+        return freed;
+      }
+      release(freed);
+      return null;
+    } finally {
+      pool.unlock();
+    }
+  }
+
+  /// Discards freed blocks on the data device and releases them. Runs without the commit lock, so
+  /// other commits are not delayed.
+  private void discardAndRelease(PendingDiscard freed) {
+    long blockBytes = pool.dataBlockBytes;
+    try {
+      freed
+          .blocks()
+          .forEachRun(
+              (begin, end) -> pool.data.discard(begin * blockBytes, (end - begin) * blockBytes));
+    } catch (IOException e) {
+      LOG.log(
+          System.Logger.Level.WARNING,
+          "cannot discard freed blocks on the data device: {0}",
+          e.getMessage());
+    } finally {
+      pool.lock();
+      try {
+        space.endPunching();
+        release(freed);
+      } finally {
+        pool.unlock();
+      }
+    }
+  }
+
+  private void release(PendingDiscard freed) {
+    freed.owner().release(freed.blocks());
+    space.onBlocksReleased();
+  }
+}

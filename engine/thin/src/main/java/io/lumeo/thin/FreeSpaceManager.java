@@ -1,0 +1,330 @@
+package io.lumeo.thin;
+
+import io.lumeo.block.StorageException;
+import io.lumeo.problem.RemedyAction;
+import java.io.IOException;
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
+
+/// Manages a pool's free space: queues writers when the pool is full, raises low-water events and
+/// triggers auto-extension.
+///
+/// A write that finds no free data block waits up to the configured timeout. When it expires, all
+/// waiting writes fail, and later writes fail immediately until space is available.
+final class FreeSpaceManager {
+  /// The maximum number of extra commits when other threads consume the freed space. Each retry
+  /// means that another thread made progress, so more than one or two are rare.
+  static final int MAX_COMMIT_ATTEMPTS = 16;
+
+  private static final long SPACE_FOUND = -1;
+  private static final long COMMIT_FIRST = -2;
+  private static final long EXTEND_FIRST = -3;
+
+  private final PoolState pool;
+  private final PoolClock clock;
+  private final AutoExtender extender;
+
+  // All guarded by the metadata lock.
+
+  /// The number of batches of freed blocks that are being discarded and will soon be reusable.
+  private int punching;
+
+  /// Whether a thread is extending the data device. Only one may do so at a time.
+  private boolean extending;
+
+  private boolean failFast;
+
+  /// The no-space timer, while a writer is waiting.
+  private PoolClock.@Nullable ScheduledTask timeout;
+
+  /// Identifies the current wait, so that a timer canceled too late cannot end the next one.
+  private long waitGeneration;
+
+  private boolean dataLowRaised;
+  private boolean metadataLowRaised;
+
+  /// Extends the data device. Called with no locks held, by one thread at a time.
+  @FunctionalInterface
+  interface DataExtender {
+    void extendTo(long newBytes) throws IOException;
+  }
+
+  FreeSpaceManager(PoolState pool, PoolClock clock, DataExtender extender) {
+    this.pool = pool;
+    this.clock = clock;
+    this.extender = new AutoExtender(pool, clock, extender);
+  }
+
+  /// A writer that waits for space.
+  @FunctionalInterface
+  interface WaitingWriter {
+    void requireOpen() throws StorageException;
+  }
+
+  /// Commits, so that freed blocks become reusable.
+  @FunctionalInterface
+  interface CommitAction {
+    void run() throws IOException;
+  }
+
+  /// Waits until space is available. It commits to release freed blocks, extends the data device if
+  /// allowed, and fails if waiting cannot help. The caller must hold no locks.
+  ///
+  /// @param writer checked before each wait; throws to abort the write
+  void await(WaitingWriter writer, CommitAction commit) throws IOException {
+    commit.run();
+    int commitsLeft = MAX_COMMIT_ATTEMPTS;
+    for (long seen = checkSpace(commitsLeft); seen != SPACE_FOUND; seen = checkSpace(commitsLeft)) {
+      if (seen == COMMIT_FIRST) {
+        commitsLeft--;
+        commit.run();
+        continue;
+      }
+      if (seen == EXTEND_FIRST) {
+        autoExtend();
+        continue;
+      }
+      // Notify listeners while the pool is still out of space.
+      pool.events.deliver();
+      // Checked after reading the change counter: a later close increments it again.
+      writer.requireOpen();
+      pool.awaitChange(seen);
+    }
+  }
+
+  /// Returns [#SPACE_FOUND]; [#COMMIT_FIRST] if blocks were freed since the last commit;
+  /// [#EXTEND_FIRST] if the caller must extend the data device; or else the change counter to wait
+  /// on.
+  private long checkSpace(int commitsLeft) throws IOException {
+    pool.lock();
+    try {
+      pool.requireWritable();
+      var metadata = pool.metadata();
+      if (!metadata.canAllocate(metadata.blocksForUpdate())) {
+        if (commitsLeft > 0 && metadata.hasUnreleasedBlocks()) {
+          return COMMIT_FIRST;
+        }
+        checkLowWater();
+        pool.setMode(PoolMode.OUT_OF_METADATA_SPACE, "no metadata block is free");
+        throw outOfMetadataSpace();
+      }
+      if (metadata.allocatableDataBlocks() == 0 && (punching > 0 || extending)) {
+        return pool.changeCount();
+      }
+      if (metadata.allocatableDataBlocks() == 0
+          && commitsLeft > 0
+          && metadata.hasUnreleasedDataBlocks()) {
+        return COMMIT_FIRST;
+      }
+      if (metadata.allocatableDataBlocks() > 0) {
+        if (pool.mode() != PoolMode.WRITE) {
+          resume("blocks are free again");
+        }
+        return SPACE_FOUND;
+      }
+      if (extender.isDue()) {
+        extending = true;
+        return EXTEND_FIRST;
+      }
+      pool.setMode(PoolMode.OUT_OF_DATA_SPACE, "no data block is free");
+      if (errorIfNoSpace()) {
+        throw new StorageException.OutOfSpace(
+            "the pool has no free data block",
+            RemedyAction.EXTEND_POOL_DATA
+                .of("", "+SIZE")
+                .withInstruction("extend it with '{command}' or delete unneeded volumes"));
+      }
+      startTimeout();
+      return pool.changeCount();
+    } finally {
+      pool.unlock();
+    }
+  }
+
+  static StorageException outOfMetadataSpace() {
+    return new StorageException.OutOfSpace(
+        "the pool does not have enough free metadata blocks for this operation",
+        RemedyAction.EXTEND_POOL_METADATA
+            .of("", "+SIZE")
+            .withInstruction("extend its metadata with '{command}'"));
+  }
+
+  /// Returns whether writes that need space fail immediately: by configuration, or after a timeout.
+  boolean errorIfNoSpace() {
+    return pool.options().errorIfNoSpace() || failFast;
+  }
+
+  private void startTimeout() {
+    var wait = pool.options().noSpaceTimeout();
+    if (timeout == null && wait.isPositive()) {
+      long generation = ++waitGeneration;
+      timeout = clock.schedule(wait, () -> onTimeout(generation));
+    }
+  }
+
+  private void onTimeout(long generation) {
+    pool.lock();
+    try {
+      if (timeout == null || generation != waitGeneration) {
+        return; // space became available while the timer was firing
+      }
+      switch (pool.mode()) {
+        // Writers keep waiting for data space after another has run out of metadata space.
+        case OUT_OF_DATA_SPACE, OUT_OF_METADATA_SPACE -> failWaiters();
+        // No writer is waiting.
+        case WRITE, READ_ONLY, FAIL -> {}
+      }
+    } finally {
+      pool.unlock();
+    }
+  }
+
+  /// Fails waiting writers, now and until space is available.
+  void failWaiters() {
+    pool.lock();
+    try {
+      failFast = true;
+      endTimeout();
+      pool.signalChange();
+    } finally {
+      pool.unlock();
+    }
+  }
+
+  // Events that add space; all under the metadata lock
+
+  void onDataExtended() {
+    extender.resetBackoff();
+    resumeIfDataIsFree("the data device was extended");
+  }
+
+  void onMetadataExtended() {
+    resumeIfMetadataIsFree("the metadata device was extended");
+  }
+
+  /// Called when the blocks freed by a durable transaction become reusable.
+  void onBlocksReleased() {
+    resumeIfDataIsFree("data blocks were freed");
+    resumeIfMetadataIsFree("metadata blocks were freed");
+    checkLowWater();
+    pool.signalChange();
+  }
+
+  private void resumeIfDataIsFree(String reason) {
+    if (pool.mode() == PoolMode.OUT_OF_DATA_SPACE && pool.metadata().allocatableDataBlocks() > 0) {
+      resume(reason);
+    }
+  }
+
+  private void resumeIfMetadataIsFree(String reason) {
+    var metadata = pool.metadata();
+    if (pool.mode() == PoolMode.OUT_OF_METADATA_SPACE
+        && metadata.canAllocate(metadata.blocksForUpdate())) {
+      resume(reason);
+    }
+  }
+
+  private void resume(String reason) {
+    pool.setMode(PoolMode.WRITE, reason);
+    failFast = false;
+    endTimeout();
+    pool.signalChange();
+  }
+
+  private void endTimeout() {
+    if (timeout != null) {
+      timeout.cancel();
+      timeout = null;
+    }
+  }
+
+  /// Records that a batch of freed blocks is being discarded and will then be reusable.
+  void beginPunching() {
+    punching++;
+  }
+
+  void endPunching() {
+    punching--;
+  }
+
+  /// Waits for running discards and extensions, so that the data device can be closed. Call without
+  /// the lock.
+  void awaitDataDevice() {
+    pool.awaitUntil(() -> punching == 0 && !extending);
+  }
+
+  // Extension; does disk I/O, so it runs without the lock
+
+  /// Acquires the exclusive right to extend the data device, until [#endExtension].
+  void beginExtension() {
+    pool.awaitUntil(() -> {
+      boolean free = !extending;
+      extending = true;
+      return free;
+    });
+  }
+
+  void endExtension() {
+    pool.lock();
+    try {
+      extending = false;
+      pool.signalChange();
+    } finally {
+      pool.unlock();
+    }
+  }
+
+  /// The caller must have set `extending`.
+  private void autoExtend() {
+    try {
+      extender.extend();
+    } finally {
+      endExtension();
+    }
+  }
+
+  /// Extends before space runs out, unless space has been freed or another extension is running.
+  private void autoExtendAtLowWater() {
+    pool.lock();
+    try {
+      if (extending || pool.isClosed() || !isDataLow() || !extender.isDue()) {
+        return;
+      }
+      extending = true;
+    } finally {
+      pool.unlock();
+    }
+    autoExtend();
+    pool.events.deliver();
+  }
+
+  private boolean isDataLow() {
+    return pool.metadata().freeDataBlocks() <= pool.options().lowWaterBlocks();
+  }
+
+  // Low water
+
+  /// Raises an event each time free space falls to a low-water mark.
+  void checkLowWater() {
+    var metadata = pool.metadata();
+    long mark = pool.options().lowWaterBlocks();
+    long free = metadata.freeDataBlocks();
+    if (free > mark) {
+      dataLowRaised = false;
+    } else if (!dataLowRaised && mark > 0) {
+      dataLowRaised = true;
+      pool.events.add(new PoolEvent.DataLow(free, mark));
+      if (extender.isDue()) {
+        clock.schedule(Duration.ZERO, this::autoExtendAtLowWater);
+      }
+    }
+    long metadataMark = metadata.metadataLowWaterBlocks();
+    long left = metadata.blocksLeftForChanges();
+    if (left > metadataMark) {
+      metadataLowRaised = false;
+    } else if (!metadataLowRaised) {
+      metadataLowRaised = true;
+      pool.events.add(new PoolEvent.MetadataLow(left, metadataMark));
+    }
+  }
+}

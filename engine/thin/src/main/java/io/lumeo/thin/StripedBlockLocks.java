@@ -1,0 +1,72 @@
+package io.lumeo.thin;
+
+import java.util.Arrays;
+import java.util.concurrent.locks.StampedLock;
+
+/// Striped locks that keep mappings stable during I/O. All virtual blocks of a pool share a fixed
+/// number of stripes.
+///
+/// I/O to a mapped block holds its stripe's read lock from the lookup until the transfer ends, so
+/// the data block cannot be freed, unshared or snapshotted in between. Provisioning, unsharing and
+/// discarding hold the write lock, so two concurrent first writes provision a block once. A
+/// snapshot locks all stripes that its origin can use, so later writes go to new blocks.
+///
+/// **Lock order.** A thread holds one stripe, or acquires several in ascending order starting with
+/// none. Stripes are always acquired before the pool's commit and metadata locks.
+final class StripedBlockLocks {
+  /// How many stripes the blocks of one device are spread over.
+  static final int WINDOW = 64;
+
+  private static final int WINDOWS = 16;
+
+  private final StampedLock[] locks = new StampedLock[WINDOWS * WINDOW];
+
+  StripedBlockLocks() {
+    Arrays.setAll(locks, i -> new StampedLock());
+  }
+
+  /// The stripe of one virtual block.
+  StampedLock of(ThinId device, long virtualBlock) {
+    return locks[window(device) + (int) (virtualBlock & (WINDOW - 1))];
+  }
+
+  private static int window(ThinId device) {
+    return ((device.value() * 0x9E3779B9) >>> 28) * WINDOW;
+  }
+
+  /// Blocks all I/O to the devices until [WriteGuard#close].
+  WriteGuard lockDevices(Iterable<ThinId> devices) {
+    boolean[] windows = new boolean[WINDOWS];
+    devices.forEach(device -> windows[window(device) / WINDOW] = true);
+    return new WriteGuard(windows);
+  }
+
+  /// Blocks all I/O to the pool.
+  WriteGuard lockAll() {
+    boolean[] windows = new boolean[WINDOWS];
+    Arrays.fill(windows, true);
+    return new WriteGuard(windows);
+  }
+
+  /// A set of write-locked stripes. Any thread may release it.
+  final class WriteGuard implements AutoCloseable {
+    private final long[] stamps = new long[locks.length];
+
+    private WriteGuard(boolean[] windows) {
+      for (int i = 0; i < locks.length; i++) {
+        if (windows[i / WINDOW]) {
+          stamps[i] = locks[i].writeLock();
+        }
+      }
+    }
+
+    @Override
+    public void close() {
+      for (int i = 0; i < locks.length; i++) {
+        if (stamps[i] != 0) {
+          locks[i].unlockWrite(stamps[i]);
+        }
+      }
+    }
+  }
+}

@@ -1,0 +1,1114 @@
+package io.lumeo.thin;
+
+import io.lumeo.block.BlockDevice;
+import io.lumeo.block.ExtentState;
+import io.lumeo.block.StorageException;
+import io.lumeo.persistentdata.TransactionManager;
+import io.lumeo.thin.metadata.DataBlockSize;
+import io.lumeo.thin.metadata.ThinDeviceState;
+import io.lumeo.thin.metadata.BlockMapping;
+import io.lumeo.thin.metadata.PoolMetadata;
+import io.lumeo.thin.metadata.Superblock;
+import java.io.Closeable;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/// A thin pool in the kernel's dm-thin format: a metadata device, and a data device from which thin
+/// devices allocate.
+///
+/// Devices are identified by number, as in the kernel; [io.lumeo.thin.volume.ThinVolumeManager] adds names
+/// and sizes. [PoolState] holds the metadata and mode, [CommitCoordinator] commits transactions, and
+/// [FreeSpaceManager] handles waiting for space. Thread-safe.
+///
+/// **Lock order:** stripe lock ([StripedBlockLocks]), commit lock, metadata lock, device lock
+/// ([ThinDeviceState#tree]).
+public final class ThinPool implements Closeable {
+  /// The number of virtual blocks scanned per lock acquisition when computing usage.
+  private static final long USAGE_STEP_BLOCKS = 1 << 16;
+
+  final StripedBlockLocks stripes = new StripedBlockLocks();
+  final BlockBufferPool buffers;
+
+  private final PoolState state;
+  private final FreeSpaceManager space;
+  private final CommitCoordinator commits;
+  private final BlockDevice data;
+  private final long dataBlockBytes;
+
+  private ThinPool(PoolState state, PoolClock clock) {
+    this.state = state;
+    this.space = new FreeSpaceManager(state, clock, this::growData);
+    this.commits = new CommitCoordinator(state, space, clock);
+    this.data = state.data;
+    this.dataBlockBytes = state.dataBlockBytes;
+    this.buffers = new BlockBufferPool(dataBlockBytes);
+  }
+
+  /// Formats an empty pool on two devices. Overwrites the metadata device; the data device is not
+  /// touched.
+  ///
+  /// @param dataBlockBytes 64 KiB to 1 GiB in steps of 64 KiB; fixed for the pool's lifetime
+  /// @throws StorageException.InvalidArgument if a size is invalid
+  public static void format(BlockDevice metadata, BlockDevice data, long dataBlockBytes)
+      throws IOException {
+    int sectors = DataBlockSize.sectorsOf(dataBlockBytes);
+    long blocks = data.sizeBytes() / dataBlockBytes;
+    if (blocks == 0) {
+      throw new StorageException.InvalidArgument(
+          ("the data device (%d bytes) is smaller than one data block (%d bytes); use a"
+              + " larger device or a smaller block size")
+              .formatted(data.sizeBytes(), dataBlockBytes));
+    }
+    PoolMetadata.format(metadata, sectors, blocks);
+  }
+
+  /// Opens a pool. The caller owns the devices: it locks them beforehand and closes them after the
+  /// pool.
+  ///
+  /// A pool whose metadata needs a check opens in read-only mode.
+  ///
+  /// @throws StorageException.Damaged if the metadata is damaged or the data device is too small
+  public static ThinPool open(
+      BlockDevice metadataDevice, BlockDevice data, PoolOptions options, PoolClock clock)
+      throws IOException {
+    var metadata =
+        PoolMetadata.open(metadataDevice, options.metadataCacheBytes(), !options.readOnly());
+    var state = new PoolState(metadata, metadataDevice, data, options);
+    long needed = metadata.dataBlocks() * state.dataBlockBytes;
+    if (data.sizeBytes() < needed) {
+      throw new StorageException.Damaged(
+          ("the data device has %d bytes but the pool needs %d; it is truncated or belongs"
+              + " to another pool")
+              .formatted(data.sizeBytes(), needed));
+    }
+    return new ThinPool(state, clock);
+  }
+
+  // Internal API for thin devices
+
+  BlockDevice data() {
+    return data;
+  }
+
+  public long dataBlockBytes() {
+    return dataBlockBytes;
+  }
+
+  PoolMetadata metadata() {
+    return state.metadata();
+  }
+
+  /// Returns whether discards are no-ops: by configuration or, as in the kernel, because the pool
+  /// needs a check. A discard is advisory, so a file system that uses online discard need not see
+  /// errors.
+  boolean ignoresDiscards() {
+    return options().discard() == DiscardMode.IGNORE || state.mode() == PoolMode.READ_ONLY;
+  }
+
+  /// Records that the data device needs a flush.
+  void markDataDirty() {
+    commits.markDataDirty();
+  }
+
+  /// Rejects I/O if the pool is closed or has failed.
+  void requireReadable() throws StorageException {
+    state.requireReadable();
+  }
+
+  /// A data block reserved for one write. The on-disk metadata does not reflect it until it is
+  /// mapped.
+  ///
+  /// @param additional whether the device's mapped block count will increase
+  record Reservation(PoolMetadata owner, ThinDeviceState device, boolean additional, long dataBlock) {}
+
+  /// Reserves a data block for a write to `device`. Returns null if none is available; the caller
+  /// then releases its stripe lock, calls [#awaitSpace] and retries.
+  ///
+  /// @param additional whether the device's mapped block count will increase
+  @Nullable Reservation reserve(ThinDeviceState device, boolean additional) throws IOException {
+    state.lock();
+    try {
+      state.requireWritable();
+      requireNotLost(device);
+      if (additional && device.mappedBlocks + device.reservedBlocks >= device.quotaBlocks) {
+        throw new StorageException.OutOfSpace(
+            "thin device %s has reached its quota of %d bytes; raise the quota or discard data"
+                .formatted(device.id, device.quotaBlocks * dataBlockBytes));
+      }
+      var metadata = state.metadata();
+      if (!metadata.canAllocate(metadata.blocksForUpdate())) {
+        return null;
+      }
+      long block = state.runOrAbort(metadata::reserveDataBlock);
+      space.checkLowWater();
+      if (block < 0) {
+        return null;
+      }
+      if (additional) {
+        device.reservedBlocks++;
+      }
+      return new Reservation(metadata, device, additional, block);
+    } finally {
+      state.unlock();
+    }
+  }
+
+  /// Releases an unused reservation and wakes waiting writers.
+  void cancel(Reservation reservation) {
+    state.lock();
+    try {
+      if (reservation.additional()) {
+        reservation.device().reservedBlocks--;
+      }
+      reservation.owner().cancelReservation(reservation.dataBlock());
+      state.signalChange();
+    } finally {
+      state.unlock();
+    }
+  }
+
+  /// Maps a hole to the reserved block, whose content has been written. Returns false, with no
+  /// effect, if metadata space ran out in the meantime; the caller then proceeds as if the
+  /// reservation had failed.
+  boolean provision(long virtualBlock, Reservation reservation) throws IOException {
+    return map(
+        reservation,
+        now -> now.provision(reservation.device(), virtualBlock, reservation.dataBlock()));
+  }
+
+  /// Like [#provision], but replaces the mapping of a shared block.
+  boolean unshare(long virtualBlock, Reservation reservation, long sharedBlock) throws IOException {
+    return map(
+        reservation,
+        now ->
+            now.unshare(reservation.device(), virtualBlock, reservation.dataBlock(), sharedBlock));
+  }
+
+  private boolean map(Reservation reservation, MetadataUpdate change) throws IOException {
+    state.lock();
+    try {
+      state.requireReadable();
+      requireNotLost(reservation.device());
+      var metadata = state.metadata();
+      if (reservation.owner() != metadata || state.mode() == PoolMode.READ_ONLY) {
+        throw state.readOnlyError();
+      }
+      if (!metadata.canAllocate(metadata.blocksForUpdate())) {
+        return false;
+      }
+      apply(change);
+      if (reservation.additional()) {
+        reservation.device().reservedBlocks--;
+      }
+      return true;
+    } finally {
+      state.unlock();
+    }
+  }
+
+  /// Unmaps as many blocks of `[begin, end)` as the free metadata space allows in one step, and
+  /// returns the block at which it stopped. The caller holds the write locks of all their stripes.
+  ///
+  /// This also works in out-of-metadata-space mode while the metadata reserve lasts, because
+  /// unmapping frees metadata.
+  long unmap(ThinDeviceState device, long begin, long end) throws IOException {
+    return unmap(device, begin, end, PoolMetadata::blocksToDiscard);
+  }
+
+  private long unmap(ThinDeviceState device, long begin, long end, StepSpaceEstimate estimate) throws IOException {
+    commits.throttleDirtyMetadata();
+    for (int commitsLeft = FreeSpaceManager.MAX_COMMIT_ATTEMPTS; ; commitsLeft--) {
+      long stop = tryUnmap(device, begin, end, estimate, commitsLeft);
+      if (stop > begin) {
+        return stop;
+      }
+      commits.makeDurable();
+    }
+  }
+
+  /// Returns `begin`, with no effect, if a commit may free the missing metadata space.
+  private long tryUnmap(ThinDeviceState device, long begin, long end, StepSpaceEstimate estimate, int commitsLeft)
+      throws IOException {
+    state.lock();
+    try {
+      state.requireWritable();
+      requireNotLost(device);
+      long step = stepSize(end - begin, estimate);
+      if (!hasMetadataSpace(now -> estimate.blocks(now, step), commitsLeft)) {
+        return begin;
+      }
+      apply(now -> now.unmap(device, begin, begin + step));
+      if (state.mode() == PoolMode.OUT_OF_DATA_SPACE) {
+        commits.scheduleEarly();
+      }
+      return begin + step;
+    } finally {
+      state.unlock();
+    }
+  }
+
+  /// Halves the requested block count until it fits in the free metadata space; at least one.
+  private long stepSize(long requested, StepSpaceEstimate estimate) {
+    var metadata = state.metadata();
+    long step = requested;
+    while (step > 1 && !metadata.canAllocate(estimate.blocks(metadata, step))) {
+      step /= 2;
+    }
+    return step;
+  }
+
+  private static void requireNotLost(ThinDeviceState device) throws StorageException {
+    if (device.lost) {
+      throw new StorageException.Failed(
+          "thin device %s was lost when the pool rolled back to its last commit; close it"
+              .formatted(device.id));
+    }
+  }
+
+  /// Obtains space for a write whose reservation failed. It commits to release freed blocks,
+  /// extends the data device if allowed, and otherwise waits or fails according to the pool's
+  /// options. The caller must hold no locks.
+  ///
+  /// @param writer checked before each wait; throws to abort the write
+  void awaitSpace(FreeSpaceManager.WaitingWriter writer) throws IOException {
+    space.await(writer, commits::commit);
+  }
+
+  /// Delivers pending events to the listeners, in order. The caller must hold no locks.
+  public void deliverEvents() {
+    state.events.deliver();
+  }
+
+  /// Defers event delivery on any thread for which `held` returns true. Such a thread holds one of
+  /// the caller's locks, and calls [#deliverEvents] after releasing it.
+  public void deferEventsWhile(BooleanSupplier held) {
+    state.events.deferWhile(held);
+  }
+
+  /// Fails writes that wait for space, now and until space is available. Used at shutdown.
+  public void failWaitingWrites() {
+    space.failWaiters();
+  }
+
+  // Devices
+
+  /// Opens a thin device. A device may have several open handles, which share its size and origin.
+  ///
+  /// @param sizeBytes the device size, which the pool's metadata does not store
+  /// @param externalOrigin the source for reads of unmapped blocks, or null for zeroes; owned by
+  ///     the caller
+  /// @throws StorageException.NotFound if the device does not exist
+  /// @throws StorageException.InvalidArgument if the size is negative or the origin is in this pool
+  public ThinDevice openDevice(
+      ThinId id, long sizeBytes, boolean readOnly, @Nullable BlockDevice externalOrigin)
+      throws IOException {
+    if (sizeBytes < 0) {
+      throw new StorageException.InvalidArgument(
+          "invalid thin device size of %d bytes: must not be negative"
+              .formatted(sizeBytes));
+    }
+    if (externalOrigin instanceof ThinDevice origin && origin.belongsTo(this)) {
+      throw new StorageException.InvalidArgument(
+          "thin device %s cannot be the external origin of %s: both are in the same pool; snapshot it instead"
+              .formatted(origin.id(), id));
+    }
+    state.lock();
+    try {
+      state.requireReadable();
+      var device = metadata().pin(id);
+      if (device.openCount == 1) {
+        device.sizeBytes = sizeBytes;
+        device.externalOrigin = externalOrigin;
+        device.quotaBlocks = Long.MAX_VALUE;
+      }
+      return new ThinDevice(this, device, readOnly);
+    } finally {
+      state.unlock();
+    }
+  }
+
+  void closeDevice(ThinDeviceState device) {
+    state.lock();
+    try {
+      metadata().unpin(device);
+      // A write through this handle may be waiting for space.
+      state.signalChange();
+    } finally {
+      state.unlock();
+    }
+  }
+
+  /// Limits how many data blocks the open handles of a device may map.
+  public void setQuota(ThinId id, long quotaBlocks) {
+    changeSettings(id, device -> device.quotaBlocks = quotaBlocks);
+  }
+
+  /// Sets the size that the open handles of a device see.
+  public void setSize(ThinId id, long sizeBytes) {
+    changeSettings(id, device -> device.resize(sizeBytes));
+  }
+
+  /// Does nothing if the device is not open.
+  void changeSettings(ThinId id, Consumer<ThinDeviceState> change) {
+    state.lock();
+    try {
+      var device = metadata().pinned(id);
+      if (device != null) {
+        change.accept(device);
+      }
+    } finally {
+      state.unlock();
+    }
+  }
+
+  /// Waits for a commit if too much metadata is dirty. Call before mapping a block.
+  void throttleDirtyMetadata() throws IOException {
+    commits.throttleDirtyMetadata();
+  }
+
+  /// Creates an empty thin device. Durable after the next commit.
+  ///
+  /// @throws StorageException.AlreadyExists if the id is in use
+  public void createThin(ThinId id) throws IOException {
+    change(now -> now.createThin(id));
+  }
+
+  /// Snapshots one device; see [#createSnapshots].
+  ///
+  /// @throws StorageException.NotFound if the origin does not exist
+  /// @throws StorageException.AlreadyExists if the snapshot id is in use
+  public void createSnapshot(ThinId snapshot, ThinId origin) throws IOException {
+    createSnapshots(List.of(new SnapshotPair(snapshot, origin)));
+  }
+
+  /// The id of a snapshot to create, and its origin.
+  public record SnapshotPair(ThinId snapshot, ThinId origin) {}
+
+  /// Snapshots several devices atomically, in one transaction and one tick of the snapshot clock.
+  /// I/O to the origins pauses for a few tree inserts per device. Durable after the next commit.
+  ///
+  /// @throws StorageException.NotFound if an origin does not exist
+  /// @throws StorageException.AlreadyExists if a snapshot id is in use
+  /// @throws IOException if the pool is not writable, is out of metadata space, or an I/O error
+  ///     occurs
+  public void createSnapshots(List<SnapshotPair> pairs) throws IOException {
+    change(
+        pairs.stream().map(SnapshotPair::origin).toList(),
+        now -> now.blocksForSnapshots(pairs),
+        now -> now.createSnapshots(pairs));
+  }
+
+  /// Replaces the content of `target` with that of `source`, whether open or not. Durable after the
+  /// next commit.
+  ///
+  /// @throws StorageException.NotFound if either device does not exist
+  /// @throws IOException if the pool is not writable, is out of metadata space, or an I/O error
+  ///     occurs
+  public void rollBack(ThinId target, ThinId source) throws IOException {
+    rollBack(target, source, null, _ -> {});
+  }
+
+  /// Like [#rollBack(ThinId, ThinId)], and atomically switches open handles to the size and
+  /// external origin of the new content. Durable on return. If the commit fails, the content, size
+  /// and origin are unchanged.
+  ///
+  /// @param displaced a new device that receives the old content of `target`, to be [deleted
+  ///     incrementally][#deleteIncrementally]; null drops that content in the same update
+  /// @throws StorageException.NotFound if either device does not exist
+  /// @throws IOException if the pool is not writable, is out of metadata space, or an I/O error
+  ///     occurs
+  public void rollBack(
+      ThinId target,
+      ThinId source,
+      @Nullable ThinId displaced,
+      long sizeBytes,
+      @Nullable BlockDevice externalOrigin)
+      throws IOException {
+    var before = new AtomicReference<ThinDeviceState.@Nullable Settings>();
+    var after = new ThinDeviceState.Settings(sizeBytes, externalOrigin);
+    rollBack(target, source, displaced, device -> before.set(device.swapSettings(after)));
+    try {
+      commit();
+    } catch (IOException | RuntimeException e) {
+      var settings = before.get();
+      if (settings != null) {
+        changeSettings(target, device -> device.swapSettings(settings));
+      }
+      throw e;
+    }
+  }
+
+  private void rollBack(
+      ThinId target, ThinId source, @Nullable ThinId displaced, Consumer<ThinDeviceState> whenOpen)
+      throws IOException {
+    change(
+        List.of(target, source),
+        now -> now.blocksToRollBack(target, displaced),
+        now -> {
+          now.rollBack(target, source, displaced);
+          var device = now.pinned(target);
+          if (device != null) {
+            whenOpen.accept(device);
+          }
+        });
+  }
+
+  /// Deletes a closed device, in time proportional to its exclusive blocks. Durable after the next
+  /// commit. Also works in out-of-metadata-space mode.
+  ///
+  /// If the free metadata space is too small for a single update, the device is deleted
+  /// [incrementally][#deleteIncrementally].
+  ///
+  /// @throws StorageException.NotFound if the device does not exist
+  /// @throws StorageException.Busy if it is open
+  public void delete(ThinId id) throws IOException {
+    try {
+      commits.throttleDirtyMetadata();
+      if (!tryDelete(id)) {
+        commits.makeDurable();
+        if (!tryDelete(id)) {
+          deleteIncrementally(id, PoolProgressMonitor.NONE);
+        }
+      }
+    } finally {
+      deliverEvents();
+    }
+  }
+
+  /// Returns false, with no effect, if there is not enough metadata space.
+  private boolean tryDelete(ThinId id) throws IOException {
+    state.lock();
+    try {
+      state.requireWritable();
+      var metadata = metadata();
+      metadata.requireClosed(id);
+      if (!metadata.canAllocate(metadata.blocksToDelete(id))) {
+        return false;
+      }
+      apply(now -> now.delete(id));
+      return true;
+    } finally {
+      state.unlock();
+    }
+  }
+
+  /// Like [#delete], but first unmaps the device's exclusive blocks in steps, so that other
+  /// operations can interleave. After a crash, a cancellation or a lack of metadata space the
+  /// device can still be deleted, but its content is lost. Returns false if canceled.
+  ///
+  /// @throws StorageException.NotFound if the device does not exist
+  /// @throws StorageException.Busy if it is open
+  /// @throws IOException if the pool is not writable, is out of metadata space, or an I/O error
+  ///     occurs
+  public boolean deleteIncrementally(ThinId id, PoolProgressMonitor progress) throws IOException {
+    var device = underMetadataLock(now -> now.beginDeletion(id));
+    try {
+      if (!unmapExclusive(device, progress)) {
+        return false;
+      }
+      commits.makeDurable();
+      while (!tryDelete(device)) {
+        unmapFirstBatch(device);
+        commits.makeDurable();
+      }
+      return true;
+    } finally {
+      endDeletion(device);
+      deliverEvents();
+    }
+  }
+
+  /// Unmaps the device's unshared leaves, which leaves little work for the deletion. Returns false
+  /// if canceled.
+  private boolean unmapExclusive(ThinDeviceState device, PoolProgressMonitor progress) throws IOException {
+    long end = underMetadataLock(now -> now.highestMapped(device)) + 1;
+    for (long at = 0; ; ) {
+      if (!progress.update(Math.min(at, end), end)) {
+        return false;
+      }
+      long from = at;
+      var own =
+          underMetadataLock(now -> now.exclusiveBlocks(device, from, ThinDevice.UNMAP_STEP_BLOCKS));
+      if (own.isEmpty()) {
+        progress.update(end, end);
+        return true;
+      }
+      for (at = own.begin(); at < own.end(); ) {
+        at = unmap(device, at, own.end(), PoolMetadata::blocksForDeletionStep);
+      }
+    }
+  }
+
+  /// Checks the preconditions of [#deleteIncrementally].
+  ///
+  /// @throws StorageException.Busy if the device is open
+  /// @throws StorageException.ReadOnly if the pool is read-only
+  public void requireDeletable(ThinId id) throws IOException {
+    state.lock();
+    try {
+      state.requireWritable();
+      metadata().requireClosed(id);
+    } finally {
+      state.unlock();
+    }
+  }
+
+  /// Unmaps the first mapped blocks of a device that is being deleted.
+  private void unmapFirstBatch(ThinDeviceState device) throws IOException {
+    long first = underMetadataLock(now -> now.lowestMapped(device));
+    if (first < 0) {
+      throw FreeSpaceManager.outOfMetadataSpace();
+    }
+    long end = first + ThinDevice.UNMAP_STEP_BLOCKS;
+    for (long at = first; at < end; ) {
+      at = unmap(device, at, end, PoolMetadata::blocksForDeletionStep);
+    }
+  }
+
+  private boolean tryDelete(ThinDeviceState deleting) throws IOException {
+    state.lock();
+    try {
+      requireNotLost(deleting);
+      var metadata = metadata();
+      if (!metadata.canAllocate(metadata.blocksToDelete(deleting.id))) {
+        return false;
+      }
+      metadata.endDeletion(deleting);
+      return tryDelete(deleting.id);
+    } finally {
+      state.unlock();
+    }
+  }
+
+  private void endDeletion(ThinDeviceState deleting) {
+    state.lock();
+    try {
+      metadata().endDeletion(deleting);
+    } finally {
+      state.unlock();
+    }
+  }
+
+  /// Returns whether the device exists.
+  ///
+  /// @throws IOException if the pool is closed or has failed, or its metadata cannot be read
+  public boolean exists(ThinId id) throws IOException {
+    return underMetadataLock(now -> now.exists(id));
+  }
+
+  /// Returns all devices, sorted by id.
+  ///
+  /// @throws IOException if the pool is closed or has failed, or its metadata cannot be read
+  public List<ThinDeviceDetails> devices() throws IOException {
+    return underMetadataLock(now -> {
+      var devices = new ArrayList<ThinDeviceDetails>(now.deviceCount());
+      now.forEachDevice(devices::add);
+      return devices;
+    });
+  }
+
+  /// Returns the details of a device.
+  ///
+  /// @throws StorageException.NotFound if the device does not exist
+  /// @throws IOException if the pool is closed or has failed, or its metadata cannot be read
+  public ThinDeviceDetails details(ThinId id) throws IOException {
+    return underMetadataLock(now -> now.device(id).details());
+  }
+
+  /// Returns the highest mapped virtual block of a device, or -1 if none is mapped.
+  ///
+  /// @throws StorageException.NotFound if the device does not exist
+  /// @throws IOException if the pool is closed or has failed, or its metadata cannot be read
+  public long highestMappedBlock(ThinId id) throws IOException {
+    return underMetadataLock(now -> now.highestMapped(now.device(id)));
+  }
+
+  /// The parameters of the kernel's `dmsetup status` line for a `thin` target: mapped sectors and
+  /// the highest mapped sector.
+  ///
+  /// @throws StorageException.NotFound if the device does not exist
+  public String thinStatusLine(ThinId id) throws IOException {
+    if (state.mode() == PoolMode.FAIL) {
+      return PoolMode.FAIL.kernelName();
+    }
+    return underMetadataLock(now -> {
+      var device = now.device(id);
+      long sectors = now.dataBlockSectors();
+      long highest = now.highestMapped(device);
+      return "%d %s"
+          .formatted(
+              device.mappedBlocks * sectors,
+              highest < 0 ? "-" : Long.toString((highest + 1) * sectors - 1));
+    });
+  }
+
+  /// Computes a device's space usage. Scans its exclusive blocks in steps so that writes can
+  /// continue.
+  ///
+  /// @throws StorageException.NotFound if the device does not exist
+  /// @throws InterruptedIOException if `progress` cancels the scan
+  public ThinDeviceUsage usage(ThinId id, PoolProgressMonitor progress) throws IOException {
+    long highest = highestMappedBlock(id);
+    long exclusive = 0;
+    for (long begin = 0; begin <= highest; begin += USAGE_STEP_BLOCKS) {
+      reportProgress(progress, begin, highest + 1, "counting the blocks of thin device " + id);
+      long from = begin;
+      exclusive +=
+          underMetadataLock(
+              now -> now.countExclusive(now.device(id), from, from + USAGE_STEP_BLOCKS));
+    }
+    progress.update(highest + 1, highest + 1);
+    long mapped = details(id).mappedBlocks();
+    exclusive = Math.min(exclusive, mapped);
+    return new ThinDeviceUsage(
+        mapped * dataBlockBytes, exclusive * dataBlockBytes, (mapped - exclusive) * dataBlockBytes);
+  }
+
+  /// Reports progress and checks for cancellation.
+  ///
+  /// @throws InterruptedIOException if `progress` cancels the operation
+  public static void reportProgress(PoolProgressMonitor progress, long done, long total, String operation)
+      throws InterruptedIOException {
+    if (!progress.update(done, total)) {
+      throw new InterruptedIOException(operation + " was stopped after " + done + " of " + total);
+    }
+  }
+
+  // Pool-wide operations
+
+  /// Divides the data device into at most `parts` equal regions (the last may be shorter) and
+  /// returns the used bytes of each, in order. Holds the lock for one region at a time.
+  ///
+  /// @throws IOException if the pool is closed or has failed, or its metadata cannot be read
+  public List<Long> usedBytes(int parts) throws IOException {
+    var found = new ArrayList<Long>(parts);
+    long length = Math.ceilDiv(status().dataTotalBlocks(), parts);
+    for (long begin = 0; ; begin += length) {
+      state.lock();
+      try {
+        state.requireReadable();
+        long end = Math.min(begin + length, metadata().dataBlocks());
+        if (begin >= end || found.size() == parts) { // it may have grown meanwhile
+          return found;
+        }
+        found.add(metadata().usedDataBlocks(begin, end) * dataBlockBytes);
+      } finally {
+        state.unlock();
+      }
+    }
+  }
+
+  /// Returns the number of used data blocks in `[begin, end)`.
+  ///
+  /// @throws IOException if the pool is closed or has failed, or its metadata cannot be read
+  public long usedDataBlocks(long begin, long end) throws IOException {
+    state.lock();
+    try {
+      state.requireReadable();
+      return metadata().usedDataBlocks(begin, end);
+    } finally {
+      state.unlock();
+    }
+  }
+
+  /// Returns the current status without committing.
+  public PoolStatus status() {
+    state.lock();
+    try {
+      var metadata = metadata();
+      long held = metadata.heldRoot();
+      return new PoolStatus(
+          state.mode(),
+          metadata.needsCheck(),
+          metadata.transactionId(),
+          dataBlockBytes,
+          metadata.metadataBlocks() - metadata.freeMetadataBlocks(),
+          metadata.metadataBlocks(),
+          metadata.metadataLowWaterBlocks(),
+          metadata.dataBlocks() - metadata.freeDataBlocks(),
+          metadata.dataBlocks(),
+          held == 0 ? null : held,
+          options().discard(),
+          space.errorIfNoSpace(),
+          metadata.snapshotTime(),
+          (long) BlockMapping.MAX_TIME - metadata.snapshotTime(),
+          metadata.deviceCount());
+    } finally {
+      state.unlock();
+    }
+  }
+
+  /// Returns the current mode without blocking.
+  public PoolMode mode() {
+    return state.mode();
+  }
+
+  /// Returns the needs-check flag without blocking.
+  public boolean needsCheck() {
+    return metadata().needsCheck();
+  }
+
+  /// Estimates the metadata bytes that the next commit will write, without blocking.
+  public long uncommittedMetadataBytes() {
+    return (long) metadata().dirtyBlockCount() * Superblock.BLOCK_BYTES;
+  }
+
+  /// Commits, as the kernel does, and returns the kernel's status line.
+  ///
+  /// @throws IOException if the commit fails
+  public String statusLine() throws IOException {
+    if (state.mode() == PoolMode.WRITE || state.mode() == PoolMode.OUT_OF_DATA_SPACE) {
+      commit();
+    }
+    return status().kernelLine();
+  }
+
+  /// Returns the current options.
+  public PoolOptions options() {
+    return state.options();
+  }
+
+  /// Updates the options. The read-only flag and the cache size keep the values that the pool was
+  /// opened with.
+  public void setOptions(PoolOptions requested) {
+    state.lock();
+    try {
+      var period = state.options().commitPeriod();
+      state.setOptions(requested);
+      if (!requested.commitPeriod().equals(period)) {
+        commits.onPeriodChanged();
+      }
+      space.checkLowWater();
+      state.signalChange();
+    } finally {
+      state.unlock();
+      deliverEvents();
+    }
+  }
+
+  /// Adds an event listener. It is called on a thread that raised events, with no locks held.
+  public void addListener(Consumer<PoolEvent> listener) {
+    state.events.addListener(listener);
+  }
+
+  /// Compares and sets the volume manager's transaction id. Durable after the next commit.
+  ///
+  /// @throws StorageException.InvalidArgument if the id is not `current`
+  public void setTransactionId(long current, long next) throws IOException {
+    change(now -> now.setTransactionId(current, next));
+  }
+
+  /// Creates a metadata snapshot for tools that read a live pool. Durable after the next commit.
+  ///
+  /// @throws StorageException.Busy if the pool already has one
+  public void reserveMetadataSnapshot() throws IOException {
+    change(PoolMetadata::reserveMetadataSnapshot);
+  }
+
+  /// Releases the metadata snapshot and frees its exclusive blocks. Durable after the next commit.
+  ///
+  /// @throws StorageException.NotFound if the pool has none
+  public void releaseMetadataSnapshot() throws IOException {
+    change(
+        List.of(),
+        PoolMetadata::blocksToReleaseMetadataSnapshot,
+        PoolMetadata::releaseMetadataSnapshot);
+  }
+
+  /// Extends the data device to `newBytes`, rounded down to whole blocks, and resumes queued
+  /// writes. Durable on return.
+  ///
+  /// @throws StorageException.InvalidArgument if the data would shrink
+  /// @throws IOException if the pool is not writable, is out of metadata space, or an I/O error
+  ///     occurs
+  public void extendData(long newBytes) throws IOException {
+    space.beginExtension();
+    try {
+      growData(newBytes);
+    } finally {
+      space.endExtension();
+      deliverEvents();
+    }
+    commit();
+  }
+
+  /// Extends the device first, without blocking other threads, and then the space map. A power
+  /// failure in between only leaves the device larger than needed. Called with no locks held, by
+  /// one thread at a time.
+  private void growData(long newBytes) throws IOException {
+    retryWithCommits(commitsLeft -> canExtendData(newBytes, commitsLeft));
+    long alignedBytes = newBytes / dataBlockBytes * dataBlockBytes;
+    if (data.sizeBytes() < alignedBytes) {
+      data.extend(alignedBytes);
+    }
+    retryWithCommits(commitsLeft -> tryExtendData(newBytes, commitsLeft));
+  }
+
+  /// Returns false if a commit may free the missing metadata space.
+  private boolean canExtendData(long newBytes, int commitsLeft) throws IOException {
+    long blocks = newBytes / dataBlockBytes;
+    state.lock();
+    try {
+      state.requireWritable();
+      long before = metadata().dataBlocks();
+      if (blocks < before) {
+        throw new StorageException.InvalidArgument(
+            "cannot shrink the pool's data from %d to %d bytes; specify a larger size"
+                .formatted(before * dataBlockBytes, newBytes));
+      }
+      return blocks == before || hasMetadataSpace(now -> now.blocksToExtendData(blocks), commitsLeft);
+    } finally {
+      state.unlock();
+    }
+  }
+
+  /// Returns false, with no effect, if a commit may free the missing metadata space.
+  private boolean tryExtendData(long newBytes, int commitsLeft) throws IOException {
+    long blocks = newBytes / dataBlockBytes;
+    state.lock();
+    try {
+      if (!canExtendData(newBytes, commitsLeft)) {
+        return false;
+      }
+      long before = metadata().dataBlocks();
+      if (blocks > before) {
+        apply(now -> now.extendData(blocks));
+        state.events.add(new PoolEvent.DataExtended(before, blocks));
+        space.checkLowWater();
+      }
+      space.onDataExtended();
+      return true;
+    } finally {
+      state.unlock();
+    }
+  }
+
+  /// Extends the metadata device to `newBytes`, rounded down to whole metadata blocks and capped at
+  /// the format's limit. Durable on return.
+  ///
+  /// @throws StorageException.InvalidArgument if the metadata would shrink
+  /// @throws IOException if the pool is not writable or an I/O error occurs
+  public void extendMetadata(long newBytes) throws IOException {
+    try {
+      extendMetadataTo(
+          Math.min(newBytes / Superblock.BLOCK_BYTES, TransactionManager.MAX_BLOCKS), newBytes);
+    } finally {
+      deliverEvents();
+    }
+    commit();
+  }
+
+  private void extendMetadataTo(long blocks, long newBytes) throws IOException {
+    state.lock();
+    try {
+      state.requireWritable();
+      long from = metadata().metadataBlocks();
+      if (blocks < from) {
+        throw new StorageException.InvalidArgument(
+            "cannot shrink the pool's metadata from %d to %d bytes; specify a larger size"
+                .formatted(from * Superblock.BLOCK_BYTES, newBytes));
+      }
+      if (blocks > from) {
+        var device = state.metadataDevice;
+        if (device.sizeBytes() < blocks * Superblock.BLOCK_BYTES) {
+          device.extend(blocks * Superblock.BLOCK_BYTES);
+        }
+        apply(now -> now.extendMetadata(blocks));
+        state.events.add(new PoolEvent.MetadataExtended(from, blocks));
+      }
+      space.onMetadataExtended();
+    } finally {
+      state.unlock();
+    }
+  }
+
+  /// Executes a dm-thin pool message and commits.
+  ///
+  /// @throws StorageException.InvalidArgument if the message is unknown or has invalid arguments
+  public void message(String message) throws IOException {
+    ThinPoolMessage.parse(message).applyTo(this);
+    commit();
+  }
+
+  // Metadata updates
+
+  /// An update that runs under the metadata lock.
+  @FunctionalInterface
+  interface MetadataUpdate {
+    void apply(PoolMetadata metadata) throws IOException;
+  }
+
+  /// A query that runs under the metadata lock.
+  @FunctionalInterface
+  private interface MetadataQuery<T> {
+    T execute(PoolMetadata metadata) throws IOException;
+  }
+
+  private <T> T underMetadataLock(MetadataQuery<T> query) throws IOException {
+    state.lock();
+    try {
+      state.requireReadable();
+      return query.execute(metadata());
+    } finally {
+      state.unlock();
+    }
+  }
+
+  /// The worst-case metadata blocks that an update needs, including its commit.
+  @FunctionalInterface
+  private interface SpaceEstimate {
+    long blocks(PoolMetadata metadata) throws IOException;
+  }
+
+  /// The worst-case metadata blocks for one step of a divisible update.
+  @FunctionalInterface
+  private interface StepSpaceEstimate {
+    long blocks(PoolMetadata metadata, long virtualBlocks);
+  }
+
+  private void change(MetadataUpdate change) throws IOException {
+    change(List.of(), PoolMetadata::blocksForUpdate, change);
+  }
+
+  /// Applies an update that is not part of a write, with I/O to the given devices paused. As in the
+  /// kernel, a pool that is out of metadata space, read-only or failed rejects it.
+  private void change(Collection<ThinId> quiesced, SpaceEstimate estimate, MetadataUpdate change) throws IOException {
+    state.requireChangeable();
+    commits.throttleDirtyMetadata();
+    try (var _ = stripes.lockDevices(quiesced)) {
+      retryWithCommits(commitsLeft -> tryChange(estimate, change, commitsLeft));
+    } finally {
+      deliverEvents();
+    }
+  }
+
+  /// An operation that returns false, with no effect, if a commit may free the metadata space that
+  /// it needs.
+  @FunctionalInterface
+  private interface Attempt {
+    boolean tryOnce(int commitsLeft) throws IOException;
+  }
+
+  private void retryWithCommits(Attempt attempt) throws IOException {
+    for (int commitsLeft = FreeSpaceManager.MAX_COMMIT_ATTEMPTS; !attempt.tryOnce(commitsLeft); commitsLeft--) {
+      commits.makeDurable();
+    }
+  }
+
+  /// Returns false, with no effect, if a commit may free the missing metadata space.
+  private boolean tryChange(SpaceEstimate estimate, MetadataUpdate change, int commitsLeft) throws IOException {
+    state.lock();
+    try {
+      state.requireChangeable();
+      if (!hasMetadataSpace(estimate, commitsLeft)) {
+        return false;
+      }
+      apply(change);
+      return true;
+    } finally {
+      state.unlock();
+    }
+  }
+
+  /// Returns true if enough metadata space is free, and false if a commit may free it. Requires the
+  /// metadata lock.
+  ///
+  /// @param commitsLeft the remaining commit attempts; other threads may consume the freed space
+  /// @throws StorageException.OutOfSpace if a commit cannot help
+  private boolean hasMetadataSpace(SpaceEstimate estimate, int commitsLeft) throws IOException {
+    var metadata = state.metadata();
+    if (metadata.canAllocate(estimate.blocks(metadata))) {
+      return true;
+    }
+    if (commitsLeft > 0 && metadata.hasUnreleasedBlocks()) {
+      return false;
+    }
+    requireMetadataSpace(estimate);
+    return true;
+  }
+
+  private void requireMetadataSpace(SpaceEstimate estimate) throws IOException {
+    var metadata = state.metadata();
+    if (!metadata.canAllocate(estimate.blocks(metadata))) {
+      space.checkLowWater();
+      if (!metadata.canAllocate(metadata.blocksForUpdate())) {
+        state.setMode(PoolMode.OUT_OF_METADATA_SPACE, "no metadata block is free");
+      }
+      throw FreeSpaceManager.outOfMetadataSpace();
+    }
+  }
+
+  private void apply(MetadataUpdate change) throws IOException {
+    if (state.isBroken()) {
+      throw state.readOnlyError();
+    }
+    state.runOrAbort(() -> {
+      change.apply(state.metadata());
+      return null;
+    });
+    commits.schedule();
+  }
+
+  /// Makes all earlier data and metadata changes durable. Concurrent callers share one commit.
+  ///
+  /// @throws IOException if the pool is closed, or this or an earlier commit failed
+  public void commit() throws IOException {
+    commits.commit();
+  }
+
+  /// Runs `action` before the first commit writes any metadata. It must not call the pool or wait
+  /// for a thread that does.
+  public void beforeFirstCommit(Runnable action) {
+    commits.beforeFirstCommit(action);
+  }
+
+  /// Returns the shutdown record of a cleanly closed pool.
+  ///
+  /// @throws IOException if the metadata device cannot be read
+  public ShutdownRecord shutdownRecord() throws IOException {
+    return metadata().shutdownRecord(state.metadataDevice);
+  }
+
+  /// Whether a range of the data device is known to read as zeroes, so that a new block there need
+  /// not be zeroed.
+  boolean isZeroed(long offset, long lengthBytes) throws IOException {
+    boolean[] zeroed = {true};
+    data.extents(
+        offset,
+        lengthBytes,
+        (_, _, extent) -> {
+          zeroed[0] = extent == ExtentState.HOLE || extent == ExtentState.ZERO;
+          return zeroed[0];
+        });
+    return zeroed[0];
+  }
+
+  /// Waits for in-flight I/O, commits and stops using the devices, which the caller must close.
+  /// Handles that are still open fail afterwards.
+  @Override
+  public void close() throws IOException {
+    failWaitingWrites();
+    try (var _ = stripes.lockAll()) {
+      if (state.isClosed()) {
+        return;
+      }
+      try {
+        if (state.mode() != PoolMode.FAIL) {
+          commits.makeDurable();
+        }
+      } finally {
+        state.close();
+        space.awaitDataDevice();
+      }
+    } finally {
+      deliverEvents();
+    }
+  }
+}

@@ -1,0 +1,77 @@
+package io.lumeo.thin.volume;
+
+import io.lumeo.thin.ThinId;
+import java.time.Instant;
+import java.util.SortedSet;
+import org.jspecify.annotations.Nullable;
+
+/// A thin device as the catalog describes it: name, size, lineage and tags.
+///
+/// @param name unique in the pool; `thin-<id>` for a device created outside Lumeo
+/// @param sizeBytes the exported size of the device
+/// @param kind volume, snapshot or clone
+/// @param origin the name of the volume or snapshot it was created from, or null; kept when the
+///     origin is deleted
+/// @param createdAt the creation time, or null for a device created outside Lumeo
+/// @param quotaBytes the limit on its mapped bytes, or null for no limit
+/// @param externalOrigin the path of a read-only device or file that backs unmapped blocks, or null
+public record ThinVolume(
+    String name,
+    ThinId id,
+    long sizeBytes,
+    Kind kind,
+    @Nullable String origin,
+    @Nullable Instant createdAt,
+    SortedSet<String> tags,
+    @Nullable Long quotaBytes,
+    @Nullable String externalOrigin) {
+
+  /// The type of a volume, set at creation or by freezing.
+  public enum Kind {
+    /// Created empty.
+    VOLUME,
+    /// A point-in-time copy, or a volume that was frozen; exported read-only.
+    SNAPSHOT,
+    /// A writable volume whose origin is a snapshot or volume.
+    CLONE
+  }
+
+  public boolean isSnapshot() {
+    return kind == Kind.SNAPSHOT;
+  }
+
+  /// Returns a copy of kind [Kind#SNAPSHOT].
+  ThinVolume asSnapshot() {
+    return new ThinVolume(
+        name, id, sizeBytes, Kind.SNAPSHOT, origin, createdAt, tags, quotaBytes, externalOrigin);
+  }
+
+  ThinVolume withName(String other) {
+    return new ThinVolume(
+        other, id, sizeBytes, kind, origin, createdAt, tags, quotaBytes, externalOrigin);
+  }
+
+  ThinVolume withSize(long otherBytes) {
+    return new ThinVolume(
+        name, id, otherBytes, kind, origin, createdAt, tags, quotaBytes, externalOrigin);
+  }
+
+  ThinVolume withOrigin(@Nullable String other) {
+    return new ThinVolume(
+        name, id, sizeBytes, kind, other, createdAt, tags, quotaBytes, externalOrigin);
+  }
+
+  ThinVolume withTags(SortedSet<String> others) {
+    return new ThinVolume(
+        name, id, sizeBytes, kind, origin, createdAt, others, quotaBytes, externalOrigin);
+  }
+
+  ThinVolume withQuota(@Nullable Long otherBytes) {
+    return new ThinVolume(
+        name, id, sizeBytes, kind, origin, createdAt, tags, otherBytes, externalOrigin);
+  }
+
+  ThinVolume withExternalOrigin(@Nullable String other) {
+    return new ThinVolume(name, id, sizeBytes, kind, origin, createdAt, tags, quotaBytes, other);
+  }
+}

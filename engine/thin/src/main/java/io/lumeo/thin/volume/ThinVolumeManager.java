@@ -1,0 +1,802 @@
+package io.lumeo.thin.volume;
+
+import io.lumeo.block.BlockDevice;
+import io.lumeo.block.ExtentVisitor;
+import io.lumeo.block.FileDevice;
+import io.lumeo.block.StorageException;
+import io.lumeo.block.ZeroMode;
+import io.lumeo.thin.ThinDeviceDetails;
+import io.lumeo.thin.ThinDeviceUsage;
+import io.lumeo.thin.ThinPool;
+import io.lumeo.thin.PoolClock;
+import io.lumeo.thin.PoolEvent;
+import io.lumeo.thin.PoolMode;
+import io.lumeo.thin.PoolOptions;
+import io.lumeo.thin.PoolStatus;
+import io.lumeo.thin.PoolProgressMonitor;
+import io.lumeo.thin.ThinDevice;
+import io.lumeo.thin.ThinId;
+import io.lumeo.thin.metadata.PoolMetadata;
+import io.lumeo.thin.repair.MetadataCheckReport;
+import io.lumeo.thin.repair.OfflineMetadataTools;
+import java.io.Closeable;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/// Manages the volumes, snapshots and clones of a thin pool by name.
+///
+/// This class opens and closes the pool's files, and delegates each volume operation to a dedicated
+/// class. They share the `VolumeRegistry`, which keeps names and thin devices consistent.
+///
+/// Thread-safe. Changes to the set of volumes are serialized; I/O is not.
+public final class ThinVolumeManager implements Closeable {
+  private static final System.Logger LOG = System.getLogger(ThinVolumeManager.class.getName());
+  private final PoolFiles files;
+  private final BlockDevice metadataFile;
+  private final BlockDevice dataFile;
+  private final ThinPool pool;
+  private final VolumeCatalog catalog;
+  private final VolumeRegistry registry;
+  private final VolumeCreator creator;
+  private final VolumeDeleter deleter;
+  private final VolumeRollback rollback;
+  private final VolumeResizer resizer;
+  private final SnapshotComparer comparer;
+
+  /// The parameters of a new pool.
+  ///
+  /// @param dataBlockBytes 64 KiB to 1 GiB in steps of 64 KiB
+  /// @param dataBytes the size of the data file, or 0 to use all of the existing one
+  /// @param metadataBytes the size of the metadata file, or 0 to derive it from the data size
+  public record FormatOptions(
+      long dataBlockBytes, long dataBytes, long metadataBytes, PoolOptions options) {}
+
+  /// A pool's physical and provisioned capacity, in bytes.
+  ///
+  /// @param virtualBytes the total size of all volumes, snapshots and clones, saturating at
+  ///     [Long#MAX_VALUE]
+  /// @param virtualBytesWithoutSnapshots the total excluding snapshots
+  public record Capacity(
+      PoolStatus status,
+      int volumeCount,
+      int snapshotCount,
+      long virtualBytes,
+      long virtualBytesWithoutSnapshots) {
+
+    /// The ratio of virtual size to data size, including snapshots.
+    public double overProvisioning() {
+      return (double) virtualBytes / status.dataTotalBytes();
+    }
+
+    /// The ratio of virtual size to data size, excluding snapshots.
+    public double overProvisioningWithoutSnapshots() {
+      return (double) virtualBytesWithoutSnapshots / status.dataTotalBytes();
+    }
+  }
+
+  /// One snapshot of a batch. The origin is an id, so a concurrent rename does not affect it.
+  public record SnapshotRequest(String name, ThinId origin, Set<String> tags) {}
+
+  private ThinVolumeManager(
+      PoolFiles files,
+      BlockDevice metadataFile,
+      BlockDevice dataFile,
+      ThinPool pool,
+      VolumeCatalog catalog,
+      PoolClock clock) {
+    this.files = files;
+    this.metadataFile = metadataFile;
+    this.dataFile = dataFile;
+    this.pool = pool;
+    this.catalog = catalog;
+    registry = new VolumeRegistry(pool, catalog);
+    creator = new VolumeCreator(pool, catalog, clock, registry);
+    deleter = new VolumeDeleter(pool, catalog, registry);
+    rollback = new VolumeRollback(pool, catalog, clock, registry, deleter);
+    resizer = new VolumeResizer(pool, registry);
+    comparer = new SnapshotComparer(registry);
+    pool.beforeFirstCommit(catalog::removeShutdownRecord);
+  }
+
+  // Lifecycle
+
+  /// Creates and opens a pool. Missing files are created: the data sparse, and the metadata fully
+  /// allocated so that a full host disk cannot fail a commit. Existing metadata must start with
+  /// zeroes, to avoid overwriting another pool. On failure, newly created files are deleted.
+  ///
+  /// @throws StorageException.AlreadyExists if the metadata is not empty
+  /// @throws StorageException.InvalidArgument if a size is invalid
+  public static ThinVolumeManager create(PoolFiles files, FormatOptions format) throws IOException {
+    return create(files, format, PoolClock.system());
+  }
+
+  static ThinVolumeManager create(PoolFiles files, FormatOptions format, PoolClock clock) throws IOException {
+    PoolCreator.create(files, format, clock.now());
+    return open(files, null, clock);
+  }
+
+  /// Returns the size of new metadata: as specified in `format`, or derived from the data size.
+  ///
+  /// @param dataDeviceBytes the size of the existing data device, or 0
+  public static long metadataBytes(FormatOptions format, long dataDeviceBytes) {
+    return PoolCreator.metadataBytes(format, dataDeviceBytes);
+  }
+
+  /// Returns the maximum metadata size that the format can address. Any excess is unused.
+  public static long maxMetadataBytes() {
+    return PoolMetadata.maxBytes();
+  }
+
+  /// Opens a pool under an exclusive lock on its files.
+  ///
+  /// @param options the pool options, or null for those stored in the catalog
+  /// @throws StorageException.Busy if it is already open; the message names the lock holder
+  /// @throws StorageException.NotFound if a file is missing
+  /// @throws StorageException.Damaged if the metadata is invalid or damaged
+  public static ThinVolumeManager open(PoolFiles files, @Nullable PoolOptions options) throws IOException {
+    return open(files, options, PoolClock.system());
+  }
+
+  /// Like [#open], but returns quickly by leaving the space of deleted volumes to [#reclaim].
+  ///
+  /// @throws IOException if the pool is in use, missing or damaged
+  public static ThinVolumeManager openWithoutReclaim(PoolFiles files) throws IOException {
+    return open(files, null, PoolClock.system(), (_, _) -> false);
+  }
+
+  /// Like [#open], but read-only regardless of the stored options.
+  ///
+  /// @throws IOException if the pool is in use, missing or damaged
+  public static ThinVolumeManager openReadOnly(PoolFiles files) throws IOException {
+    try (var catalog = VolumeCatalog.open(files.catalog())) {
+      return open(files, catalog.options().withReadOnly(true));
+    }
+  }
+
+  static ThinVolumeManager open(PoolFiles files, @Nullable PoolOptions options, PoolClock clock)
+      throws IOException {
+    return open(files, options, clock, PoolProgressMonitor.NONE);
+  }
+
+  private static ThinVolumeManager open(
+      PoolFiles files, @Nullable PoolOptions options, PoolClock clock, PoolProgressMonitor reclaimProgress)
+      throws IOException {
+    boolean readOnly = options != null && options.readOnly();
+    var access = readOnly ? FileDevice.AccessMode.READ_ONLY : FileDevice.AccessMode.READ_WRITE;
+    var opened = new ArrayList<Closeable>();
+    try {
+      var metadata = register(opened, files.open(files.metadata(), access));
+      var data = register(opened, files.open(files.data(), access));
+      metadata.lockExclusively();
+      data.lockExclusively();
+      return open(files, metadata, data, options, clock, reclaimProgress);
+    } catch (IOException | RuntimeException e) {
+      for (var closeable : opened.reversed()) {
+        closeable.close();
+      }
+      throw e;
+    }
+  }
+
+  /// Opens a pool on devices that the caller has exclusive access to. The pool takes ownership of
+  /// them; on failure the caller closes them.
+  ///
+  /// @throws StorageException.Damaged if the metadata or catalog is damaged
+  public static ThinVolumeManager open(
+      PoolFiles files,
+      BlockDevice metadata,
+      BlockDevice data,
+      @Nullable PoolOptions options,
+      PoolClock clock)
+      throws IOException {
+    return open(files, metadata, data, options, clock, PoolProgressMonitor.NONE);
+  }
+
+  private static ThinVolumeManager open(
+      PoolFiles files,
+      BlockDevice metadata,
+      BlockDevice data,
+      @Nullable PoolOptions options,
+      PoolClock clock,
+      PoolProgressMonitor reclaimProgress)
+      throws IOException {
+    var opened = new ArrayList<Closeable>();
+    try {
+      PoolMetadata.readSuperblock(metadata, options == null || !options.readOnly());
+      var catalog = register(opened, VolumeCatalog.open(files.catalog()));
+      var pool =
+          register(
+              opened,
+              ThinPool.open(metadata, data, options == null ? catalog.options() : options, clock));
+      if (!pool.options().readOnly()) {
+        tryAllocate(metadata);
+      }
+      var volumes = new ThinVolumeManager(files, metadata, data, pool, catalog, clock);
+      volumes.registry.reconcile();
+      if (pool.mode() == PoolMode.WRITE) {
+        volumes.reclaim(reclaimProgress);
+      }
+      return volumes;
+    } catch (IOException | RuntimeException e) {
+      for (var closeable : opened.reversed()) {
+        closeable.close();
+      }
+      throw e;
+    }
+  }
+
+  private static <T extends Closeable> T register(List<Closeable> opened, T closeable) {
+    opened.add(closeable);
+    return closeable;
+  }
+
+  /// Waits for in-flight I/O, commits and releases the locks. Devices that are still open fail
+  /// afterwards.
+  @Override
+  public void close() throws IOException {
+    try (var _ = registry.lock();
+        metadataFile;
+        dataFile;
+        catalog;
+        registry) {
+      pool.close();
+      writeShutdownRecord();
+    }
+  }
+
+  /// Writes the record only if the pool has changed, and not after a failure, when the last commit
+  /// is uncertain.
+  private void writeShutdownRecord() {
+    if (!catalog.isShutdownRecordDue() || mode() == PoolMode.READ_ONLY || mode() == PoolMode.FAIL) {
+      return;
+    }
+    try {
+      catalog.writeShutdownRecord(pool.shutdownRecord());
+    } catch (IOException e) {
+      LOG.log(
+          System.Logger.Level.WARNING,
+          "cannot write the shutdown record to {0}: {1}; if the superblock is lost, a"
+              + " repair will have to guess the last commit",
+          files.catalog(),
+          e.getMessage());
+    }
+  }
+
+  // Pool-wide operations
+
+  /// Returns the pool's file paths.
+  public PoolFiles files() {
+    return files;
+  }
+
+  /// Returns the pool's uuid, which survives renaming and moving its files.
+  public UUID uuid() {
+    return catalog.uuid();
+  }
+
+  /// Returns a volume's uuid, which survives renames. A volume that reuses a deleted volume's id
+  /// gets a different uuid, except for devices created by other programs, of which only the id is
+  /// known.
+  public String uuid(ThinVolume volume) {
+    return catalog.uuid(volume);
+  }
+
+  /// Returns the number of changes to names, sizes, tags, lineage or options over the pool's
+  /// lifetime. Data writes do not count. Planners use it to detect stale plans.
+  public long changeCount() {
+    try (var _ = registry.lock()) {
+      return catalog.changeCount();
+    }
+  }
+
+  /// Returns the current options.
+  public PoolOptions options() {
+    return pool.options();
+  }
+
+  /// Returns the options stored in the catalog, which the next open uses by default.
+  public PoolOptions storedOptions() {
+    try (var _ = registry.lock()) {
+      return catalog.options();
+    }
+  }
+
+  /// Applies the options that can change at runtime, and stores all of them. The read-only flag
+  /// takes effect at the next open.
+  ///
+  /// @throws StorageException.ReadOnly if the pool was opened read-only and another option changes
+  /// @throws IOException if the catalog cannot be written
+  public void setOptions(PoolOptions options) throws IOException {
+    try (var _ = registry.lock()) {
+      var stored = catalog.options();
+      if (!options.equals(stored.withReadOnly(options.readOnly()))) {
+        registry.requireWritable();
+      }
+      if (!options.equals(stored)) {
+        catalog.setOptions(options);
+      }
+      pool.setOptions(options);
+    }
+  }
+
+  /// Returns the current status without committing.
+  public PoolStatus status() {
+    return pool.status();
+  }
+
+  /// Returns the used bytes in each of at most `parts` equal regions of the data device.
+  ///
+  /// @throws IOException if the pool is closed or has failed, or its metadata cannot be read
+  public List<Long> usedBytes(int parts) throws IOException {
+    return pool.usedBytes(parts);
+  }
+
+  /// Returns the current mode without blocking.
+  public PoolMode mode() {
+    return pool.mode();
+  }
+
+  /// Returns the needs-check flag without blocking.
+  public boolean needsCheck() {
+    return pool.needsCheck();
+  }
+
+  /// Commits and returns the kernel's status line.
+  ///
+  /// @throws IOException if the commit fails
+  public String statusLine() throws IOException {
+    return pool.statusLine();
+  }
+
+  /// Returns the pool's physical and provisioned capacity.
+  public Capacity capacity() {
+    int snapshots = 0;
+    long all = 0;
+    long withoutSnapshots = 0;
+    var volumes = list();
+    for (var volume : volumes) {
+      all = addSaturating(all, volume);
+      if (volume.isSnapshot()) {
+        snapshots++;
+      } else {
+        withoutSnapshots = addSaturating(withoutSnapshots, volume);
+      }
+    }
+    return new Capacity(status(), volumes.size() - snapshots, snapshots, all, withoutSnapshots);
+  }
+
+  private static long addSaturating(long bytesBefore, ThinVolume volume) {
+    return bytesBefore + Math.min(volume.sizeBytes(), Long.MAX_VALUE - bytesBefore);
+  }
+
+  /// Adds an event listener. It is called on a thread that raised events, with no locks held.
+  public void addListener(Consumer<PoolEvent> listener) {
+    pool.addListener(listener);
+  }
+
+  /// Fails writes that wait for space, now and until space is available. Used at shutdown.
+  public void failWaitingWrites() {
+    pool.failWaitingWrites();
+  }
+
+  /// Executes a dm-thin pool message. Devices created this way appear as `thin-<id>`; a snapshot
+  /// becomes a clone with its origin's size.
+  ///
+  /// @throws StorageException.InvalidArgument if the message is invalid
+  /// @throws IOException if the operation fails
+  public void message(String message) throws IOException {
+    creator.message(message);
+  }
+
+  /// Extends the data device to `newBytes`. Durable on return.
+  ///
+  /// @throws StorageException.InvalidArgument if the data would shrink
+  /// @throws IOException if the pool is not writable, is out of metadata space, or an I/O error
+  ///     occurs
+  public void extendData(long newBytes) throws IOException {
+    pool.extendData(newBytes);
+  }
+
+  /// Extends the metadata device to `newBytes`. Durable on return.
+  ///
+  /// @throws StorageException.InvalidArgument if the metadata would shrink
+  /// @throws StorageException.OutOfSpace if the host's disk is full
+  public void extendMetadata(long newBytes) throws IOException {
+    try (var _ = registry.lock()) {
+      registry.requireWritable();
+      long before = metadataFile.sizeBytes();
+      long target = Math.min(newBytes, PoolMetadata.maxBytes());
+      if (target > before) {
+        metadataFile.extend(target);
+        metadataFile.writeZeroes(before, target - before, ZeroMode.KEEP_ALLOCATED);
+      }
+      // Allocate the entire file: an earlier attempt may have extended it and then run out of
+      // space.
+      allocate(metadataFile);
+      pool.extendMetadata(newBytes);
+    }
+  }
+
+  /// Preallocates the metadata, so that a full host disk cannot fail a commit.
+  private static void allocate(BlockDevice metadata) throws IOException {
+    metadata.allocate(0, Math.min(metadata.sizeBytes(), PoolMetadata.maxBytes()));
+  }
+
+  /// Like [#allocate], for sparse metadata created by another program. A pool on a full disk must
+  /// still open, so that volumes can be deleted.
+  private static void tryAllocate(BlockDevice metadata) throws IOException {
+    try {
+      allocate(metadata);
+    } catch (StorageException.OutOfSpace e) {
+      LOG.log(
+          System.Logger.Level.WARNING,
+          "cannot preallocate the metadata, so the pool will stop when it needs that space: {0}",
+          e.getMessage());
+    }
+  }
+
+  /// Makes everything written so far durable.
+  ///
+  /// @throws IOException if the commit fails
+  public void flush() throws IOException {
+    pool.commit();
+  }
+
+  // Volumes
+
+  /// Validates a name: 1 to 127 letters, digits and `+_.-`, not starting with `-`.
+  ///
+  /// @throws StorageException.InvalidArgument if it is invalid
+  public static void checkName(String name) throws StorageException {
+    VolumeValidator.checkName(name);
+  }
+
+  /// Like [#checkName], and also rejects names reserved for devices created outside Lumeo.
+  ///
+  /// @throws StorageException.InvalidArgument if it is invalid or reserved
+  public static void checkNewName(String name) throws StorageException {
+    VolumeValidator.checkNewName(name);
+  }
+
+  /// Validates a volume size: a positive multiple of 512 bytes, up to 8 EiB minus 1 GiB.
+  ///
+  /// @throws StorageException.InvalidArgument if it is invalid
+  public static void checkSize(long sizeBytes) throws StorageException {
+    VolumeValidator.checkSize(sizeBytes);
+  }
+
+  /// All volumes, snapshots and clones, in order of their ids.
+  public List<ThinVolume> list() {
+    return registry.list();
+  }
+
+  /// Returns the volume with this name.
+  ///
+  /// @throws StorageException.NotFound if the volume does not exist
+  public ThinVolume get(String name) throws StorageException {
+    return registry.get(name);
+  }
+
+  /// Returns the volume with this id.
+  ///
+  /// @throws StorageException.NotFound if the volume does not exist
+  public ThinVolume get(ThinId id) throws StorageException {
+    return registry.get(id);
+  }
+
+  /// Creates an empty volume without allocating data blocks. Durable on return.
+  ///
+  /// @param sizeBytes a positive multiple of 512, up to 8 EiB minus 1 GiB
+  /// @param quotaBytes the limit on its mapped bytes, or null for no limit
+  /// @param externalOrigin a file or device that backs unwritten ranges, or null
+  /// @throws StorageException.AlreadyExists if the name is taken
+  /// @throws StorageException.InvalidArgument if the name, the size or a tag is invalid
+  /// @throws StorageException.NotFound if the external origin does not exist
+  public ThinVolume createVolume(
+      String name,
+      long sizeBytes,
+      Set<String> tags,
+      @Nullable Long quotaBytes,
+      @Nullable String externalOrigin)
+      throws IOException {
+    return creator.createVolume(name, sizeBytes, tags, quotaBytes, externalOrigin);
+  }
+
+  /// Like [#checkNewName], and also checks that the name is unused.
+  ///
+  /// @throws StorageException.AlreadyExists if the name is taken
+  public void checkNameAvailable(String name) throws StorageException {
+    registry.checkNameAvailable(name);
+  }
+
+  /// Creates a copy-on-write snapshot of a volume, clone or snapshot.
+  ///
+  /// @throws StorageException.NotFound if the origin does not exist
+  /// @throws StorageException.AlreadyExists if the name is taken
+  public ThinVolume createSnapshot(String name, String origin, Set<String> tags) throws IOException {
+    return createSnapshots(List.of(new SnapshotRequest(name, get(origin).id(), tags))).getFirst();
+  }
+
+  /// Creates several snapshots atomically, in one transaction and one tick of the snapshot clock.
+  ///
+  /// @throws StorageException.NotFound if an origin does not exist
+  /// @throws StorageException.AlreadyExists if a name is taken or repeated
+  public List<ThinVolume> createSnapshots(List<SnapshotRequest> requests) throws IOException {
+    return creator.createFromOrigins(requests, ThinVolume.Kind.SNAPSHOT, null);
+  }
+
+  /// Creates a writable volume with the current content of `origin`, usually a snapshot.
+  ///
+  /// @throws StorageException.NotFound if the origin does not exist
+  /// @throws StorageException.AlreadyExists if the name is taken
+  public ThinVolume createClone(String name, String origin, Set<String> tags) throws IOException {
+    return createClone(name, get(origin).id(), tags, null);
+  }
+
+  /// Clones the volume with this id.
+  ///
+  /// @param quotaBytes the limit on the clone's mapped bytes, or null to inherit the origin's
+  /// @throws StorageException.NotFound if the origin does not exist
+  /// @throws StorageException.AlreadyExists if the name is taken
+  public ThinVolume createClone(String name, ThinId origin, Set<String> tags, @Nullable Long quotaBytes)
+      throws IOException {
+    return creator.createClone(name, origin, tags, quotaBytes);
+  }
+
+  /// Permanently converts a volume into a read-only snapshot. It can still be cloned. Durable on
+  /// return, including all earlier writes.
+  ///
+  /// @throws StorageException.Busy if the volume is open
+  public ThinVolume freeze(ThinId id) throws IOException {
+    try (var _ = registry.lock()) {
+      registry.requireWritable();
+      var volume = registry.requireVolume(id);
+      if (volume.isSnapshot()) {
+        return volume;
+      }
+      deleter.requireDeletable(volume);
+      pool.commit();
+      return registry.update(volume, ThinVolume::asSnapshot);
+    }
+  }
+
+  /// Deletes a volume, snapshot or clone. Its snapshots are not affected.
+  ///
+  /// A large volume's space is reclaimed incrementally, concurrently with other operations; see
+  /// [#reclaim].
+  ///
+  /// @throws StorageException.Busy if the volume is open
+  public void delete(String name, PoolProgressMonitor progress) throws IOException {
+    delete(get(name).id(), progress);
+  }
+
+  /// Like [#delete(String, PoolProgressMonitor)], by id.
+  ///
+  /// @throws StorageException.NotFound if the volume does not exist
+  /// @throws StorageException.Busy if it is open
+  public void delete(ThinId id, PoolProgressMonitor progress) throws IOException {
+    deleter.delete(id, progress);
+  }
+
+  /// Reclaims the space of deleted volumes and of content replaced by rollbacks, concurrently with
+  /// other operations. After a failure or cancellation, the next call or the next open continues.
+  public void reclaim(PoolProgressMonitor progress) {
+    deleter.reclaim(progress);
+  }
+
+  /// Resets a volume's content and size to those of a snapshot, which is kept, and reclaims the old
+  /// content. The volume may be open: each read or write sees either the old or the new content.
+  ///
+  /// @throws StorageException.NotFound if either does not exist
+  /// @throws StorageException.InvalidArgument if the target is a snapshot or is the source
+  public ThinVolume rollback(String volumeName, String snapshotName) throws IOException {
+    var after = rollback(get(volumeName).id(), get(snapshotName).id());
+    reclaim(PoolProgressMonitor.NONE);
+    return after;
+  }
+
+  /// Like [#rollback(String, String)], by id, but leaves large old content to [#reclaim].
+  ///
+  /// @throws StorageException.NotFound if either does not exist
+  /// @throws StorageException.InvalidArgument if the target is a snapshot or is the source
+  public ThinVolume rollback(ThinId volumeId, ThinId snapshotId) throws IOException {
+    return rollback.rollback(volumeId, snapshotId);
+  }
+
+  /// Resizes a volume. Growing allocates nothing. Shrinking frees the blocks past the new end, and
+  /// needs a data block if the new end is inside a shared one.
+  ///
+  /// @throws StorageException.Busy on a concurrent resize or rollback; a shrink may already have
+  ///     freed part of the earlier content
+  public ThinVolume resize(String name, long sizeBytes) throws IOException {
+    VolumeValidator.checkSize(sizeBytes);
+    return resize(get(name).id(), sizeBytes);
+  }
+
+  /// Like [#resize(String, long)], by id.
+  ///
+  /// @throws StorageException.NotFound if the volume does not exist
+  /// @throws StorageException.InvalidArgument if the size is invalid or the volume is a snapshot
+  /// @throws StorageException.Busy on a concurrent resize or rollback
+  public ThinVolume resize(ThinId id, long sizeBytes) throws IOException {
+    return resizer.resize(id, sizeBytes);
+  }
+
+  /// Resizes a volume only if its size is still `fromBytes`, so that an intended extension cannot
+  /// shrink it after a concurrent one.
+  ///
+  /// @throws StorageException.Busy if the size differs
+  public ThinVolume resize(ThinId id, long fromBytes, long sizeBytes) throws IOException {
+    return resizer.resize(id, fromBytes, sizeBytes);
+  }
+
+  /// Renames a volume. Open handles stay valid.
+  ///
+  /// @throws StorageException.NotFound if the volume does not exist
+  /// @throws StorageException.AlreadyExists if the new name is taken
+  public ThinVolume rename(String name, String newName) throws IOException {
+    return registry.rename(name, newName);
+  }
+
+  /// Renames a volume and replaces its tags atomically. A device created outside Lumeo may be
+  /// renamed back to `thin-<id>`.
+  ///
+  /// @throws StorageException.NotFound if the volume does not exist
+  /// @throws StorageException.AlreadyExists if the new name is taken
+  public ThinVolume relabel(ThinId id, String newName, Set<String> tags) throws IOException {
+    return registry.relabel(id, newName, tags);
+  }
+
+  /// Replaces the tags.
+  ///
+  /// @throws StorageException.NotFound if the volume does not exist
+  /// @throws StorageException.InvalidArgument if a tag is invalid
+  public ThinVolume setTags(String name, Set<String> tags) throws IOException {
+    return registry.setTags(name, tags);
+  }
+
+  /// Limits the volume's mapped bytes; null removes the limit. Existing mappings are kept.
+  ///
+  /// @throws StorageException.NotFound if the volume does not exist
+  /// @throws StorageException.InvalidArgument if the quota is negative
+  public ThinVolume setQuota(String name, @Nullable Long quotaBytes) throws IOException {
+    return setQuota(get(name).id(), quotaBytes);
+  }
+
+  /// Like [#setQuota(String, Long)], by id.
+  ///
+  /// @throws StorageException.NotFound if the volume does not exist
+  /// @throws StorageException.InvalidArgument if the quota is negative
+  public ThinVolume setQuota(ThinId id, @Nullable Long quotaBytes) throws IOException {
+    return registry.setQuota(id, quotaBytes);
+  }
+
+  /// Returns the device details of all volumes, by name. Inexpensive.
+  ///
+  /// @throws IOException if the pool is closed or has failed, or its metadata cannot be read
+  public Map<String, ThinDeviceDetails> details() throws IOException {
+    var devices = pool.devices();
+    try (var _ = registry.lock()) {
+      var byName = HashMap.<String, ThinDeviceDetails>newHashMap(devices.size());
+      for (var device : devices) {
+        var name = registry.names().name(device.id());
+        // Skips a volume that was created or deleted between the two reads.
+        if (name != null) {
+          byName.put(name, device);
+        }
+      }
+      return byName;
+    }
+  }
+
+  /// Returns the device details of one volume; empty if it has been deleted. Inexpensive regardless
+  /// of the volume count.
+  ///
+  /// @throws IOException if the pool is closed or has failed, or its metadata cannot be read
+  public Optional<ThinDeviceDetails> details(ThinVolume volume) throws IOException {
+    try {
+      return Optional.of(pool.details(volume.id()));
+    } catch (StorageException.NotFound _) {
+      return Optional.empty();
+    }
+  }
+
+  /// Computes a volume's space usage by scanning its exclusive blocks, which deleting it would
+  /// free.
+  ///
+  /// @throws StorageException.NotFound if the volume does not exist
+  /// @throws IOException if the scan fails or is canceled
+  public ThinDeviceUsage usage(String name, PoolProgressMonitor progress) throws IOException {
+    return usage(get(name).id(), progress);
+  }
+
+  /// Like [#usage(String, PoolProgressMonitor)], by id.
+  ///
+  /// @throws StorageException.NotFound if the volume does not exist
+  /// @throws IOException if the scan fails or is canceled
+  public ThinDeviceUsage usage(ThinId id, PoolProgressMonitor progress) throws IOException {
+    return pool.usage(id, progress);
+  }
+
+  /// Visits the extents in which a snapshot may differ from a base snapshot. `DATA` extents must be
+  /// read, `HOLE` extents had data in the base and now read as zeroes, and unreported ranges are
+  /// identical. Resizing a copy of the base and applying these extents therefore reproduces the
+  /// snapshot.
+  ///
+  /// The comparison uses mappings, at data block granularity, so it also reports blocks rewritten
+  /// with the same content. Its cost is proportional to the difference and not to the volume size.
+  /// Other operations continue, but neither snapshot can be deleted. The two need not belong to the
+  /// same volume, and the base need not be older.
+  ///
+  /// Ranges backed by an external origin are part of a snapshot and are reported as data.
+  ///
+  /// @param since the name of the base snapshot, or null to compare with an empty volume
+  /// @param begin the byte offset to start at; to resume, pass the end of the last extent
+  /// @throws StorageException.InvalidArgument if either is not a snapshot, or their external
+  ///     origins differ
+  public void changes(String snapshot, @Nullable String since, long begin, ExtentVisitor visitor)
+      throws IOException {
+    comparer.changes(snapshot, since, begin, visitor);
+  }
+
+  /// Visits, in ascending order, the ranges that a snapshot still maps as it did when its thin
+  /// device was created. Lumeo never changes a snapshot, but the kernel can write to one, which
+  /// renews the mapping's time, and a repair can drop mappings.
+  ///
+  /// @throws StorageException.InvalidArgument if it is not a snapshot
+  public void inherited(String snapshot, ExtentVisitor visitor) throws IOException {
+    comparer.inherited(snapshot, visitor);
+  }
+
+  /// Unmaps data blocks that contain only zeroes. Returns the bytes unmapped.
+  ///
+  /// @throws StorageException.NotFound if the volume does not exist
+  /// @throws StorageException.ReadOnly if it is a snapshot or the pool is read-only
+  public long trimZeroes(String name, PoolProgressMonitor progress) throws IOException {
+    return trimZeroes(get(name).id(), progress);
+  }
+
+  /// Like [#trimZeroes(String, PoolProgressMonitor)], by id.
+  ///
+  /// @throws StorageException.NotFound if the volume does not exist
+  /// @throws StorageException.ReadOnly if it is a snapshot or the pool is read-only
+  public long trimZeroes(ThinId id, PoolProgressMonitor progress) throws IOException {
+    try (var device = open(id)) {
+      return device.trimZeroes(progress);
+    }
+  }
+
+  /// Opens a volume for I/O; a snapshot is opened read-only. An open volume cannot be deleted.
+  ///
+  /// A device created by another program gets a catalog entry, so its size no longer depends on its
+  /// mappings.
+  ///
+  /// @throws StorageException.NotFound if the volume or its external origin does not exist
+  public ThinDevice open(String name) throws IOException {
+    return open(get(name).id());
+  }
+
+  /// Like [#open(String)], by id.
+  ///
+  /// @throws StorageException.NotFound if the volume or its external origin does not exist
+  public ThinDevice open(ThinId id) throws IOException {
+    return registry.open(id);
+  }
+
+  // Tools
+
+  /// Checks the structure and the metadata and data reference counts of a closed pool.
+  ///
+  /// @throws StorageException.Busy if the pool is open
+  public static MetadataCheckReport check(PoolFiles files, PoolProgressMonitor progress) throws IOException {
+    return OfflineMetadataTools.check(files, progress);
+  }
+}

@@ -1,0 +1,879 @@
+package io.lumeo.thin.volume;
+
+import io.lumeo.block.StorageException;
+import io.lumeo.block.TrustedDirectory;
+import io.lumeo.thin.AutoExtendConfig;
+import io.lumeo.thin.ShutdownRecord;
+import io.lumeo.thin.DiscardMode;
+import io.lumeo.thin.PoolOptions;
+import io.lumeo.thin.ThinId;
+import java.io.Closeable;
+import java.io.IOException;
+import java.net.URLDecoder;
+import java.net.URLEncoder;
+import java.nio.ByteBuffer;
+import java.nio.channels.ClosedByInterruptException;
+import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.time.DateTimeException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.HexFormat;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.StringJoiner;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.UUID;
+import java.util.regex.Pattern;
+import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
+
+/// A file next to a pool that stores the data missing from the kernel's format: the names, sizes,
+/// lineage and tags of its devices, and the pool's options.
+///
+/// The file is a journal of lines of the form `checksum SPACE record`. The checksum is the record's
+/// CRC-32C in eight hexadecimal digits. A record consists of space-separated tokens:
+///
+/// - `put` and the fields of an entry
+/// - `drop` and an id
+/// - `options` and the pool's options
+/// - `rollback` and the fields of the entry that applies once a rollback is committed
+/// - `delete` and the id of a device that is being deleted
+///
+/// Records joined by semicolons on one line are atomic. The last record for an id wins. A change
+/// appends its lines in one write and syncs. When most lines are obsolete, the journal is compacted
+/// into a temporary file, which replaces it.
+///
+/// A line with a bad checksum is torn or damaged. It is skipped and later lines still apply, so the
+/// user has to restore only that line's information.
+///
+/// Opening writes nothing; the first change repairs the file.
+///
+/// The last line may be `closed` with a [ShutdownRecord]. It is not part of the journal: the next
+/// change or commit truncates it.
+///
+/// Not thread-safe: [ThinVolumeManager] synchronizes access. Only [#removeShutdownRecord] and [#uuid(ThinVolume)] are
+/// called without its lock.
+public final class VolumeCatalog implements Closeable {
+  private static final int MAX_BYTES = 1 << 30;
+  private static final System.Logger LOG = System.getLogger(VolumeCatalog.class.getName());
+  private static final String HEADER = "lumeo-catalog 2";
+  private static final String SHUTDOWN_RECORD = "closed";
+
+  /// The offset of the record in a line, after the checksum and a space.
+  private static final int RECORD_OFFSET = 9;
+
+  private static final char[] HEX_DIGITS = "0123456789abcdef".toCharArray();
+
+  /// The number of obsolete lines that triggers compaction, if they also outnumber the live
+  /// entries.
+  private static final int MIN_OBSOLETE_LINES = 256;
+
+  private static final int BLOCK_BYTES = 4096;
+
+  /// Separates the records of one line. It is escaped in values.
+  private static final String RECORD_SEPARATOR = ";";
+
+  private static final Pattern PLAIN = Pattern.compile("[A-Za-z0-9_.:,/@=-]*");
+
+  /// The catalog entry of one device.
+  ///
+  /// @param creationTime the device's creation time on the snapshot clock, which detects reuse of
+  ///     its id outside Lumeo
+  /// @param originId the id of the device it was created from, even if since deleted, or null
+  public record Entry(
+      ThinVolume volume, long transactionId, int creationTime, @Nullable ThinId originId) {
+    /// Returns whether this device was created from `origin`, and not from an older device with the
+    /// same name or id. Every snapshot advances the clock, so its creation time is later than its
+    /// origin's.
+    boolean isDerivedFrom(Entry origin) {
+      return origin.volume().name().equals(volume.origin())
+          && origin.creationTime() < creationTime
+          && (originId == null || originId.equals(origin.volume().id()));
+    }
+
+    Entry withOrigin(String name) {
+      return new Entry(volume.withOrigin(name), transactionId, creationTime, originId);
+    }
+  }
+
+  /// A rollback that a crash may have interrupted.
+  ///
+  /// @param entry the entry that applies if the rollback was committed
+  /// @param snapshotTime the device's snapshot time if it was committed
+  public record PendingRollback(Entry entry, int snapshotTime) {}
+
+  private final Path file;
+  private final Map<ThinId, Entry> entries = new LinkedHashMap<>();
+
+  /// Rollbacks whose outcome is not yet recorded.
+  private final Map<ThinId, PendingRollback> rollbacks = new LinkedHashMap<>();
+
+  /// Devices that users have deleted but that still exist in the pool.
+  private final Set<ThinId> deletions = new LinkedHashSet<>();
+
+  /// Devices whose entries were dropped, according to the file as loaded.
+  private final Set<ThinId> dropped = new HashSet<>();
+
+  /// Whether the file, as loaded, contained every change since the pool was created.
+  private boolean hasFullHistory;
+
+  /// The shutdown record that may follow [#end] in the file. Guarded by `this`, as is the next
+  /// field.
+  private @Nullable ShutdownRecord shutdownRecord;
+
+  /// Whether the catalog or metadata has changed since the open or the last shutdown record.
+  private boolean shutdownRecordDue;
+
+  private PoolOptions options = PoolOptions.DEFAULT;
+
+  /// For a pool without a catalog, derived from the catalog's path until the first change persists
+  /// it.
+  private volatile UUID uuid;
+
+  private long dataBlockBytes;
+
+  /// Opened by the first change.
+  private @Nullable FileChannel channel;
+
+  /// The file offset of the next record.
+  private long end;
+
+  /// Whether appending is unsafe: the file is missing, has a damaged line in the middle, or a
+  /// change failed midway.
+  private boolean needsRewrite;
+
+  /// The number of changes over the pool's lifetime. The options record stores the count that
+  /// precedes it, so the counter survives compaction.
+  private long changeCount;
+
+  private int lines;
+  private int compactionThreshold = MIN_OBSOLETE_LINES;
+  private Optional<String> foreignOwner = Optional.empty();
+
+  private VolumeCatalog(Path file) {
+    this.file = file;
+    this.uuid = nameBasedUuid("lumeo pool " + file.toAbsolutePath());
+  }
+
+  /// Loads the catalog; a missing file yields an empty one.
+  ///
+  /// @throws StorageException.Damaged if the file is not a catalog
+  /// @throws StorageException.Unsupported if a newer Lumeo wrote it
+  public static VolumeCatalog open(Path file) throws IOException {
+    var catalog = new VolumeCatalog(file);
+    catalog.load(catalog.readFile());
+    return catalog;
+  }
+
+  /// The owner of its directory, if that is neither the caller nor root.
+  Optional<String> foreignOwner() {
+    return foreignOwner;
+  }
+
+  private byte[] readFile() throws IOException {
+    try (var dir = TrustedDirectory.openParentOf(file)) {
+      foreignOwner = dir.foreignOwner();
+      return dir.read(fileName(), MAX_BYTES);
+    } catch (NoSuchFileException _) {
+      return new byte[0];
+    }
+  }
+
+  private String fileName() {
+    return String.valueOf(file.getFileName());
+  }
+
+  private String temporaryName() {
+    return fileName() + ".new";
+  }
+
+  private void load(byte[] content) throws StorageException {
+    int damaged = 0;
+    for (int begin = 0, next; begin < content.length; begin = next) {
+      int stop = endOfLine(content, begin);
+      next = stop + 1;
+      shutdownRecord = null; // valid only as the last line
+      if (stop == content.length || !hasValidChecksum(content, begin, stop)) {
+        requireCatalog(begin > 0, content);
+        damaged++;
+        continue;
+      }
+      replayLine(new String(content, begin + RECORD_OFFSET, stop - begin - RECORD_OFFSET, StandardCharsets.UTF_8));
+      needsRewrite = damaged > 0;
+      end = shutdownRecord == null ? next : begin;
+    }
+    if (end == 0) {
+      needsRewrite = true;
+    } else if (needsRewrite) {
+      LOG.log(
+          System.Logger.Level.WARNING,
+          "{0} has {1} damaged lines; their records are lost",
+          file,
+          damaged);
+    }
+  }
+
+  private static int endOfLine(byte[] content, int begin) {
+    int end = begin;
+    while (end < content.length && content[end] != '\n') {
+      end++;
+    }
+    return end;
+  }
+
+  private static boolean hasValidChecksum(byte[] content, int begin, int end) {
+    if (end - begin <= RECORD_OFFSET || content[begin + RECORD_OFFSET - 1] != ' ') {
+      return false;
+    }
+    var crc = new CRC32C();
+    crc.update(content, begin + RECORD_OFFSET, end - begin - RECORD_OFFSET);
+    long checksum = crc.getValue();
+    for (int i = begin + RECORD_OFFSET - 2; i >= begin; i--, checksum >>= 4) {
+      if (content[i] != HEX_DIGITS[(int) checksum & 0xf]) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  /// Rejects a file that does not start with the header or a torn prefix of it.
+  private void requireCatalog(boolean hasHeader, byte[] content) throws StorageException {
+    var text = new String(content, StandardCharsets.UTF_8);
+    if (!hasHeader && !line(HEADER).startsWith(text)) {
+      throw new StorageException.Damaged(
+          "%s is not a Lumeo catalog; move it away, and volumes will appear as thin-<id>"
+              .formatted(file));
+    }
+  }
+
+  private void replayLine(String record) throws StorageException {
+    if (lines++ == 0 && !isHeader(record)) {
+      throw new StorageException.Damaged(
+          "%s has no Lumeo catalog header; move it away, and volumes will appear as thin-<id>"
+              .formatted(file));
+    }
+    try {
+      for (var part : record.split(RECORD_SEPARATOR, -1)) {
+        replayRecord(part);
+      }
+      if (!isHeader(record) && shutdownRecord == null) {
+        changeCount++;
+      }
+    } catch (IllegalArgumentException | DateTimeException | IndexOutOfBoundsException e) {
+      throw new StorageException.Damaged(
+          "cannot parse line %d of %s (%s); correct it, or move the file away"
+              .formatted(lines, file, e.getMessage()),
+          e);
+    }
+  }
+
+  private static boolean isHeader(String record) {
+    return record.startsWith("lumeo-catalog ");
+  }
+
+  private void replayRecord(String record) throws StorageException {
+    int space = record.indexOf(' ');
+    var type = space < 0 ? record : record.substring(0, space);
+    switch (type) {
+      case "put" -> {
+        var fields = fields(record, space);
+        var entry = entry(fields);
+        apply(entry);
+      }
+      case "drop" -> {
+        var id = new ThinId(Integer.parseInt(record.substring(space + 1)));
+        if (entries.containsKey(id)) {
+          dropped.add(id);
+        } else {
+          dropped.remove(id); // this is also written when a message creates a device
+        }
+        remove(id);
+      }
+      case SHUTDOWN_RECORD -> shutdownRecord = parseShutdownRecord(fields(record, space));
+      case "delete" -> deletions.add(new ThinId(Integer.parseInt(record.substring(space + 1))));
+      case "rollback" -> {
+        var fields = fields(record, space);
+        apply(new PendingRollback(entry(fields), Integer.parseInt(required(fields, "at"))));
+      }
+      case "options" -> {
+        var fields = fields(record, space);
+        options = options(fields);
+        dataBlockBytes = Long.parseLong(fields.getOrDefault("block-size", "0"));
+        changeCount = Long.parseLong(required(fields, "changes")) - 1;
+        hasFullHistory |= changeCount < 0;
+        uuid = UUID.fromString(required(fields, "uuid"));
+      }
+      case "lumeo-catalog" -> {
+        if (!record.equals(HEADER)) {
+          throw new StorageException.Unsupported(
+              "%s was written by a newer Lumeo (%s); open the pool with that version"
+                  .formatted(file, record));
+        }
+      }
+      default ->
+          throw new StorageException.Unsupported(
+              "%s has an unknown record '%s'; open the pool with the Lumeo version that wrote it"
+                  .formatted(file, type));
+    }
+  }
+
+  private void apply(Entry entry) {
+    var id = entry.volume().id();
+    entries.put(id, entry);
+    rollbacks.remove(id);
+  }
+
+  private void apply(PendingRollback rollback) {
+    rollbacks.put(rollback.entry().volume().id(), rollback);
+  }
+
+  private void remove(ThinId id) {
+    entries.remove(id);
+    rollbacks.remove(id);
+    deletions.remove(id);
+  }
+
+  // Queries
+
+  public Collection<Entry> entries() {
+    return Collections.unmodifiableCollection(entries.values());
+  }
+
+  public @Nullable Entry entry(ThinId id) {
+    return entries.get(id);
+  }
+
+  /// Returns the rollbacks whose outcome must be determined from the metadata.
+  public Collection<PendingRollback> rollbacks() {
+    return List.copyOf(rollbacks.values());
+  }
+
+  /// Returns whether the device is recorded as being deleted.
+  public boolean isBeingDeleted(ThinId id) {
+    return deletions.contains(id);
+  }
+
+  /// Returns whether a device without an entry was deleted, rather than created by another program.
+  /// Assumed to be true if the history was compacted. Used by repair.
+  public boolean countsAsDeleted(ThinId id) {
+    return dropped.contains(id) || (!hasFullHistory && !entries.isEmpty());
+  }
+
+  /// Returns the shutdown record, or null if it was removed. Other programs may have changed the
+  /// pool since.
+  public synchronized @Nullable ShutdownRecord shutdownRecord() {
+    return shutdownRecord;
+  }
+
+  /// Returns whether the pool has changed and a shutdown record can be appended. A missing or
+  /// damaged file is not rewritten for it.
+  synchronized boolean isShutdownRecordDue() {
+    return shutdownRecordDue && !needsRewrite;
+  }
+
+  PoolOptions options() {
+    return options;
+  }
+
+  UUID uuid() {
+    return uuid;
+  }
+
+  /// Derived from the pool's uuid, the thin id and the creation time. Thread-safe.
+  String uuid(ThinVolume volume) {
+    var created = Objects.toString(volume.createdAt(), "");
+    return nameBasedUuid(uuid + " " + volume.id().value() + " " + created).toString();
+  }
+
+  private static UUID nameBasedUuid(String name) {
+    return UUID.nameUUIDFromBytes(name.getBytes(StandardCharsets.UTF_8));
+  }
+
+  /// The data block size, for a repair without a superblock; 0 if another program created the pool.
+  public long dataBlockBytes() {
+    return dataBlockBytes;
+  }
+
+  long changeCount() {
+    return changeCount;
+  }
+
+  // Changes, each durable on return
+
+  /// Stores the entries non-atomically: a power failure may leave any subset.
+  void put(Collection<Entry> changed) throws IOException {
+    if (!changed.isEmpty()) {
+      put(changed, changed.stream().map(this::format).toList());
+    }
+  }
+
+  /// Stores the entries atomically.
+  void putAtomically(Collection<Entry> changed) throws IOException {
+    var records = changed.stream().map(this::format).toList();
+    put(changed, List.of(String.join(RECORD_SEPARATOR, records)));
+  }
+
+  private void put(Collection<Entry> changed, List<String> records) throws IOException {
+    write(records);
+    changed.forEach(this::apply);
+    compactIfNeeded();
+  }
+
+  /// Stores the current entry together with the one that applies once the rollback is committed.
+  void put(Entry now, PendingRollback rollback) throws IOException {
+    write(List.of(format(now) + RECORD_SEPARATOR + format(rollback)));
+    apply(now);
+    apply(rollback);
+  }
+
+  /// Marks the entry's device as being deleted, until it is [dropped][#drop].
+  void beginDeletion(Entry entry) throws IOException {
+    var id = entry.volume().id();
+    write(List.of(format(entry) + RECORD_SEPARATOR + "delete " + id));
+    apply(entry);
+    deletions.add(id);
+  }
+
+  /// Overrides an entry in memory only, for when the file cannot be written.
+  void putInMemory(Entry entry) {
+    entries.put(entry.volume().id(), entry);
+  }
+
+  void drop(Collection<ThinId> ids) throws IOException {
+    if (ids.isEmpty()) {
+      return;
+    }
+    write(ids.stream().map(id -> "drop " + id).toList());
+    ids.forEach(this::remove);
+    compactIfNeeded();
+  }
+
+  void setOptions(PoolOptions changed) throws IOException {
+    write(List.of(format(changed, changeCount + 1)));
+    options = changed;
+  }
+
+  /// Writes the first records of a new pool, including its unique uuid.
+  void initialize(PoolOptions first, long blockBytes, Instant now) throws IOException {
+    dataBlockBytes = blockBytes;
+    uuid = nameBasedUuid("lumeo pool " + file.toAbsolutePath() + " " + now);
+    setOptions(first);
+  }
+
+  /// Appends the shutdown record after the journal, when it [is due][#isShutdownRecordDue]. A torn record is
+  /// ignored on load.
+  synchronized void writeShutdownRecord(ShutdownRecord closing) throws IOException {
+    shutdownRecordDue = false;
+    shutdownRecord = closing;
+    var bytes = line(format(closing)).getBytes(StandardCharsets.UTF_8);
+    replaceTail(bytes);
+  }
+
+  /// Truncates the shutdown record before a commit makes it stale. Needs no disk space.
+  /// Thread-safe.
+  ///
+  /// A failure does not stop the commit, which invalidates the record just as a kernel commit
+  /// would.
+  synchronized void removeShutdownRecord() {
+    shutdownRecordDue = true;
+    if (shutdownRecord == null) {
+      return;
+    }
+    try {
+      replaceTail(new byte[0]);
+      shutdownRecord = null;
+    } catch (IOException e) {
+      LOG.log(
+          System.Logger.Level.WARNING,
+          "cannot remove the shutdown record from {0}: {1}; check that the file exists and"
+              + " is writable",
+          file,
+          e.getMessage());
+    }
+  }
+
+  /// Durably replaces the bytes after the journal.
+  private void replaceTail(byte[] bytes) throws IOException {
+    runUninterruptibly(() -> {
+      try (var dir = TrustedDirectory.openParentOf(file);
+          var to = dir.openFile(fileName(), StandardOpenOption.WRITE)) {
+        to.truncate(end);
+        writeFully(to, bytes, end);
+        to.force(false);
+      }
+    });
+  }
+
+  private synchronized void write(List<String> records) throws IOException {
+    var text = new StringBuilder();
+    records.forEach(record -> text.append(line(record)));
+    var bytes = text.toString().getBytes(StandardCharsets.UTF_8);
+    try {
+      runUninterruptibly(() -> {
+        if (needsRewrite) {
+          rewrite(records);
+        } else {
+          append(bytes);
+          lines += records.size();
+        }
+      });
+      changeCount += records.size();
+      shutdownRecord = null;
+      shutdownRecordDue = true;
+    } catch (StorageException e) {
+      throw e;
+    } catch (IOException e) {
+      throw failure(e, bytes.length);
+    }
+  }
+
+  /// A write that is safe to repeat.
+  @FunctionalInterface
+  private interface RetryableWrite {
+    void run() throws IOException;
+  }
+
+  /// Retries a write that an interrupt aborted by closing the channel, so that no change is left
+  /// half done. Restores the interrupt status afterwards.
+  private static void runUninterruptibly(RetryableWrite write) throws IOException {
+    boolean interrupted = false;
+    try {
+      while (true) {
+        try {
+          write.run();
+          return;
+        } catch (ClosedByInterruptException _) {
+          interrupted |= Thread.interrupted();
+        }
+      }
+    } finally {
+      if (interrupted) {
+        Thread.currentThread().interrupt();
+      }
+    }
+  }
+
+  /// After a failure the file's tail is unknown, so the next change rewrites the file.
+  private void append(byte[] bytes) throws IOException {
+    var to = channel;
+    if (to == null) {
+      try (var dir = TrustedDirectory.openParentOf(file)) {
+        dir.delete(temporaryName());
+        to = dir.openFile(fileName(), StandardOpenOption.WRITE);
+      }
+      channel = to;
+    }
+    needsRewrite = true;
+    try {
+      if (to.size() > end) {
+        to.truncate(end);
+      }
+      writeFully(to, bytes, end);
+      to.force(false);
+    } catch (IOException e) {
+      try {
+        to.truncate(end);
+      } catch (IOException again) {
+        e.addSuppressed(again);
+      }
+      throw e;
+    }
+    end += bytes.length;
+    needsRewrite = false;
+  }
+
+  private static void writeFully(FileChannel channel, byte[] bytes, long position)
+      throws IOException {
+    var buffer = ByteBuffer.wrap(bytes);
+    while (buffer.hasRemaining()) {
+      channel.write(buffer, position + buffer.position());
+    }
+  }
+
+  /// Translates a write failure, identifying a full disk because the user can fix that.
+  private IOException failure(IOException cause, int lengthBytes) throws IOException {
+    var directory = file.toAbsolutePath().getParent();
+    if (directory != null
+        && Files.exists(directory)
+        && Files.getFileStore(directory).getUsableSpace() < lengthBytes + 2 * BLOCK_BYTES) {
+      var full =
+          new StorageException.OutOfSpace(
+              "cannot write %s: its file system is full; free some space and try again"
+                  .formatted(file));
+      full.initCause(cause);
+      return full;
+    }
+    return new IOException(
+        "cannot write %s: %s".formatted(file, cause.getMessage()), cause);
+  }
+
+  /// The change is already durable, so a failed compaction does not fail it. Compaction is retried
+  /// when the line count has doubled.
+  private void compactIfNeeded() {
+    int obsolete = lines - liveLines();
+    if (lines < compactionThreshold || obsolete < MIN_OBSOLETE_LINES || obsolete < entries.size()) {
+      return;
+    }
+    try {
+      runUninterruptibly(() -> rewrite(List.of()));
+      compactionThreshold = MIN_OBSOLETE_LINES;
+    } catch (IOException e) {
+      compactionThreshold = 2 * lines;
+      LOG.log(
+          System.Logger.Level.WARNING,
+          "cannot compact {0}, so it keeps growing: {1}",
+          file,
+          e.getMessage());
+    }
+  }
+
+  private int liveLines() {
+    return entries.size() + rollbacks.size() + deletions.size();
+  }
+
+  /// Writes the live records and `more` to a temporary file, and renames it over the catalog.
+  private void rewrite(List<String> more) throws IOException {
+    int live = liveLines();
+    var before = format(options, changeCount - live);
+    var text = new StringBuilder(line(HEADER)).append(line(before));
+    entries.values().forEach(entry -> text.append(line(format(entry))));
+    rollbacks.values().forEach(rollback -> text.append(line(format(rollback))));
+    deletions.forEach(id -> text.append(line("delete " + id)));
+    more.forEach(record -> text.append(line(record)));
+    var bytes = text.toString().getBytes(StandardCharsets.UTF_8);
+    var fresh = replaceFile(bytes);
+    close();
+    channel = fresh;
+    end = bytes.length;
+    lines = 2 + live + more.size();
+    needsRewrite = true; // until its name is durable
+    syncDirectory(file);
+    needsRewrite = false;
+  }
+
+  /// Returns the new file, open for writing.
+  private FileChannel replaceFile(byte[] bytes) throws IOException {
+    try (var dir = TrustedDirectory.openParentOf(file)) {
+      var fresh = dir.create(temporaryName(), TrustedDirectory.READABLE);
+      try {
+        writeFully(fresh, bytes, 0);
+        fresh.force(true);
+        dir.rename(temporaryName(), fileName());
+        return fresh;
+      } catch (IOException e) {
+        fresh.close();
+        dir.delete(temporaryName());
+        throw e;
+      }
+    }
+  }
+
+  /// Syncs the directory that contains `file`.
+  ///
+  /// @throws IOException if the directory cannot be opened or synced
+  public static void syncDirectory(Path file) throws IOException {
+    try (var directory =
+        FileChannel.open(file.toAbsolutePath().getParent(), StandardOpenOption.READ)) {
+      directory.force(true);
+    }
+  }
+
+  @Override
+  public void close() throws IOException {
+    if (channel != null) {
+      channel.close();
+      channel = null;
+    }
+  }
+
+  // Records
+
+  private static String line(String record) {
+    var crc = new CRC32C();
+    crc.update(record.getBytes(StandardCharsets.UTF_8));
+    return HexFormat.of().toHexDigits(crc.getValue(), RECORD_OFFSET - 1) + ' ' + record + '\n';
+  }
+
+  private String format(Entry entry) {
+    return "put" + join(fields(entry));
+  }
+
+  private String format(PendingRollback rollback) {
+    var fields = fields(rollback.entry());
+    fields.put("at", Integer.toString(rollback.snapshotTime()));
+    return "rollback" + join(fields);
+  }
+
+  private static String format(ShutdownRecord shutdownRecord) {
+    var checksums = new StringJoiner(",");
+    new TreeMap<>(shutdownRecord.checksums())
+        .forEach((block, checksum) -> checksums.add(block + ":" + Integer.toHexString(checksum)));
+    var fields = new TreeMap<String, String>();
+    fields.put("mapping-root", Long.toString(shutdownRecord.mappingRoot()));
+    fields.put("details-root", Long.toString(shutdownRecord.detailsRoot()));
+    fields.put("checksums", checksums.toString());
+    return SHUTDOWN_RECORD + join(fields);
+  }
+
+  private static ShutdownRecord parseShutdownRecord(Map<String, String> fields) {
+    var checksums = new HashMap<Long, Integer>();
+    for (var pair : required(fields, "checksums").split(",", -1)) {
+      int colon = pair.indexOf(':');
+      checksums.put(
+          Long.parseLong(pair.substring(0, colon)),
+          Integer.parseUnsignedInt(pair.substring(colon + 1), 16));
+    }
+    return new ShutdownRecord(
+        Long.parseLong(required(fields, "mapping-root")),
+        Long.parseLong(required(fields, "details-root")),
+        checksums);
+  }
+
+  private Map<String, String> fields(Entry entry) {
+    var volume = entry.volume();
+    var fields = new TreeMap<String, String>();
+    fields.put("id", volume.id().toString());
+    fields.put("name", volume.name());
+    fields.put("size", Long.toString(volume.sizeBytes()));
+    fields.put("kind", volume.kind().name());
+    fields.put("transaction", Long.toString(entry.transactionId()));
+    fields.put("time", Integer.toString(entry.creationTime()));
+    putIfPresent(fields, "origin", volume.origin());
+    putIfPresent(fields, "origin-id", entry.originId());
+    putIfPresent(fields, "created", volume.createdAt());
+    putIfPresent(fields, "quota", volume.quotaBytes());
+    putIfPresent(fields, "external", volume.externalOrigin());
+    if (!volume.tags().isEmpty()) {
+      fields.put("tags", String.join(",", volume.tags()));
+    }
+    return fields;
+  }
+
+  private Entry entry(Map<String, String> fields) {
+    var created = fields.get("created");
+    var quota = fields.get("quota");
+    var volume =
+        new ThinVolume(
+            required(fields, "name"),
+            new ThinId(Integer.parseInt(required(fields, "id"))),
+            Long.parseLong(required(fields, "size")),
+            ThinVolume.Kind.valueOf(required(fields, "kind")),
+            fields.get("origin"),
+            created == null ? null : Instant.parse(created),
+            tags(fields.get("tags")),
+            quota == null ? null : Long.valueOf(quota),
+            fields.get("external"));
+    var originId = fields.get("origin-id");
+    return new Entry(
+        volume,
+        Long.parseLong(required(fields, "transaction")),
+        Integer.parseInt(required(fields, "time")),
+        originId == null ? null : new ThinId(Integer.parseInt(originId)));
+  }
+
+  private static SortedSet<String> tags(@Nullable String joined) {
+    return joined == null
+        ? Collections.emptySortedSet()
+        : Collections.unmodifiableSortedSet(new TreeSet<>(List.of(joined.split(","))));
+  }
+
+  private String format(PoolOptions options, long changes) {
+    var fields = new TreeMap<String, String>();
+    fields.put("changes", Long.toString(changes));
+    fields.put("uuid", uuid().toString());
+    if (dataBlockBytes != 0) {
+      fields.put("block-size", Long.toString(dataBlockBytes));
+    }
+    fields.put("low-water-blocks", Long.toString(options.lowWaterBlocks()));
+    fields.put("zero", Boolean.toString(options.zeroNewBlocks()));
+    fields.put("discard", options.discard().name());
+    fields.put("read-only", Boolean.toString(options.readOnly()));
+    fields.put("error-if-no-space", Boolean.toString(options.errorIfNoSpace()));
+    fields.put("no-space-timeout", options.noSpaceTimeout().toString());
+    fields.put("commit-period", options.commitPeriod().toString());
+    fields.put("metadata-cache", Long.toString(options.metadataCacheBytes()));
+    var extension = options.autoExtension();
+    if (extension != null) {
+      fields.put("extend-step", Long.toString(extension.stepBytes()));
+      fields.put("extend-maximum", Long.toString(extension.maximumBytes()));
+    }
+    return "options" + join(fields);
+  }
+
+  private static PoolOptions options(Map<String, String> fields) {
+    var step = fields.get("extend-step");
+    return new PoolOptions(
+        Long.parseLong(required(fields, "low-water-blocks")),
+        Boolean.parseBoolean(required(fields, "zero")),
+        DiscardMode.valueOf(required(fields, "discard")),
+        Boolean.parseBoolean(required(fields, "read-only")),
+        Boolean.parseBoolean(required(fields, "error-if-no-space")),
+        Duration.parse(required(fields, "no-space-timeout")),
+        step == null
+            ? null
+            : new AutoExtendConfig(
+                Long.parseLong(step), Long.parseLong(required(fields, "extend-maximum"))),
+        Long.parseLong(required(fields, "metadata-cache")),
+        Duration.parse(required(fields, "commit-period")));
+  }
+
+  private static void putIfPresent(Map<String, String> fields, String key, @Nullable Object value) {
+    if (value != null) {
+      fields.put(key, value.toString());
+    }
+  }
+
+  private static String required(Map<String, String> fields, String key) {
+    var value = fields.get(key);
+    if (value == null) {
+      throw new IllegalArgumentException("missing field " + key);
+    }
+    return value;
+  }
+
+  private static String join(Map<String, String> fields) {
+    var text = new StringBuilder();
+    fields.forEach((key, value) -> text.append(' ').append(key).append('=').append(encode(value)));
+    return text.toString();
+  }
+
+  /// Keeps values human-readable: encodes only those that contain separators or could be mistaken
+  /// for encoded text.
+  private static String encode(String value) {
+    return PLAIN.matcher(value).matches()
+        ? value
+        : URLEncoder.encode(value, StandardCharsets.UTF_8);
+  }
+
+  /// Parses the `key=value` fields after the first space, which is at index `space`.
+  private static Map<String, String> fields(String record, int space) {
+    var fields = new HashMap<String, String>();
+    boolean isPlain = record.indexOf('%') < 0 && record.indexOf('+') < 0;
+    for (int begin = space + 1, stop; begin > 0 && begin < record.length(); begin = stop + 1) {
+      int next = record.indexOf(' ', begin);
+      stop = next < 0 ? record.length() : next;
+      int equals = record.indexOf('=', begin);
+      var value = record.substring(equals + 1, stop);
+      fields.put(
+          record.substring(begin, equals),
+          isPlain ? value : URLDecoder.decode(value, StandardCharsets.UTF_8));
+    }
+    return fields;
+  }
+}
