@@ -2,8 +2,8 @@ package io.lumeo.rest;
 
 import io.lumeo.accounts.ApiToken;
 import io.lumeo.accounts.oidc.ProviderReply;
-import io.lumeo.http.Role;
-import io.lumeo.http.Scope;
+import io.lumeo.http.UserRole;
+import io.lumeo.http.TokenScope;
 import java.time.Instant;
 import java.util.List;
 import java.util.stream.Stream;
@@ -40,7 +40,7 @@ public final class AccountBodies {
   /// @param expiresAt when the session expires; null for token authentication
   public record SessionView(
       String user,
-      Role role,
+      UserRole role,
       String csrf,
       String version,
       String instance,
@@ -71,7 +71,7 @@ public final class AccountBodies {
   public record ProviderStart(String address) {}
 
   /// A new user.
-  public record UserRequest(String name, Role role, String password) {
+  public record UserRequest(String name, UserRole role, String password) {
     /// Omits the password, since records may be logged.
     @Override
     public String toString() {
@@ -83,7 +83,7 @@ public final class AccountBodies {
   ///
   /// @param disabled whether the account is disabled
   public record UserChange(
-      @Nullable Role role, @Nullable String password, @Nullable Boolean disabled) {
+      @Nullable UserRole role, @Nullable String password, @Nullable Boolean disabled) {
     /// Omits the password, since records may be logged.
     @Override
     public String toString() {
@@ -98,7 +98,7 @@ public final class AccountBodies {
   ///     role allows
   /// @param expiresAt null for no expiry
   public record TokenRequest(
-      String name, Role role, List<String> scopes, @Nullable Instant expiresAt) {}
+      String name, UserRole role, List<String> scopes, @Nullable Instant expiresAt) {}
 
   /// An API token in responses.
   ///
@@ -108,7 +108,7 @@ public final class AccountBodies {
   public record TokenView(
       String id,
       String name,
-      Role role,
+      UserRole role,
       List<String> scopes,
       Instant createdAt,
       String createdBy,
@@ -120,7 +120,7 @@ public final class AccountBodies {
           token.id(),
           token.name(),
           token.role(),
-          token.scopes().stream().map(Scope::path).toList(),
+          token.scopes().stream().map(TokenScope::path).toList(),
           token.createdAt(),
           token.createdBy(),
           token.expiresAt(),

@@ -1,12 +1,12 @@
 package io.lumeo.rest;
 
 import io.lumeo.accounts.Accounts;
-import io.lumeo.http.Authenticator;
-import io.lumeo.http.Caller;
-import io.lumeo.http.Caller.Via;
-import io.lumeo.http.HttpProblem;
-import io.lumeo.http.Request;
-import io.lumeo.http.Role;
+import io.lumeo.http.RequestAuthenticator;
+import io.lumeo.http.CallerIdentity;
+import io.lumeo.http.CallerIdentity.AuthMethod;
+import io.lumeo.http.HttpProblemException;
+import io.lumeo.http.HttpServerRequest;
+import io.lumeo.http.UserRole;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.service.client.Token;
 import java.nio.charset.StandardCharsets;
@@ -27,31 +27,31 @@ import org.jspecify.annotations.Nullable;
 record AccountCredentials(Set<String> hosts, Token token, @Nullable Accounts accounts) {
   static final String CSRF = "X-CSRF-Token";
 
-  Authenticator authenticator() {
-    return new Authenticator(List.of(this::byToken, this::bySession), AccountCredentials::unknown);
+  RequestAuthenticator authenticator() {
+    return new RequestAuthenticator(List.of(this::byToken, this::bySession), AccountCredentials::unknown);
   }
 
   /// Rejects a foreign host name or a cross-site request.
-  void checkWay(Request request) throws HttpProblem {
-    if (!Authenticator.hasKnownHost(request, hosts)) {
-      throw new HttpProblem(
+  void checkWay(HttpServerRequest request) throws HttpProblemException {
+    if (!RequestAuthenticator.hasKnownHost(request, hosts)) {
+      throw new HttpProblemException(
           ProblemCode.FOREIGN_HOST,
           ("host '%s' is not allowed; use localhost or 127.0.0.1, or add the name to the"
               + " configuration")
               .formatted(request.authority()));
     }
     var origin = request.headers().find("Origin").map(text -> text.replaceFirst("^https?://", ""));
-    if (request.isChange() && origin.isPresent() && !origin.get().equals(request.authority())) {
-      throw new HttpProblem(
+    if (request.isMutating() && origin.isPresent() && !origin.get().equals(request.authority())) {
+      throw new HttpProblemException(
           ProblemCode.DENIED, "cross-origin changes from '%s' are not allowed".formatted(origin.get()));
     }
   }
 
-  private Optional<Caller> byToken(Request request) {
+  private Optional<CallerIdentity> byToken(HttpServerRequest request) {
     var authorization = request.header("Authorization");
     if (token.isShownBy(authorization)) {
       return Optional.of(
-          new Caller(Accounts.OWNER, Role.ADMINISTRATOR, Via.OWNER, request.address()));
+          new CallerIdentity(Accounts.OWNER, UserRole.ADMINISTRATOR, AuthMethod.OWNER, request.address()));
     }
     if (accounts == null || !authorization.startsWith("Bearer ")) {
       return Optional.empty();
@@ -59,11 +59,11 @@ record AccountCredentials(Set<String> hosts, Token token, @Nullable Accounts acc
     return accounts
         .token(authorization.substring("Bearer ".length()))
         .map(known ->
-            new Caller(known.name(), known.role(), Via.TOKEN, request.address(), known.scopes()));
+            new CallerIdentity(known.name(), known.role(), AuthMethod.TOKEN, request.address(), known.scopes()));
   }
 
   /// A request with an invalid token does not fall back to its cookie.
-  private Optional<Caller> bySession(Request request) throws HttpProblem {
+  private Optional<CallerIdentity> bySession(HttpServerRequest request) throws HttpProblemException {
     var cookie = SessionCookie.of(request.authority(), false);
     var secret = request.headers().find("Cookie").flatMap(cookie::in);
     if (accounts == null
@@ -72,14 +72,14 @@ record AccountCredentials(Set<String> hosts, Token token, @Nullable Accounts acc
       return Optional.empty();
     }
     var session = accounts.session(secret.get()).orElseThrow(AccountCredentials::unknown);
-    if (request.isChange() && !isSame(session.csrf(), request.headers().find(CSRF).orElse(""))) {
-      throw new HttpProblem(
+    if (request.isMutating() && !isSame(session.csrf(), request.headers().find(CSRF).orElse(""))) {
+      throw new HttpProblemException(
           ProblemCode.DENIED,
           ("missing or invalid '%s' header; send the value from GET /api/v1/session, or"
               + " reload the page")
               .formatted(CSRF));
     }
-    return Optional.of(new Caller(session.user(), session.role(), Via.SESSION, request.address()));
+    return Optional.of(new CallerIdentity(session.user(), session.role(), AuthMethod.SESSION, request.address()));
   }
 
   private static boolean isSame(String secret, String shown) {
@@ -87,8 +87,8 @@ record AccountCredentials(Set<String> hosts, Token token, @Nullable Accounts acc
         secret.getBytes(StandardCharsets.UTF_8), shown.getBytes(StandardCharsets.UTF_8));
   }
 
-  private static HttpProblem unknown() {
-    return new HttpProblem(
+  private static HttpProblemException unknown() {
+    return new HttpProblemException(
         ProblemCode.UNAUTHORIZED,
         "log in, or send 'Authorization: Bearer …' with an API token or the content of the"
             + " file 'token' in the server's directory",

@@ -1,6 +1,6 @@
 package io.lumeo.rest;
 
-import io.lumeo.http.Caller;
+import io.lumeo.http.CallerIdentity;
 import java.time.Duration;
 import java.util.Map;
 
@@ -14,7 +14,7 @@ import java.util.Map;
 /// @param problem the error message, or empty
 /// @param took the request's duration
 public record AuditEvent(
-    Caller caller,
+    CallerIdentity caller,
     String verb,
     String object,
     String uuid,

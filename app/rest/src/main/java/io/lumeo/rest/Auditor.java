@@ -1,6 +1,6 @@
 package io.lumeo.rest;
 
-import io.lumeo.http.Caller;
+import io.lumeo.http.CallerIdentity;
 import java.io.IOException;
 import java.util.List;
 
@@ -17,13 +17,13 @@ public interface Auditor {
   ///
   /// @param verb such as `volume.create`
   /// @throws IOException if none is left; the request is then rejected
-  default void admit(Caller caller, String verb) throws IOException {}
+  default void admit(CallerIdentity caller, String verb) throws IOException {}
 
   /// Records the intent of a change. By default only the outcome is recorded.
   ///
   /// @param targets the paths of the affected objects, and the UUID if there is one
   /// @throws IOException if the intent cannot be written; the change is then not applied
-  default Ending begin(Caller caller, String verb, List<String> targets) throws IOException {
+  default Ending begin(CallerIdentity caller, String verb, List<String> targets) throws IOException {
     return events -> {
       for (var event : events) {
         saw(event);

@@ -1,12 +1,12 @@
 package io.lumeo.rest;
 
-import io.lumeo.http.Answer;
-import io.lumeo.http.Call;
-import io.lumeo.http.Caller;
-import io.lumeo.http.Exchange;
-import io.lumeo.http.HttpProblem;
+import io.lumeo.http.ApiResponse;
+import io.lumeo.http.RequestContext;
+import io.lumeo.http.CallerIdentity;
+import io.lumeo.http.ServerExchange;
+import io.lumeo.http.HttpProblemException;
 import io.lumeo.http.ProgressListener;
-import io.lumeo.http.Route;
+import io.lumeo.http.ApiRoute;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.problem.RemedyAction;
 import java.io.IOException;
@@ -51,17 +51,17 @@ final class Bulkheads {
     CHANGE
   }
 
-  private record Key(Caller.Via via, String account, Lane lane) {}
+  private record Key(CallerIdentity.AuthMethod via, String account, Lane lane) {}
 
   /// Runs a read-only call on a worker.
   ///
-  /// @throws HttpProblem if the deadline passes while it waits for a slot or runs
-  Answer answer(Route route, Call call, Exchange exchange) throws IOException {
+  /// @throws HttpProblemException if the deadline passes while it waits for a slot or runs
+  ApiResponse answer(ApiRoute route, RequestContext call, ServerExchange exchange) throws IOException {
     long endNanos = System.nanoTime() + route.deadline().toNanos();
     var lane = route.method().equals("GET") ? Lane.READ : Lane.COMPUTATION;
     var leave = enter(route, call.caller(), lane, exchange);
     var progress = new Cancellable(call.progress());
-    var task = Workers.start(() -> EntityTag.tagged(route, call.watchedBy(progress)), leave);
+    var task = Workers.start(() -> EntityTag.tagged(route, call.withProgress(progress)), leave);
     try {
       return task.get(endNanos - System.nanoTime(), TimeUnit.NANOSECONDS)
           .mapSource(Bulkheads::onWorker);
@@ -70,7 +70,7 @@ final class Bulkheads {
     } catch (InterruptedException _) {
       throw Workers.stopping();
     } catch (TimeoutException _) {
-      throw new HttpProblem(
+      throw new HttpProblemException(
           ProblemCode.DEADLINE_EXCEEDED,
           "%s %s timed out after %d s; request less data, or try again later"
               .formatted(route.method(), route.template(), route.deadline().toSeconds()));
@@ -81,7 +81,7 @@ final class Bulkheads {
   }
 
   /// A streamed body is computed while it is sent, so that needs a worker too.
-  private static Answer.Source onWorker(Answer.Source source) {
+  private static ApiResponse.BodyWriter onWorker(ApiResponse.BodyWriter source) {
     return out ->
         Workers.call(() -> {
           source.writeTo(out);
@@ -90,8 +90,8 @@ final class Bulkheads {
   }
 
   /// Runs a change on a worker and waits for its response.
-  Answer change(
-      Route route, Caller caller, Exchange exchange, PendingAnswer pending, Callable<Answer> change)
+  ApiResponse change(
+      ApiRoute route, CallerIdentity caller, ServerExchange exchange, PendingAnswer pending, Callable<ApiResponse> change)
       throws IOException {
     var leave = enter(route, caller, Lane.CHANGE, exchange);
     var over = new CountDownLatch(1);
@@ -126,7 +126,7 @@ final class Bulkheads {
 
   /// Acquires a slot. It is released when the exchange is closed and the worker has run the
   /// returned callback.
-  private Runnable enter(Route route, Caller caller, Lane lane, Exchange exchange)
+  private Runnable enter(ApiRoute route, CallerIdentity caller, Lane lane, ServerExchange exchange)
       throws IOException {
     var key = new Key(caller.via(), caller.name(), lane);
     int most =
@@ -138,7 +138,7 @@ final class Bulkheads {
     var free = slots.computeIfAbsent(key, _ -> new Semaphore(most, true));
     try {
       if (!free.tryAcquire(route.deadline().toNanos(), TimeUnit.NANOSECONDS)) {
-        throw new HttpProblem(
+        throw new HttpProblemException(
             ProblemCode.TOO_MANY,
             ("%s already has %d requests of this kind in progress; read their responses,"
                 + " then retry")

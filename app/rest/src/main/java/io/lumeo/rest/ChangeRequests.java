@@ -3,14 +3,14 @@ package io.lumeo.rest;
 import io.lumeo.block.StorageException;
 import io.lumeo.common.Sha256;
 import io.lumeo.common.json.Json;
-import io.lumeo.http.Answer;
-import io.lumeo.http.Call;
-import io.lumeo.http.Caller;
-import io.lumeo.http.HttpProblem;
-import io.lumeo.http.Request;
-import io.lumeo.http.Role;
-import io.lumeo.http.Route;
-import io.lumeo.http.Router;
+import io.lumeo.http.ApiResponse;
+import io.lumeo.http.RequestContext;
+import io.lumeo.http.CallerIdentity;
+import io.lumeo.http.HttpProblemException;
+import io.lumeo.http.HttpServerRequest;
+import io.lumeo.http.UserRole;
+import io.lumeo.http.ApiRoute;
+import io.lumeo.http.RequestRouter;
 import io.lumeo.problem.ProblemCode;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 final class ChangeRequests {
   private static final int LOCKS = 64;
 
-  private final Router router;
+  private final RequestRouter router;
   private final Auditor auditor;
   private final @Nullable Tasks tasks;
   private final @Nullable IdempotencyCache replies;
@@ -39,7 +39,7 @@ final class ChangeRequests {
   /// @param tasks null if the server has no state database
   /// @param replies null in the same case
   ChangeRequests(
-      Router router,
+      RequestRouter router,
       Auditor auditor,
       @Nullable Tasks tasks,
       @Nullable IdempotencyCache replies,
@@ -61,7 +61,7 @@ final class ChangeRequests {
 
   /// Runs a change on a worker, within the route's deadline. Logins have their own limits, and
   /// logouts are never blocked.
-  Answer make(Route route, Call call, Request request) throws IOException {
+  ApiResponse make(ApiRoute route, RequestContext call, HttpServerRequest request) throws IOException {
     new RequestAudit(auditor, route, request, call.caller()).admit();
     if (route.role() == null || Verb.of(route).equals(AuditEvent.LOG_OUT)) {
       return once(route, call, request, Start.ALWAYS);
@@ -73,12 +73,12 @@ final class ChangeRequests {
         call.caller(),
         request.exchange(),
         pending,
-        () -> once(route, call.watchedBy(pending), request, pending::begin));
+        () -> once(route, call.withProgress(pending), request, pending::begin));
   }
 
-  /// Authorizes and records an [audited read][Route#audited] like a change, before any data is
+  /// Authorizes and records an [audited read][ApiRoute#audited] like a change, before any data is
   /// sent.
-  Answer auditedRead(Route route, Call call, Request request) throws IOException {
+  ApiResponse auditedRead(ApiRoute route, RequestContext call, HttpServerRequest request) throws IOException {
     var audit = new RequestAudit(auditor, route, request, call.caller());
     audit.admit();
     try {
@@ -92,7 +92,7 @@ final class ChangeRequests {
     }
   }
 
-  private Answer once(Route route, Call call, Request request, Start start) throws IOException {
+  private ApiResponse once(ApiRoute route, RequestContext call, HttpServerRequest request, Start start) throws IOException {
     var key = call.headers().find("Idempotency-Key");
     if (key.isEmpty() || route.role() == null) {
       return asTaskOrNow(route, call, request, start);
@@ -111,14 +111,14 @@ final class ChangeRequests {
         () -> asTaskOrNow(route, call, request, start));
   }
 
-  private static String fingerprint(Request request) throws IOException {
+  private static String fingerprint(HttpServerRequest request) throws IOException {
     var head =
         "%s %s %s\n".formatted(request.method(), request.rawPath(), new TreeMap<>(request.query()));
     return Sha256.hex(head + new String(request.body().raw(), StandardCharsets.UTF_8));
   }
 
   /// Runs the change as a task if the caller prefers an asynchronous response.
-  private Answer asTaskOrNow(Route route, Call call, Request request, Start start)
+  private ApiResponse asTaskOrNow(ApiRoute route, RequestContext call, HttpServerRequest request, Start start)
       throws IOException {
     var isAsked = request.header("Prefer").contains("respond-async") && route.role() != null;
     if (tasks == null || !isAsked) {
@@ -134,16 +134,16 @@ final class ChangeRequests {
             Verb.of(route),
             object,
             progress -> {
-              var answer = serialized(route, call.watchedBy(progress), request, Start.ALWAYS);
+              var answer = serialized(route, call.withProgress(progress), request, Start.ALWAYS);
               // Tasks are visible to all users.
-              return route.role() == Role.ADMINISTRATOR ? null : answer.keptTree();
+              return route.role() == UserRole.ADMINISTRATOR ? null : answer.recordableTree();
             });
-    return Answer.accepted(TaskResources.TASKS + "/" + task.id(), task);
+    return ApiResponse.accepted(TaskResources.TASKS + "/" + task.id(), task);
   }
 
   /// Field updates are serialized per object, or two could both match the same version. Other
   /// changes may take long, and wait only if they name a version.
-  private Answer serialized(Route route, Call call, Request request, Start start)
+  private ApiResponse serialized(ApiRoute route, RequestContext call, HttpServerRequest request, Start start)
       throws IOException {
     if (call.headers().find("If-Match").isEmpty() && !route.isUpdate()) {
       return audited(route, call, request, start);
@@ -161,14 +161,14 @@ final class ChangeRequests {
 
   /// The object's lock key, independent of path encoding and of whether the path uses a name or a
   /// UUID.
-  private Object identity(Route route, Request request, Caller caller) throws IOException {
+  private Object identity(ApiRoute route, HttpServerRequest request, CallerIdentity caller) throws IOException {
     return route.isStorageChange()
             && Json.at(look(route, request, caller).tree(), "uuid") instanceof String uuid
         ? uuid
-        : Router.decode(route.pathOfObject(request.rawPath()));
+        : RequestRouter.decode(route.pathOfObject(request.rawPath()));
   }
 
-  private static void awaitTurn(ReentrantLock lock, Route route) throws IOException {
+  private static void awaitTurn(ReentrantLock lock, ApiRoute route) throws IOException {
     try {
       if (!lock.tryLock(route.deadline().toNanos(), TimeUnit.NANOSECONDS)) {
         throw PendingAnswer.notBegun(route);
@@ -178,7 +178,7 @@ final class ChangeRequests {
     }
   }
 
-  private Answer audited(Route route, Call call, Request request, Start start) throws IOException {
+  private ApiResponse audited(ApiRoute route, RequestContext call, HttpServerRequest request, Start start) throws IOException {
     var match = call.headers().find("If-Match");
     var audit = new RequestAudit(auditor, route, request, call.caller());
     try {
@@ -192,12 +192,12 @@ final class ChangeRequests {
       }
       start.allow();
       if (route.isStorageChange()) {
-        var answer = route.answer(call);
+        var answer = route.handle(call);
         audit.doneElsewhere();
         return answer;
       }
       audit.intend(before.tree());
-      var answer = route.answer(call);
+      var answer = route.handle(call);
       audit.done(answer, before.tree(), look(route, request, call.caller()).tree());
       return answer;
     } catch (IOException | RuntimeException e) {
@@ -206,9 +206,9 @@ final class ChangeRequests {
     }
   }
 
-  private static void requireVersion(String match, Look now, Request request) throws HttpProblem {
+  private static void requireVersion(String match, Look now, HttpServerRequest request) throws HttpProblemException {
     if (now.tag().isEmpty() || !EntityTag.isIn(match, now.tag().get())) {
-      throw new HttpProblem(
+      throw new HttpProblemException(
           ProblemCode.CHANGED,
           "%s has changed since you read it; reload it and try again"
               .formatted(request.rawPath()));
@@ -227,7 +227,7 @@ final class ChangeRequests {
 
   /// Reads the object of a change, if it has one. A failure is ignored here: the change itself will
   /// report it.
-  private Look look(Route route, Request request, Caller caller) {
+  private Look look(ApiRoute route, HttpServerRequest request, CallerIdentity caller) {
     try {
       var get =
           route.hasObject()
@@ -236,8 +236,8 @@ final class ChangeRequests {
       if (get == null) {
         return Look.NOTHING;
       }
-      var call = Call.internal(caller, get.path(), Map.of());
-      var tree = get.route().answer(call).keptTree();
+      var call = RequestContext.internal(caller, get.path(), Map.of());
+      var tree = get.route().handle(call).recordableTree();
       return new Look(tree, EntityTag.of(get.route(), tree), null);
     } catch (StorageException.NotFound absence) {
       return new Look(null, Optional.empty(), absence);

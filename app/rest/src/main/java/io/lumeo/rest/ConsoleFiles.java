@@ -1,6 +1,6 @@
 package io.lumeo.rest;
 
-import io.lumeo.http.Answer;
+import io.lumeo.http.ApiResponse;
 import io.lumeo.problem.RemedyAction;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -64,7 +64,7 @@ final class ConsoleFiles {
   }
 
   /// The response to a GET of the absolute `path`; empty if the file does not exist.
-  Optional<Answer> answer(String path) {
+  Optional<ApiResponse> answer(String path) {
     var name = path.substring(1);
     if (!name.contains(".") || name.startsWith("clusters/")) {
       return Optional.of(page());
@@ -74,25 +74,25 @@ final class ConsoleFiles {
         : Optional.empty();
   }
 
-  private Answer page() {
+  private ApiResponse page() {
     return read("index.html")
         .map(body -> file("index.html", body))
         .orElseGet(() ->
-            guarded(Answer.of(404, type("html"), NOT_BUILT.getBytes(StandardCharsets.UTF_8))));
+            guarded(ApiResponse.of(404, type("html"), NOT_BUILT.getBytes(StandardCharsets.UTF_8))));
   }
 
-  private static Answer file(String name, byte[] body) {
-    var answer = guarded(Answer.of(200, type(name.substring(name.lastIndexOf('.') + 1)), body));
-    return answer.with(
+  private static ApiResponse file(String name, byte[] body) {
+    var answer = guarded(ApiResponse.of(200, type(name.substring(name.lastIndexOf('.') + 1)), body));
+    return answer.withHeader(
         "Cache-Control",
         name.startsWith("assets/") ? "public, max-age=31536000, immutable" : "no-cache");
   }
 
-  private static Answer guarded(Answer answer) {
+  private static ApiResponse guarded(ApiResponse answer) {
     return answer
-        .with("Content-Security-Policy", POLICY)
-        .with("Referrer-Policy", "no-referrer")
-        .with("X-Frame-Options", "DENY");
+        .withHeader("Content-Security-Policy", POLICY)
+        .withHeader("Referrer-Policy", "no-referrer")
+        .withHeader("X-Frame-Options", "DENY");
   }
 
   private static String type(String extension) {

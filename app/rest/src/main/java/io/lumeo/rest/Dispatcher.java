@@ -1,15 +1,15 @@
 package io.lumeo.rest;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.http.Answer;
-import io.lumeo.http.Call;
-import io.lumeo.http.Caller;
+import io.lumeo.http.ApiResponse;
+import io.lumeo.http.RequestContext;
+import io.lumeo.http.CallerIdentity;
 import io.lumeo.http.HttpServer;
-import io.lumeo.http.Request;
-import io.lumeo.http.Route;
-import io.lumeo.http.Router;
-import io.lumeo.http.Shape;
-import io.lumeo.http.SlowRequests;
+import io.lumeo.http.HttpServerRequest;
+import io.lumeo.http.ApiRoute;
+import io.lumeo.http.RequestRouter;
+import io.lumeo.http.BodyType;
+import io.lumeo.http.SlowRequestLog;
 import io.lumeo.service.client.Token;
 import java.io.IOException;
 import java.util.regex.Pattern;
@@ -17,87 +17,87 @@ import java.util.regex.Pattern;
 /// Authenticates, routes and runs requests of the REST API and the console.
 record Dispatcher(
     AccountCredentials credentials,
-    Router router,
+    RequestRouter router,
     ChangeRequests changes,
     ConsoleFiles console,
     Bulkheads bulkheads,
-    SlowRequests slow)
+    SlowRequestLog slow)
     implements HttpServer.Handler {
   /// Matches the paths that do not belong to the console.
   private static final Pattern RESOURCE = Pattern.compile("/(?:api|metrics|health|debug)(?:/.*)?");
 
   @Override
-  public Answer answer(Request request) {
+  public ApiResponse handle(HttpServerRequest request) {
     long beganNanos = System.nanoTime();
     HttpServer.Handler dispatch = this::dispatch;
-    var answer = dispatch.answerOrError(request).withSecurityHeaders();
-    if (!(answer.content() instanceof Answer.Flowing)) {
+    var answer = dispatch.handleOrError(request).withSecurityHeaders();
+    if (!(answer.content() instanceof ApiResponse.StreamingBody)) {
       slow.record(request::id, request.method(), request.rawPath(), beganNanos);
     }
     // A client sends the owner's token only after this proof.
-    var ends = request.exchange().ends();
+    var ends = request.exchange().endpoints();
     return request
         .headers()
         .find(Token.CHALLENGE)
         .map(challenge -> credentials.token().proof(challenge, ends.remote(), ends.local()))
-        .map(proof -> answer.with(Token.PROOF, proof))
+        .map(proof -> answer.withHeader(Token.PROOF, proof))
         .orElse(answer);
   }
 
-  private Answer dispatch(Request request) throws IOException {
+  private ApiResponse dispatch(HttpServerRequest request) throws IOException {
     credentials.checkWay(request);
     return RESOURCE.matcher(request.rawPath()).matches() ? resource(request) : page(request);
   }
 
-  private Answer page(Request request) throws IOException {
-    if (request.isChange()) {
-      throw Router.methodNotAllowed(request, "GET");
+  private ApiResponse page(HttpServerRequest request) throws IOException {
+    if (request.isMutating()) {
+      throw RequestRouter.methodNotAllowed(request, "GET");
     }
-    return console.answer(request.rawPath()).orElseThrow(() -> Router.notFound(request));
+    return console.answer(request.rawPath()).orElseThrow(() -> RequestRouter.notFound(request));
   }
 
   /// An unauthenticated caller cannot learn which resources exist.
-  private Answer resource(Request request) throws IOException {
+  private ApiResponse resource(HttpServerRequest request) throws IOException {
     var found = router.find(request.method(), request.rawPath());
     var isOpen = found.isPresent() && found.get().route().role() == null;
     if (isOpen) {
-      request.body().isOfStranger();
+      request.body().applyUnauthenticatedLimit();
     }
     var caller =
-        isOpen ? Caller.nobody(request.address()) : credentials.authenticator().identify(request);
+        isOpen ? CallerIdentity.anonymous(request.address()) : credentials.authenticator().authenticate(request);
     var match = found.isPresent() ? found.get() : router.resolve(request);
     return resource(request, match.route(), match.call(request, caller));
   }
 
-  private Answer resource(Request request, Route route, Call call) throws IOException {
-    if (route.isChange() && !isDryRun(route, call)) {
+  private ApiResponse resource(HttpServerRequest request, ApiRoute route, RequestContext call) throws IOException {
+    if (route.isMutating() && !isDryRun(route, call)) {
       return changes.make(route, call, request);
     }
-    Answer answer;
+    ApiResponse answer;
     if (route.isAuditedRead()) {
       answer = changes.auditedRead(route, call, request);
     } else {
-      route.admit(call.caller(), request.rawPath());
+      route.authorize(call.caller(), request.rawPath());
       answer = read(request, route, call);
     }
     GuardedOutput.Guard guard =
-        () -> route.admit(credentials.authenticator().identify(request), request.rawPath());
+        () -> route.authorize(credentials.authenticator().authenticate(request), request.rawPath());
     return answer.mapSource(source -> out -> source.writeTo(new GuardedOutput(out, guard)));
   }
 
   /// Public responses are small and ready, and events are shared: neither needs a slot.
-  private Answer read(Request request, Route route, Call call) throws IOException {
-    if (route.role() == null || route.gives().equals(new Shape.Other(Events.MEDIA_TYPE))) {
+  private ApiResponse read(HttpServerRequest request, ApiRoute route, RequestContext call) throws IOException {
+    if (route.role() == null || route.responseBody().equals(new BodyType.RawBody(Events.MEDIA_TYPE))) {
       return EntityTag.tagged(route, call);
     }
-    if (request.isChange()) {
+    if (request.isMutating()) {
       request.body().raw(); // no worker waits for a client that sends slowly
     }
     return bulkheads.answer(route, call, request.exchange());
   }
 
   /// A dry run changes nothing, so it is not audited as a change.
-  private static boolean isDryRun(Route route, Call call) throws StorageException {
-    return route.hasQuery(Route.DRY_RUN) && call.flag(Route.DRY_RUN);
+  private static boolean isDryRun(ApiRoute route, RequestContext call) throws StorageException {
+    return route.hasQuery(ApiRoute.DRY_RUN) && call.flag(ApiRoute.DRY_RUN);
   }
 }

@@ -2,10 +2,10 @@ package io.lumeo.rest;
 
 import io.lumeo.common.Sha256;
 import io.lumeo.common.json.Json;
-import io.lumeo.http.Answer;
-import io.lumeo.http.Call;
-import io.lumeo.http.Route;
-import io.lumeo.http.Shape;
+import io.lumeo.http.ApiResponse;
+import io.lumeo.http.RequestContext;
+import io.lumeo.http.ApiRoute;
+import io.lumeo.http.BodyType;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;
@@ -19,14 +19,14 @@ final class EntityTag {
   private EntityTag() {}
 
   /// Runs a read-only call, and adds an ETag if the response is a single object.
-  static Answer tagged(Route route, Call call) throws IOException {
-    var answer = route.answer(call);
-    return route.gives() instanceof Shape.One && !route.isChange() && answer.status() == 200
-        ? of(route, answer.keptTree()).map(tag -> answer.with("ETag", tag)).orElse(answer)
+  static ApiResponse tagged(ApiRoute route, RequestContext call) throws IOException {
+    var answer = route.handle(call);
+    return route.responseBody() instanceof BodyType.JsonObject && !route.isMutating() && answer.status() == 200
+        ? of(route, answer.recordableTree()).map(tag -> answer.withHeader("ETag", tag)).orElse(answer)
         : answer;
   }
 
-  static Optional<String> of(Route route, @Nullable Object tree) {
+  static Optional<String> of(ApiRoute route, @Nullable Object tree) {
     if (!(tree instanceof Map<?, ?> object)) {
       return Optional.empty();
     }

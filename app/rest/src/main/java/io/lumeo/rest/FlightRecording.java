@@ -1,8 +1,8 @@
 package io.lumeo.rest;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.http.Answer;
-import io.lumeo.http.Call;
+import io.lumeo.http.ApiResponse;
+import io.lumeo.http.RequestContext;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.file.Files;
@@ -50,14 +50,14 @@ final class FlightRecording {
   private final Semaphore turn = new Semaphore(1);
 
   /// Records for the time that the call names, and then sends it.
-  Answer answer(Call call) throws IOException {
+  ApiResponse answer(RequestContext call) throws IOException {
     var duration = Duration.ofSeconds(call.count("seconds", MOST_SECONDS).orElse(DEFAULT_SECONDS));
     if (!turn.tryAcquire()) {
       throw new StorageException.Busy("a recording is already in progress; wait for it to finish");
     }
     try {
-      return Answer.of(200, MEDIA_TYPE, record(duration))
-          .with("Content-Disposition", "attachment; filename=\"lumeo.jfr\"");
+      return ApiResponse.of(200, MEDIA_TYPE, record(duration))
+          .withHeader("Content-Disposition", "attachment; filename=\"lumeo.jfr\"");
     } finally {
       turn.release();
     }

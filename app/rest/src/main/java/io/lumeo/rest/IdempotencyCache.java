@@ -3,8 +3,8 @@ package io.lumeo.rest;
 import io.lumeo.block.StorageException;
 import io.lumeo.common.Sha256;
 import io.lumeo.common.json.Json;
-import io.lumeo.http.Answer;
-import io.lumeo.http.HttpProblem;
+import io.lumeo.http.ApiResponse;
+import io.lumeo.http.HttpProblemException;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.state.Database;
 import io.lumeo.state.StateException;
@@ -56,14 +56,14 @@ final class IdempotencyCache {
 
   /// A change that may have been made already.
   interface Change {
-    Answer make() throws IOException;
+    ApiResponse make() throws IOException;
   }
 
   /// Applies the change, or replays its first response.
   ///
   /// @param owner the caller; keys are scoped to it
   /// @param request the method, path and body, or a hash of them
-  Answer once(String key, String owner, String request, Change change) throws IOException {
+  ApiResponse once(String key, String owner, String request, Change change) throws IOException {
     if (key.isBlank() || key.length() > LONGEST_KEY) {
       throw new StorageException.InvalidArgument(
           "Idempotency-Key must have 1 to %d characters".formatted(LONGEST_KEY));
@@ -114,8 +114,8 @@ final class IdempotencyCache {
         .findOne();
   }
 
-  private void keep(String id, Answer answer) {
-    var body = answer.kept() instanceof Answer.Whole(var bytes) ? bytes : new byte[0];
+  private void keep(String id, ApiResponse answer) {
+    var body = answer.recordable() instanceof ApiResponse.BufferedBody(var bytes) ? bytes : new byte[0];
     var headers = new TreeMap<>(answer.headers());
     headers.remove("Set-Cookie"); // which is a secret
     database.write(handle ->
@@ -134,9 +134,9 @@ final class IdempotencyCache {
   @SuppressWarnings("ArrayRecordComponent") // never compared
   private record Kept(
       String request, String run, int status, String type, String headers, byte[] body) {
-    Answer answer(String asked, String now) throws IOException {
+    ApiResponse answer(String asked, String now) throws IOException {
       if (!request.equals(asked)) {
-        throw new HttpProblem(
+        throw new HttpProblemException(
             ProblemCode.KEY_REUSED,
             "this Idempotency-Key was used for a different request; use a new key for each"
                 + " request");
@@ -148,13 +148,13 @@ final class IdempotencyCache {
                 : "the server stopped during this request; check whether it took effect,"
                     + " and if not, retry with a new key");
       }
-      var answer = Answer.of(status, type, body);
+      var answer = ApiResponse.of(status, type, body);
       if (Json.read(headers.getBytes(StandardCharsets.UTF_8)) instanceof Map<?, ?> map) {
         for (var header : map.entrySet()) {
-          answer = answer.with((String) header.getKey(), (String) header.getValue());
+          answer = answer.withHeader((String) header.getKey(), (String) header.getValue());
         }
       }
-      return answer.with("Idempotent-Replayed", "true");
+      return answer.withHeader("Idempotent-Replayed", "true");
     }
   }
 }

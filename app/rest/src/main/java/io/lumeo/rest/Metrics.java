@@ -1,7 +1,7 @@
 package io.lumeo.rest;
 
 import io.lumeo.common.json.JsonRecordMapper;
-import io.lumeo.http.Answer;
+import io.lumeo.http.ApiResponse;
 import io.lumeo.pools.ExportView;
 import io.lumeo.pools.IoView;
 import io.lumeo.pools.OpenPool;
@@ -32,7 +32,7 @@ record Metrics(OpenPool volumes, String version) {
   static final String MEDIA_TYPE = WRITER.getContentType();
 
   /// The current page, streamed metric by metric: with very many volumes it would not fit the heap.
-  Answer.Source page() throws IOException {
+  ApiResponse.BodyWriter page() throws IOException {
     var pool = volumes.pool();
     var list = volumes.list();
     var details = volumes.volumes().details();

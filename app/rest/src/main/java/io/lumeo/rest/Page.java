@@ -2,8 +2,8 @@ package io.lumeo.rest;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.common.json.JsonRecordMapper;
-import io.lumeo.http.Answer;
-import io.lumeo.http.Call;
+import io.lumeo.http.ApiResponse;
+import io.lumeo.http.RequestContext;
 import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
 import java.net.URLEncoder;
@@ -32,8 +32,8 @@ public final class Page {
   /// @param key a unique key per item
   /// @param order the order of the keys
   /// @throws IOException if the limit is invalid
-  public static <T> Answer of(
-      Call call, List<T> items, Function<T, String> key, Comparator<String> order)
+  public static <T> ApiResponse of(
+      RequestContext call, List<T> items, Function<T, String> key, Comparator<String> order)
       throws IOException {
     var after = call.query("after");
     var rest =
@@ -59,23 +59,23 @@ public final class Page {
   ///
   /// @throws IOException if the limit or key is invalid
   /// @throws StorageFailure if the items cannot be read
-  public static <T> Answer read(Call call, Function<T, String> key, Reader<T> reader)
+  public static <T> ApiResponse read(RequestContext call, Function<T, String> key, Reader<T> reader)
       throws IOException, StorageFailure {
     int limit = Math.min(limit(call), LARGEST);
     return of(call, reader.read(call.query("after"), limit + 1), key, limit);
   }
 
-  private static <T> Answer of(Call call, List<T> rest, Function<T, String> key, int limit) {
+  private static <T> ApiResponse of(RequestContext call, List<T> rest, Function<T, String> key, int limit) {
     if (rest.size() <= limit) {
-      return Answer.ok(rest);
+      return ApiResponse.ok(rest);
     }
     var page = rest.subList(0, limit);
-    return Answer.ok(page).with("Link", next(call, "", key.apply(page.getLast())));
+    return ApiResponse.ok(page).withHeader("Link", next(call, "", key.apply(page.getLast())));
   }
 
   /// Filters items by query parameters: `state=running,failed` matches either value, and `origin=`
   /// a missing one. A list field such as `tags` matches if any element does.
-  public static <T extends Record> List<T> narrowed(Call call, List<T> items, String... fields) {
+  public static <T extends Record> List<T> narrowed(RequestContext call, List<T> items, String... fields) {
     var wanted = new TreeMap<String, List<String>>();
     for (var field : fields) {
       call.query(field).ifPresent(words -> wanted.put(field, List.of(words.split(",", -1))));
@@ -95,14 +95,14 @@ public final class Page {
   /// The requested page size.
   ///
   /// @throws StorageException if it is invalid
-  public static int limit(Call call) throws StorageException {
+  public static int limit(RequestContext call) throws StorageException {
     return call.count("limit", LARGEST).orElse(Integer.MAX_VALUE);
   }
 
   /// The `Link` header for the page after the key `last`.
   ///
   /// @param path of the list; empty for an address relative to this one
-  public static String next(Call call, String path, String last) {
+  public static String next(RequestContext call, String path, String last) {
     var query = new TreeMap<>(call.query());
     query.put("after", last);
     return query.entrySet().stream()

@@ -1,9 +1,9 @@
 package io.lumeo.rest;
 
-import io.lumeo.http.Answer;
-import io.lumeo.http.HttpProblem;
+import io.lumeo.http.ApiResponse;
+import io.lumeo.http.HttpProblemException;
 import io.lumeo.http.ProgressListener;
-import io.lumeo.http.Route;
+import io.lumeo.http.ApiRoute;
 import io.lumeo.problem.ProblemCode;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -23,7 +23,7 @@ import java.util.concurrent.TimeoutException;
 final class PendingAnswer implements ProgressListener {
   private static final Logger LOG = System.getLogger(PendingAnswer.class.getName());
 
-  private final Route route;
+  private final ApiRoute route;
   private final ProgressListener watcher;
   private volatile long endNanos;
   private volatile boolean isStopping;
@@ -31,22 +31,22 @@ final class PendingAnswer implements ProgressListener {
   private boolean isAnswered;
 
   /// @param watcher the caller's listener; each report resets the deadline
-  PendingAnswer(Route route, ProgressListener watcher) {
+  PendingAnswer(ApiRoute route, ProgressListener watcher) {
     this.route = route;
     this.watcher = watcher;
     this.endNanos = System.nanoTime() + route.deadline().toNanos();
   }
 
   /// The response to a change abandoned before it began.
-  static HttpProblem notBegun(Route route) {
-    return new HttpProblem(
+  static HttpProblemException notBegun(ApiRoute route) {
+    return new HttpProblemException(
         ProblemCode.DEADLINE_EXCEEDED,
         "%s %s could not start within %d s, and nothing was changed; try again later"
             .formatted(route.method(), route.template(), route.deadline().toSeconds()));
   }
 
   /// Runs the change on the worker. Logs unexpected errors that occur after the response was sent.
-  Answer run(Callable<Answer> change) throws Exception {
+  ApiResponse run(Callable<ApiResponse> change) throws Exception {
     try {
       return change.call();
     } catch (RuntimeException e) {
@@ -63,8 +63,8 @@ final class PendingAnswer implements ProgressListener {
 
   /// Marks the change as started.
   ///
-  /// @throws HttpProblem if the caller already received a timeout
-  synchronized void begin() throws HttpProblem {
+  /// @throws HttpProblemException if the caller already received a timeout
+  synchronized void begin() throws HttpProblemException {
     if (isAnswered) {
       throw notBegun(route);
     }
@@ -82,9 +82,9 @@ final class PendingAnswer implements ProgressListener {
 
   /// Waits for the worker.
   ///
-  /// @throws HttpProblem at the deadline
+  /// @throws HttpProblemException at the deadline
   /// @throws InterruptedIOException if the server stops; the change ends at its next safe point
-  Answer await(Future<Answer> work) throws IOException {
+  ApiResponse await(Future<ApiResponse> work) throws IOException {
     while (true) {
       try {
         return work.get(endNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
@@ -113,8 +113,8 @@ final class PendingAnswer implements ProgressListener {
     return hasBegun;
   }
 
-  private HttpProblem stillRunning() {
-    return new HttpProblem(
+  private HttpProblemException stillRunning() {
+    return new HttpProblemException(
         ProblemCode.STILL_RUNNING,
         ("%s %s is still running after %d s; check the audit log for its outcome, or repeat"
             + " it with the same Idempotency-Key")

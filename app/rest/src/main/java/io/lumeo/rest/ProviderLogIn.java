@@ -10,8 +10,8 @@ import io.lumeo.accounts.oidc.Provider;
 import io.lumeo.accounts.oidc.ProviderException;
 import io.lumeo.accounts.oidc.ProviderReply;
 import io.lumeo.block.StorageException;
-import io.lumeo.http.Call;
-import io.lumeo.http.HttpProblem;
+import io.lumeo.http.RequestContext;
+import io.lumeo.http.HttpProblemException;
 import io.lumeo.problem.ProblemCode;
 import java.io.IOException;
 import java.lang.System.Logger;
@@ -76,7 +76,7 @@ final class ProviderLogIn {
   /// @param secret stored in the browser until the callback
   record Begun(URI address, String secret) {}
 
-  Begun begin(Call call) throws HttpProblem, StorageException {
+  Begun begin(RequestContext call) throws HttpProblemException, StorageException {
     var attempt = Attempt.begin(RANDOM);
     try {
       return new Begun(provider.begin(attempt, back(call)), attempt.secret());
@@ -88,7 +88,7 @@ final class ProviderLogIn {
   /// Completes a login after the callback.
   ///
   /// @param secret the secret from the browser's cookie, if any
-  LogIn logIn(Accounts accounts, ProviderReply reply, Optional<String> secret, Call call)
+  LogIn logIn(Accounts accounts, ProviderReply reply, Optional<String> secret, RequestContext call)
       throws IOException {
     var token = new AtomicReference<String>();
     var logIn =
@@ -105,13 +105,13 @@ final class ProviderLogIn {
     return logIn;
   }
 
-  private Identity identify(ProviderReply reply, Optional<String> secret, Call call)
-      throws HttpProblem, StorageException {
+  private Identity identify(ProviderReply reply, Optional<String> secret, RequestContext call)
+      throws HttpProblemException, StorageException {
     var attempt =
         secret
             .flatMap(Attempt::of)
             .orElseThrow(() ->
-                new HttpProblem(
+                new HttpProblemException(
                     ProblemCode.UNAUTHORIZED,
                     "no login is in progress in this browser; enable cookies and start again"));
     try {
@@ -133,7 +133,7 @@ final class ProviderLogIn {
   /// The provider's logout URL, if it is available.
   ///
   /// @param session the secret of the ended session
-  Optional<URI> end(String session, Call call) {
+  Optional<URI> end(String session, RequestContext call) {
     var token = tokens.remove(session);
     try {
       return provider.end(token, origin(call).resolve("/"));
@@ -145,11 +145,11 @@ final class ProviderLogIn {
 
   /// The redirect URI on the request's host name, which has already been validated. The provider
   /// has its own allowlist.
-  private static URI back(Call call) throws StorageException {
+  private static URI back(RequestContext call) throws StorageException {
     return origin(call).resolve(PAGE);
   }
 
-  private static URI origin(Call call) throws StorageException {
+  private static URI origin(RequestContext call) throws StorageException {
     var origin = call.headers().find("Origin").orElse("");
     if (!ORIGIN.matcher(origin).matches()) {
       throw new StorageException.Unsupported(
@@ -158,12 +158,12 @@ final class ProviderLogIn {
     return URI.create(origin);
   }
 
-  private static HttpProblem problem(ProviderException failure) {
+  private static HttpProblemException problem(ProviderException failure) {
     var message = String.valueOf(failure.getMessage());
     return switch (failure) {
-      case ProviderException.Refused _ -> new HttpProblem(ProblemCode.UNAUTHORIZED, message);
+      case ProviderException.Refused _ -> new HttpProblemException(ProblemCode.UNAUTHORIZED, message);
       case ProviderException.Unavailable _ ->
-          new HttpProblem(
+          new HttpProblemException(
               ProblemCode.PROVIDER_UNAVAILABLE,
               message + "; try again later, or log in with a password");
     };

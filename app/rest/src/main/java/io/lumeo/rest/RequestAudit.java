@@ -1,12 +1,12 @@
 package io.lumeo.rest;
 
 import io.lumeo.common.json.Json;
-import io.lumeo.http.Answer;
-import io.lumeo.http.Caller;
+import io.lumeo.http.ApiResponse;
+import io.lumeo.http.CallerIdentity;
 import io.lumeo.http.ErrorResponse;
-import io.lumeo.http.Request;
-import io.lumeo.http.Route;
-import io.lumeo.http.Shape;
+import io.lumeo.http.HttpServerRequest;
+import io.lumeo.http.ApiRoute;
+import io.lumeo.http.BodyType;
 import io.lumeo.problem.ProblemCode;
 import io.lumeo.service.audit.Difference;
 import java.io.IOException;
@@ -27,15 +27,15 @@ final class RequestAudit {
   private static final Logger LOG = System.getLogger(RequestAudit.class.getName());
 
   private final Auditor auditor;
-  private final Route route;
-  private final Request request;
-  private final Caller caller;
+  private final ApiRoute route;
+  private final HttpServerRequest request;
+  private final CallerIdentity caller;
   private final long begunNanos = System.nanoTime();
 
   /// Set once the intent is recorded.
   private Auditor.@Nullable Ending ending;
 
-  RequestAudit(Auditor auditor, Route route, Request request, Caller caller) {
+  RequestAudit(Auditor auditor, ApiRoute route, HttpServerRequest request, CallerIdentity caller) {
     this.auditor = auditor;
     this.route = route;
     this.request = request;
@@ -43,7 +43,7 @@ final class RequestAudit {
   }
 
   /// The path of a request's target, such as `volumes/db`.
-  static String object(Route route, Request request) {
+  static String object(ApiRoute route, HttpServerRequest request) {
     var path = Verb.isAct(route) ? route.pathOfObject(request.rawPath()) : request.rawPath();
     var name = path.substring(path.startsWith(API) ? API.length() : 1);
     return URLDecoder.decode(name.replace("+", "%2B"), StandardCharsets.UTF_8);
@@ -52,7 +52,7 @@ final class RequestAudit {
   /// Rejects a change that is unauthorized or exceeds the audit capacity.
   void admit() throws IOException {
     try {
-      route.admit(caller, request.rawPath());
+      route.authorize(caller, request.rawPath());
       auditor.admit(caller, Verb.of(route));
     } catch (IOException e) {
       failed(e, false);
@@ -79,9 +79,9 @@ final class RequestAudit {
   ///
   /// @param before the object as it was, or null
   /// @param after the object now; null if it is gone, new or renamed: then the response has it
-  void done(Answer answer, @Nullable Object before, @Nullable Object after) throws IOException {
+  void done(ApiResponse answer, @Nullable Object before, @Nullable Object after) throws IOException {
     var old = isCreation() ? null : before;
-    var now = after == null && !route.method().equals("DELETE") ? answer.keptTree() : after;
+    var now = after == null && !route.method().equals("DELETE") ? answer.recordableTree() : after;
     var difference = Difference.of(old, now);
     var name = isCreation() ? difference.after().getOrDefault("name", wantedName()) : "";
     record(
@@ -111,7 +111,7 @@ final class RequestAudit {
     int status = problem.status();
     boolean isNoise =
         status == ErrorResponse.statusOf(ProblemCode.TOO_MANY)
-            || (caller.via() == Caller.Via.NOBODY
+            || (caller.via() == CallerIdentity.AuthMethod.ANONYMOUS
                 && status != ErrorResponse.statusOf(ProblemCode.UNAUTHORIZED));
     if (isNoise && ending == null) {
       return;
@@ -130,7 +130,7 @@ final class RequestAudit {
 
   /// The name of the object to create; empty if there is none.
   private String wantedName() throws IOException {
-    var hasBody = isCreation() && !(route.takes() instanceof Shape.Nothing);
+    var hasBody = isCreation() && !(route.requestBody() instanceof BodyType.NoBody);
     return hasBody && Json.at(Json.read(request.body().bytes()), "name") instanceof String name
         ? name
         : "";
@@ -146,9 +146,9 @@ final class RequestAudit {
   }
 
   /// Attributes a login to the user, who was anonymous until then.
-  private Caller actor(@Nullable String user) {
-    return caller.via() == Caller.Via.NOBODY && user != null
-        ? new Caller(user, caller.role(), caller.via(), caller.from())
+  private CallerIdentity actor(@Nullable String user) {
+    return caller.via() == CallerIdentity.AuthMethod.ANONYMOUS && user != null
+        ? new CallerIdentity(user, caller.role(), caller.via(), caller.from())
         : caller;
   }
 

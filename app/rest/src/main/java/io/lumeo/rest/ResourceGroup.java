@@ -1,10 +1,10 @@
 package io.lumeo.rest;
 
-import io.lumeo.http.Route;
+import io.lumeo.http.ApiRoute;
 import java.util.List;
 
 /// A group of related REST routes.
 public interface ResourceGroup {
   /// The routes; the same on every call.
-  List<Route> routes();
+  List<ApiRoute> routes();
 }

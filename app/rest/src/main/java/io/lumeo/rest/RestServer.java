@@ -4,13 +4,13 @@ import io.lumeo.accounts.Accounts;
 import io.lumeo.accounts.GroupRoles;
 import io.lumeo.accounts.oidc.Provider;
 import io.lumeo.block.StorageException;
-import io.lumeo.http.Answer;
-import io.lumeo.http.Certificates;
+import io.lumeo.http.ApiResponse;
+import io.lumeo.http.TlsCertificateFiles;
 import io.lumeo.http.HttpLimits;
 import io.lumeo.http.HttpServer;
-import io.lumeo.http.Route;
-import io.lumeo.http.Router;
-import io.lumeo.http.SlowRequests;
+import io.lumeo.http.ApiRoute;
+import io.lumeo.http.RequestRouter;
+import io.lumeo.http.SlowRequestLog;
 import io.lumeo.pools.OpenPool;
 import io.lumeo.service.client.Token;
 import io.lumeo.state.Database;
@@ -34,14 +34,14 @@ import org.jspecify.annotations.Nullable;
 /// Serves the REST API and the console over HTTP.
 ///
 /// The [HttpServer] passes each request to the [Dispatcher], where the
-/// [io.lumeo.http.Authenticator] identifies the caller and the [Router] selects the route. Changes
+/// [io.lumeo.http.RequestAuthenticator] identifies the caller and the [RequestRouter] selects the route. Changes
 /// run through [ChangeRequests], and other requests through [Bulkheads].
 public final class RestServer implements AutoCloseable {
 
   private final Events events;
   private final @Nullable Tasks tasks;
   private final Bulkheads bulkheads = new Bulkheads();
-  private final List<Route> routes;
+  private final List<ApiRoute> routes;
   private final HttpServer server;
   private final InetSocketAddress address;
   private final Optional<InetSocketAddress> openAddress;
@@ -50,7 +50,7 @@ public final class RestServer implements AutoCloseable {
     this.events = settings.events;
     this.tasks = settings.tasks;
     this.routes = settings.routes();
-    var router = new Router(routes);
+    var router = new RequestRouter(routes);
     var dispatcher =
         new Dispatcher(
             new AccountCredentials(settings.names, settings.token, settings.accounts),
@@ -74,7 +74,7 @@ public final class RestServer implements AutoCloseable {
   }
 
   private InetSocketAddress listen(
-      InetSocketAddress wanted, @Nullable Certificates certificates, Dispatcher dispatcher)
+      InetSocketAddress wanted, @Nullable TlsCertificateFiles certificates, Dispatcher dispatcher)
       throws IOException {
     try {
       return server.listen(wanted, certificates, dispatcher);
@@ -86,7 +86,7 @@ public final class RestServer implements AutoCloseable {
   }
 
   /// The listener for other machines.
-  private record Open(InetSocketAddress address, Certificates certificates) {}
+  private record Open(InetSocketAddress address, TlsCertificateFiles certificates) {}
 
   /// Creates a builder.
   ///
@@ -106,12 +106,12 @@ public final class RestServer implements AutoCloseable {
     private final String instance;
     private final String version;
     private final List<ResourceGroup> groups = new ArrayList<>();
-    private final List<Answer.Source> metrics = new ArrayList<>();
+    private final List<ApiResponse.BodyWriter> metrics = new ArrayList<>();
     private final Set<String> names = new HashSet<>();
     private @Nullable OpenPool pool;
     private Events events = new Events();
     private Auditor auditor = _ -> {};
-    private final SlowRequests slow = new SlowRequests(Duration.ofMillis(250), 200);
+    private final SlowRequestLog slow = new SlowRequestLog(Duration.ofMillis(250), 200);
     private @Nullable Accounts accounts;
     private @Nullable ProviderLogIn provider;
     private @Nullable Tasks tasks;
@@ -142,7 +142,7 @@ public final class RestServer implements AutoCloseable {
     /// Adds metrics to `/metrics`.
     ///
     /// @param page writes the Prometheus text format; its metric names must be unique
-    public Builder metrics(Answer.Source page) {
+    public Builder metrics(ApiResponse.BodyWriter page) {
       metrics.add(page);
       return this;
     }
@@ -206,7 +206,7 @@ public final class RestServer implements AutoCloseable {
     /// @param chain of certificates, in PEM; it and the key are read again when they change
     /// @param key of the first certificate, in PEM
     public Builder openToOthers(InetSocketAddress where, Path chain, Path key) {
-      open = new Open(where, new Certificates(chain, key));
+      open = new Open(where, new TlsCertificateFiles(chain, key));
       return this;
     }
 
@@ -224,8 +224,8 @@ public final class RestServer implements AutoCloseable {
     }
 
     /// The groups that describe all routes get the list while it is filled, and read it later.
-    private List<Route> routes() {
-      var all = new ArrayList<Route>();
+    private List<ApiRoute> routes() {
+      var all = new ArrayList<ApiRoute>();
       all.addAll(new ServerResources(instance, version, pool, metrics, events, slow, all).routes());
       if (accounts != null) {
         var isEncrypted = open != null;
@@ -241,7 +241,7 @@ public final class RestServer implements AutoCloseable {
   }
 
   /// All routes.
-  public List<Route> routes() {
+  public List<ApiRoute> routes() {
     return routes;
   }
 

@@ -1,17 +1,17 @@
 package io.lumeo.rest;
 
-import static io.lumeo.http.Shape.many;
-import static io.lumeo.http.Shape.one;
-import static io.lumeo.http.Shape.other;
+import static io.lumeo.http.BodyType.many;
+import static io.lumeo.http.BodyType.one;
+import static io.lumeo.http.BodyType.other;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.http.Answer;
-import io.lumeo.http.Call;
-import io.lumeo.http.HttpProblem;
-import io.lumeo.http.OpenApi;
-import io.lumeo.http.Role;
-import io.lumeo.http.Route;
-import io.lumeo.http.SlowRequests;
+import io.lumeo.http.ApiResponse;
+import io.lumeo.http.RequestContext;
+import io.lumeo.http.HttpProblemException;
+import io.lumeo.http.OpenApiGenerator;
+import io.lumeo.http.UserRole;
+import io.lumeo.http.ApiRoute;
+import io.lumeo.http.SlowRequestLog;
 import io.lumeo.pools.OpenPool;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.service.client.HealthView;
@@ -50,11 +50,11 @@ final class ServerResources implements ResourceGroup {
   private final String instance;
   private final String version;
   private final @Nullable OpenPool pool;
-  private final List<Answer.Source> pages;
+  private final List<ApiResponse.BodyWriter> pages;
   private final Events events;
-  private final SlowRequests slow;
-  private final List<Route> all;
-  private @Nullable Answer description;
+  private final SlowRequestLog slow;
+  private final List<ApiRoute> all;
+  private @Nullable ApiResponse description;
 
   /// @param pool that is served, or null
   /// @param pages metrics of other parts, in Prometheus' text format
@@ -63,10 +63,10 @@ final class ServerResources implements ResourceGroup {
       String instance,
       String version,
       @Nullable OpenPool pool,
-      List<Answer.Source> pages,
+      List<ApiResponse.BodyWriter> pages,
       Events events,
-      SlowRequests slow,
-      List<Route> all) {
+      SlowRequestLog slow,
+      List<ApiRoute> all) {
     this.instance = instance;
     this.version = version;
     this.pool = pool;
@@ -77,38 +77,38 @@ final class ServerResources implements ResourceGroup {
   }
 
   @Override
-  public List<Route> routes() {
+  public List<ApiRoute> routes() {
     return List.of(
-        Route.of("GET", "/health", "reports whether the pool accepts writes", _ -> Answer.ok(health()))
-            .open()
-            .giving(one(HealthView.class)),
-        Route.of("GET", "/health/live", "checks liveness", _ -> live())
-            .open()
-            .giving(one(LiveView.class)),
-        Route.of("GET", "/health/ready", "checks readiness", _ -> ready())
-            .open()
-            .giving(one(HealthView.class)),
-        Route.of(
+        ApiRoute.of("GET", "/health", "reports whether the pool accepts writes", _ -> ApiResponse.ok(health()))
+            .permitAll()
+            .produces(one(HealthView.class)),
+        ApiRoute.of("GET", "/health/live", "checks liveness", _ -> live())
+            .permitAll()
+            .produces(one(LiveView.class)),
+        ApiRoute.of("GET", "/health/ready", "checks readiness", _ -> ready())
+            .permitAll()
+            .produces(one(HealthView.class)),
+        ApiRoute.of(
                 "GET",
                 "/debug/jfr",
                 "returns a JDK Flight Recorder recording",
                 new FlightRecording()::answer)
-            .needs(Role.ADMINISTRATOR)
-            .asking("seconds", "integer")
-            .within(Route.LONG_DEADLINE)
-            .giving(other(FlightRecording.MEDIA_TYPE)),
-        Route.of("GET", "/metrics", "returns Prometheus metrics", _ -> metrics())
-            .giving(other("text/plain")),
-        Route.of("GET", "/api/v1/openapi.json", "returns this OpenAPI document", _ -> description())
-            .giving(other("application/json")),
-        Route.of("GET", "/api/v1/events", "streams changes as server-sent events", this::events)
-            .giving(other(Events.MEDIA_TYPE)),
-        Route.of(
+            .requireRole(UserRole.ADMINISTRATOR)
+            .queryParam("seconds", "integer")
+            .withDeadline(ApiRoute.LONG_DEADLINE)
+            .produces(other(FlightRecording.MEDIA_TYPE)),
+        ApiRoute.of("GET", "/metrics", "returns Prometheus metrics", _ -> metrics())
+            .produces(other("text/plain")),
+        ApiRoute.of("GET", "/api/v1/openapi.json", "returns this OpenAPI document", _ -> description())
+            .produces(other("application/json")),
+        ApiRoute.of("GET", "/api/v1/events", "streams changes as server-sent events", this::events)
+            .produces(other(Events.MEDIA_TYPE)),
+        ApiRoute.of(
                 "GET",
                 "/api/v1/stats/slow-requests",
                 "lists recent slow requests",
-                _ -> Answer.ok(slow.list()))
-            .giving(many(SlowRequests.SlowRequest.class)));
+                _ -> ApiResponse.ok(slow.list()))
+            .produces(many(SlowRequestLog.SlowRequest.class)));
   }
 
   /// The liveness response; its status is always `ok`.
@@ -123,24 +123,24 @@ final class ServerResources implements ResourceGroup {
     return new HealthView(isWell ? HealthView.OK : "degraded", version, instance, mode);
   }
 
-  private static Answer live() {
-    return Answer.ok(new LiveView(HealthView.OK));
+  private static ApiResponse live() {
+    return ApiResponse.ok(new LiveView(HealthView.OK));
   }
 
   /// A pool that takes no writes can still be read; one that has failed cannot.
-  private Answer ready() throws IOException {
+  private ApiResponse ready() throws IOException {
     var view = health();
     if (view.mode() == PoolMode.FAIL) {
       throw new StorageException.Failed(
           "the pool has failed",
           RemedyAction.CHECK_POOL.of().withInstruction("run '{command}' for details"));
     }
-    return Answer.ok(view);
+    return ApiResponse.ok(view);
   }
 
-  private Answer metrics() throws IOException {
-    var own = pool == null ? Answer.Source.NOTHING : new Metrics(pool, version).page();
-    return Answer.flowing(
+  private ApiResponse metrics() throws IOException {
+    var own = pool == null ? ApiResponse.BodyWriter.EMPTY : new Metrics(pool, version).page();
+    return ApiResponse.streaming(
         Metrics.MEDIA_TYPE,
         out -> {
           own.writeTo(out);
@@ -151,26 +151,26 @@ final class ServerResources implements ResourceGroup {
   }
 
   /// Built once and cached.
-  private synchronized Answer description() {
+  private synchronized ApiResponse description() {
     if (description == null) {
-      description = Answer.ok(OpenApi.describe(all, info(version)));
+      description = ApiResponse.ok(OpenApiGenerator.generate(all, info(version)));
     }
     return description;
   }
 
-  static OpenApi.Info info(String version) {
-    return new OpenApi.Info(
+  static OpenApiGenerator.Info info(String version) {
+    return new OpenApiGenerator.Info(
         "Lumeo", version, DESCRIPTION, Map.of("token", TOKEN, "session", SESSION), name -> name);
   }
 
-  private Answer events(Call call) {
+  private ApiResponse events(RequestContext call) {
     var seen = call.headers().find("Last-Event-ID");
-    return Answer.flowing(
+    return ApiResponse.streaming(
         Events.MEDIA_TYPE,
         out -> {
           try {
             events.stream(seen, out);
-          } catch (HttpProblem | StorageException.Denied expected) {
+          } catch (HttpProblemException | StorageException.Denied expected) {
             // The caller has lost access: the stream ends normally, and reconnecting reports why.
           }
         });

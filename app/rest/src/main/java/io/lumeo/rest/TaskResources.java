@@ -1,11 +1,11 @@
 package io.lumeo.rest;
 
-import static io.lumeo.http.Shape.many;
-import static io.lumeo.http.Shape.one;
+import static io.lumeo.http.BodyType.many;
+import static io.lumeo.http.BodyType.one;
 
-import io.lumeo.http.Answer;
-import io.lumeo.http.Call;
-import io.lumeo.http.Route;
+import io.lumeo.http.ApiResponse;
+import io.lumeo.http.RequestContext;
+import io.lumeo.http.ApiRoute;
 import java.io.IOException;
 import java.util.Comparator;
 import java.util.List;
@@ -16,27 +16,27 @@ record TaskResources(Tasks tasks) implements ResourceGroup {
   private static final String[] NARROWED = {"state", "verb", "by"};
 
   @Override
-  public List<Route> routes() {
+  public List<ApiRoute> routes() {
     return List.of(
-        Route.of("GET", TASKS, "lists the tasks, newest first", this::list)
+        ApiRoute.of("GET", TASKS, "lists the tasks, newest first", this::list)
             .paged()
-            .narrowedBy(NARROWED)
-            .giving(many(TaskView.class)),
-        Route.of("GET", TASKS + "/{task}", "returns a task", this::task).giving(one(TaskView.class)),
-        Route.of("DELETE", TASKS + "/{task}", "stops a task at its next safe point", this::cancel));
+            .filterableBy(NARROWED)
+            .produces(many(TaskView.class)),
+        ApiRoute.of("GET", TASKS + "/{task}", "returns a task", this::task).produces(one(TaskView.class)),
+        ApiRoute.of("DELETE", TASKS + "/{task}", "stops a task at its next safe point", this::cancel));
   }
 
-  private Answer list(Call call) throws IOException {
+  private ApiResponse list(RequestContext call) throws IOException {
     return Page.of(
         call, Page.narrowed(call, tasks.list(), NARROWED), TaskView::id, Comparator.reverseOrder());
   }
 
-  private Answer task(Call call) throws IOException {
-    return Answer.ok(tasks.task(call.segment("task")));
+  private ApiResponse task(RequestContext call) throws IOException {
+    return ApiResponse.ok(tasks.task(call.pathParam("task")));
   }
 
-  private Answer cancel(Call call) throws IOException {
-    tasks.cancel(call.segment("task"));
-    return Answer.nothing();
+  private ApiResponse cancel(RequestContext call) throws IOException {
+    tasks.cancel(call.pathParam("task"));
+    return ApiResponse.noContent();
   }
 }

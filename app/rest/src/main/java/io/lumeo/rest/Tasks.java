@@ -2,7 +2,7 @@ package io.lumeo.rest;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.common.json.JsonRecordMapper;
-import io.lumeo.http.Caller;
+import io.lumeo.http.CallerIdentity;
 import io.lumeo.http.ErrorResponse;
 import io.lumeo.http.ProgressListener;
 import io.lumeo.problem.ProblemCode;
@@ -130,7 +130,7 @@ public final class Tasks implements AutoCloseable {
   /// @param verb the audit verb
   /// @param object the target
   /// @throws StorageException.Busy if too many tasks are running
-  public TaskView start(Caller by, String title, String verb, String object, Work work)
+  public TaskView start(CallerIdentity by, String title, String verb, String object, Work work)
       throws StorageException {
     if (running.size() >= MOST_RUNNING) {
       throw new StorageException.Busy(
@@ -265,7 +265,7 @@ public final class Tasks implements AutoCloseable {
 
     /// Links it to a plan, which outlives the process.
     @Override
-    public void isDoneBy(String plan) {
+    public void linkPlan(String plan) {
       view = JsonRecordMapper.with(view, "plan", plan);
       store.save(view);
     }

@@ -1,6 +1,6 @@
 package io.lumeo.rest;
 
-import io.lumeo.http.Route;
+import io.lumeo.http.ApiRoute;
 import java.util.List;
 
 /// A route's audit verb: `POST /api/v1/systems/S/volumes` is `volume.create`, and `POST
@@ -8,7 +8,7 @@ import java.util.List;
 final class Verb {
   private Verb() {}
 
-  static String of(Route route) {
+  static String of(ApiRoute route) {
     var nouns = nouns(route);
     return isAct(route)
         ? nouns.get(nouns.size() - 2) + "." + nouns.getLast()
@@ -16,11 +16,11 @@ final class Verb {
   }
 
   /// Whether the path ends with an action on its object.
-  static boolean isAct(Route route) {
+  static boolean isAct(ApiRoute route) {
     return nouns(route).size() > 1 && !route.template().endsWith("}");
   }
 
-  private static List<String> nouns(Route route) {
+  private static List<String> nouns(ApiRoute route) {
     return route.segments().stream()
         .filter(segment -> !segment.startsWith("{"))
         .filter(segment -> !List.of("api", "v1", "systems").contains(segment))

@@ -3,8 +3,8 @@ package io.lumeo.rest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.http.Caller;
-import io.lumeo.http.Role;
+import io.lumeo.http.CallerIdentity;
+import io.lumeo.http.UserRole;
 import io.lumeo.thin.PoolProgressMonitor;
 import io.lumeo.thin.volume.ThinVolume;
 import java.io.IOException;
@@ -72,7 +72,7 @@ class ChangeRequestsTest {
   /// Two callers may choose the same key.
   @Test
   void aKeyBelongsToWhoeverSentIt() throws Exception {
-    var token = api.accounts.issue("ci", Role.OPERATOR, List.of(), null, "bob");
+    var token = api.accounts.issue("ci", UserRole.OPERATOR, List.of(), null, "bob");
     api.own("POST", "/api/v1/systems/local/volumes", VOLUME, "Idempotency-Key", "k1");
 
     var response =
@@ -180,7 +180,7 @@ class ChangeRequestsTest {
           public void saw(AuditEvent deed) {}
 
           @Override
-          public Auditor.Ending begin(Caller caller, String verb, List<String> targets)
+          public Auditor.Ending begin(CallerIdentity caller, String verb, List<String> targets)
               throws IOException {
             throw new StorageException.OutOfSpace(verb + " " + targets);
           }
@@ -188,7 +188,7 @@ class ChangeRequestsTest {
     try (var full = new Api(other, pool -> pool, builder -> builder.auditor(failing))) {
 
       for (var route : full.server.routes()) {
-        if (route.isChange()
+        if (route.isMutating()
             && !route.isStorageChange()
             && !route.template().endsWith("/session")) {
           var path = route.template().replaceAll("\\{\\w+}", "v");

@@ -2,7 +2,7 @@ package io.lumeo.rest;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.http.Answer;
+import io.lumeo.http.ApiResponse;
 import java.io.IOException;
 import java.net.URL;
 import java.net.URLClassLoader;
@@ -29,8 +29,8 @@ class ConsoleFilesTest {
     console = new ConsoleFiles(new URLClassLoader(new URL[] {classes.toUri().toURL()}, null));
   }
 
-  private static String text(Answer answer) {
-    return new String(((Answer.Whole) answer.content()).bytes(), StandardCharsets.UTF_8);
+  private static String text(ApiResponse answer) {
+    return new String(((ApiResponse.BufferedBody) answer.content()).bytes(), StandardCharsets.UTF_8);
   }
 
   @ParameterizedTest
@@ -83,8 +83,8 @@ class ConsoleFilesTest {
 
   @Test
   void allWhoAskForAFileShareOneCopy() {
-    var first = (Answer.Whole) console.answer("/assets/a-1.js").orElseThrow().content();
-    var second = (Answer.Whole) console.answer("/assets/a-1.js").orElseThrow().content();
+    var first = (ApiResponse.BufferedBody) console.answer("/assets/a-1.js").orElseThrow().content();
+    var second = (ApiResponse.BufferedBody) console.answer("/assets/a-1.js").orElseThrow().content();
     assertThat(second.bytes()).isSameAs(first.bytes());
   }
 }

@@ -2,9 +2,9 @@ package io.lumeo.rest;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.http.Answer;
-import io.lumeo.http.Call;
-import io.lumeo.http.Caller;
+import io.lumeo.http.ApiResponse;
+import io.lumeo.http.RequestContext;
+import io.lumeo.http.CallerIdentity;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -39,7 +39,7 @@ class FlightRecordingTest {
   }
 
   private static byte[] record() throws IOException {
-    var call = Call.internal(Caller.nobody("::1"), Map.of(), Map.of("seconds", "1"));
-    return ((Answer.Whole) new FlightRecording().answer(call).content()).bytes();
+    var call = RequestContext.internal(CallerIdentity.anonymous("::1"), Map.of(), Map.of("seconds", "1"));
+    return ((ApiResponse.BufferedBody) new FlightRecording().answer(call).content()).bytes();
   }
 }

@@ -3,7 +3,7 @@ package io.lumeo.rest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.http.HttpLimits;
-import io.lumeo.http.ReceivedBody;
+import io.lumeo.http.HttpRequestBody;
 import io.lumeo.testing.Timeouts;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -222,7 +222,7 @@ class HostileRequestTest {
             "POST /api/v1/systems/local/volumes HTTP/1.1\r\nHost: localhost\r\nAuthorization: %s\r\nContent-Type: application/json\r\n%s"
                 .formatted(
                     api.token.authorization(),
-                    headersAndBody.replace("{more}", "x".repeat(ReceivedBody.LONGEST_BYTES + 1))));
+                    headersAndBody.replace("{more}", "x".repeat(HttpRequestBody.MAX_BYTES + 1))));
 
     assertThat(answer).matches("(?s)HTTP/1\\.1 4(00|13) .*").doesNotContain("Exception");
   }
@@ -230,12 +230,12 @@ class HostileRequestTest {
   /// Request bodies use memory, and this route needs no authentication.
   @Test
   void whoHasShownNothingSendsLittle() throws Exception {
-    var longest = " ".repeat(ReceivedBody.LONGEST_OF_STRANGERS_BYTES);
+    var longest = " ".repeat(HttpRequestBody.MAX_UNAUTHENTICATED_BYTES);
     var headers = "Host: localhost\r\nContent-Type: application/json\r\n";
 
     assertThat(send("POST /api/v1/session", headers, longest)).startsWith("HTTP/1.1 400 ");
     assertThat(send("POST /api/v1/session", headers, longest + " ")).startsWith("HTTP/1.1 413 ");
-    assertThat(send("POST /api/v1/session", headers, " ".repeat(ReceivedBody.LONGEST_BYTES)))
+    assertThat(send("POST /api/v1/session", headers, " ".repeat(HttpRequestBody.MAX_BYTES)))
         .startsWith("HTTP/1.1 413 ");
   }
 

@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 import static org.awaitility.Awaitility.await;
 
-import io.lumeo.http.Answer;
+import io.lumeo.http.ApiResponse;
 import io.lumeo.http.HttpLimits;
-import io.lumeo.http.Role;
-import io.lumeo.http.Route;
+import io.lumeo.http.UserRole;
+import io.lumeo.http.ApiRoute;
 import io.lumeo.testing.Timeouts;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -50,7 +50,7 @@ class HttpLimitsTest {
 
   @Test
   void clientsThatReadNothingHoldNoCopyOfTheResponse() throws Exception {
-    serve(PATIENT, large().open());
+    serve(PATIENT, large().permitAll());
     long before = heapBytes();
     for (int i = 0; i < 16; i++) {
       assertThat(status(ask("GET /api/large", "none"))).isEqualTo(200);
@@ -87,8 +87,8 @@ class HttpLimitsTest {
 
   @Test
   void anAccountLeavesOnlyAFewResponsesUnread() throws Exception {
-    var impatient = Route.of("GET", "/api/soon", "", _ -> Answer.nothing());
-    serve(PATIENT, large(), impatient.within(Duration.ofMillis(10)));
+    var impatient = ApiRoute.of("GET", "/api/soon", "", _ -> ApiResponse.noContent());
+    serve(PATIENT, large(), impatient.withDeadline(Duration.ofMillis(10)));
     var viewer = viewer();
     for (int i = 0; i < Bulkheads.READS; i++) {
       assertThat(status(ask("GET /api/large", viewer))).isEqualTo(200);
@@ -105,17 +105,17 @@ class HttpLimitsTest {
   void computationsHoldUpNeitherOtherAccountsNorReads() throws Exception {
     var begun = new Semaphore(0);
     var end = new Semaphore(0);
-    Route.Action compute =
+    ApiRoute.RouteHandler compute =
         _ -> {
           begun.release();
           end.acquireUninterruptibly();
           assertThat(Thread.currentThread().isVirtual()).as("cannot be preempted").isFalse();
-          return Answer.nothing();
+          return ApiResponse.noContent();
         };
     serve(
         PATIENT,
-        Route.of("POST", "/api/long", "", compute).harmless().within(NEVER),
-        Route.of("POST", "/api/soon", "", compute).harmless().within(Duration.ofMillis(10)));
+        ApiRoute.of("POST", "/api/long", "", compute).readOnly().withDeadline(NEVER),
+        ApiRoute.of("POST", "/api/soon", "", compute).readOnly().withDeadline(Duration.ofMillis(10)));
     var viewer = viewer();
     for (int i = 0; i < Bulkheads.COMPUTATIONS; i++) {
       ask("POST /api/long", viewer);
@@ -135,15 +135,15 @@ class HttpLimitsTest {
   @Test
   void atItsDeadlineARequestIsAnsweredAndItsWorkIsStopped() throws Exception {
     var stopped = new CountDownLatch(1);
-    Route.Action endless =
+    ApiRoute.RouteHandler endless =
         call -> {
-          while (call.isAt(0, 1) || !Thread.currentThread().isInterrupted()) {
+          while (call.reportProgress(0, 1) || !Thread.currentThread().isInterrupted()) {
             LockSupport.park();
           }
           stopped.countDown();
-          return Answer.nothing();
+          return ApiResponse.noContent();
         };
-    serve(PATIENT, Route.of("GET", "/api/endless", "", endless).within(Duration.ofMillis(100)));
+    serve(PATIENT, ApiRoute.of("GET", "/api/endless", "", endless).withDeadline(Duration.ofMillis(100)));
 
     // On a busy machine the deadline may pass before the work has begun.
     await()
@@ -158,16 +158,16 @@ class HttpLimitsTest {
   @Test
   void atItsDeadlineAChangeIsAnsweredAndThenFinishedAndRecorded() throws Exception {
     var end = new Semaphore(0);
-    Route.Action slow =
+    ApiRoute.RouteHandler slow =
         call -> {
           end.acquireUninterruptibly();
-          assertThat(call.isAt(0, 1)).as("goes on").isTrue();
+          assertThat(call.reportProgress(0, 1)).as("goes on").isTrue();
           assertThat(Thread.currentThread().isInterrupted()).isFalse();
           assertThat(Thread.currentThread().isVirtual()).as("cannot be preempted").isFalse();
-          return Answer.nothing();
+          return ApiResponse.noContent();
         };
-    var route = Route.of("PUT", "/api/v1/things/{thing}", "", slow);
-    serve(PATIENT, route.within(Duration.ofMillis(100)));
+    var route = ApiRoute.of("PUT", "/api/v1/things/{thing}", "", slow);
+    serve(PATIENT, route.withDeadline(Duration.ofMillis(100)));
     Callable<Integer> first =
         () -> api.own("PUT", "/api/v1/things/a", "", "Idempotency-Key", "k").statusCode();
 
@@ -188,13 +188,13 @@ class HttpLimitsTest {
   @Test
   void aChangeThatOutlastedItsCallerEndsWhenTheServerStops() throws Exception {
     var ended = new CountDownLatch(1);
-    Route.Action endless =
+    ApiRoute.RouteHandler endless =
         call -> {
-          await().until(() -> !call.isAt(0, 1));
+          await().until(() -> !call.reportProgress(0, 1));
           ended.countDown();
-          return Answer.nothing();
+          return ApiResponse.noContent();
         };
-    serve(PATIENT, Route.of("POST", "/api/v1/things", "", endless).within(Duration.ofMillis(100)));
+    serve(PATIENT, ApiRoute.of("POST", "/api/v1/things", "", endless).withDeadline(Duration.ofMillis(100)));
     await().until(() -> api.own("POST", "/api/v1/things", "").statusCode() == 504);
 
     api.server.close();
@@ -206,17 +206,17 @@ class HttpLimitsTest {
   void changesOfOneAccountHoldUpNoOther() throws Exception {
     var begun = new Semaphore(0);
     var end = new Semaphore(0);
-    Route.Action slow =
+    ApiRoute.RouteHandler slow =
         _ -> {
           begun.release();
           end.acquireUninterruptibly();
-          return Answer.nothing();
+          return ApiResponse.noContent();
         };
-    var quick = Route.of("POST", "/api/v1/quicks", "", _ -> Answer.nothing()).needs(Role.VIEWER);
+    var quick = ApiRoute.of("POST", "/api/v1/quicks", "", _ -> ApiResponse.noContent()).requireRole(UserRole.VIEWER);
     serve(
         PATIENT,
-        Route.of("POST", "/api/v1/slows", "", slow).needs(Role.VIEWER),
-        quick.within(Duration.ofMillis(10)));
+        ApiRoute.of("POST", "/api/v1/slows", "", slow).requireRole(UserRole.VIEWER),
+        quick.withDeadline(Duration.ofMillis(10)));
     var viewer = viewer();
     for (int i = 0; i < Bulkheads.CHANGES; i++) {
       ask("POST /api/v1/slows", viewer);
@@ -248,14 +248,14 @@ class HttpLimitsTest {
   void aFileIsSentWithItsLength() throws Exception {
     var text = "0123456789".repeat(10_000);
     var file = Files.writeString(directory.resolve("report"), text);
-    serve(PATIENT, Route.of("GET", "/api/file", "", _ -> Answer.file("text/plain", file)));
+    serve(PATIENT, ApiRoute.of("GET", "/api/file", "", _ -> ApiResponse.file("text/plain", file)));
 
     assertThat(api.own("GET", "/api/file", "").body()).isEqualTo(text);
     assertThat(api.own("HEAD", "/api/file", "").headers().firstValue("Content-Length"))
         .hasValue("100000");
   }
 
-  private void serve(HttpLimits limits, Route... routes) throws IOException {
+  private void serve(HttpLimits limits, ApiRoute... routes) throws IOException {
     api =
         new Api(
             directory,
@@ -263,9 +263,9 @@ class HttpLimitsTest {
             http -> http.limits(limits).resources(() -> List.of(routes)));
   }
 
-  private static Route large() {
-    var shared = Answer.of(200, "text/plain", new byte[LARGE_BYTES]);
-    return Route.of("GET", "/api/large", "", _ -> shared);
+  private static ApiRoute large() {
+    var shared = ApiResponse.of(200, "text/plain", new byte[LARGE_BYTES]);
+    return ApiRoute.of("GET", "/api/large", "", _ -> shared);
   }
 
   private String viewer() throws Exception {

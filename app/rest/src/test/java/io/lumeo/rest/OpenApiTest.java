@@ -3,11 +3,11 @@ package io.lumeo.rest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.common.json.JsonRecordMapper;
-import io.lumeo.http.Answer;
-import io.lumeo.http.OpenApi;
-import io.lumeo.http.Role;
-import io.lumeo.http.Route;
-import io.lumeo.http.Shape;
+import io.lumeo.http.ApiResponse;
+import io.lumeo.http.OpenApiGenerator;
+import io.lumeo.http.UserRole;
+import io.lumeo.http.ApiRoute;
+import io.lumeo.http.BodyType;
 import io.lumeo.storage.Inventory;
 import io.lumeo.storage.UsageSample;
 import io.lumeo.storage.content.Delta;
@@ -33,12 +33,12 @@ class OpenApiTest {
   @Test
   void theDescriptionSaysWhatIsWantedAndOfWhom() {
     var document =
-        OpenApi.describe(
+        OpenApiGenerator.generate(
             List.of(
-                Route.of("GET", "/open", "to all", _ -> Answer.nothing()).open(),
-                Route.of("POST", "/snapshots", "takes one", _ -> Answer.nothing())
-                    .needs(Role.ADMINISTRATOR)
-                    .taking(Shape.one(SnapshotRequest.class))),
+                ApiRoute.of("GET", "/open", "to all", _ -> ApiResponse.noContent()).permitAll(),
+                ApiRoute.of("POST", "/snapshots", "takes one", _ -> ApiResponse.noContent())
+                    .requireRole(UserRole.ADMINISTRATOR)
+                    .consumes(BodyType.one(SnapshotRequest.class))),
             ServerResources.info("1"));
 
     assertThat(at(document, "components", "schemas", "SnapshotRequest").get("required"))
@@ -58,11 +58,11 @@ class OpenApiTest {
                 UsageSample.class,
                 Delta.class)
             .map(type ->
-                Route.of("POST", "/" + type.getSimpleName(), "", _ -> Answer.nothing())
-                    .taking(Shape.one(type)))
+                ApiRoute.of("POST", "/" + type.getSimpleName(), "", _ -> ApiResponse.noContent())
+                    .consumes(BodyType.one(type)))
             .toList();
 
-    var schemas = at(OpenApi.describe(routes, ServerResources.info("1")), "components", "schemas");
+    var schemas = at(OpenApiGenerator.generate(routes, ServerResources.info("1")), "components", "schemas");
 
     assertThat((List<?>) at(schemas, "Change").get("oneOf"))
         .hasSameSizeAs(JsonRecordMapper.subtypes(Change.class));
@@ -76,11 +76,11 @@ class OpenApiTest {
     var routes =
         Stream.of(Change.Trim.class, Trim.class)
             .map(type ->
-                Route.of("POST", "/" + type.getName(), "", _ -> Answer.nothing())
-                    .taking(Shape.one(type)))
+                ApiRoute.of("POST", "/" + type.getName(), "", _ -> ApiResponse.noContent())
+                    .consumes(BodyType.one(type)))
             .toList();
 
-    var schemas = at(OpenApi.describe(routes, ServerResources.info("1")), "components", "schemas");
+    var schemas = at(OpenApiGenerator.generate(routes, ServerResources.info("1")), "components", "schemas");
 
     assertThat(at(schemas, "rest.OpenApiTest.Trim").get("required")).isEqualTo(List.of("other"));
   }

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.http.Certificates;
+import io.lumeo.http.TlsCertificateFiles;
 import io.lumeo.testing.Timeouts;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -152,15 +152,15 @@ class OtherMachinesIT {
   void whatDoesNotBelongTogetherIsRefusedAtTheStart() throws Exception {
     make("second", "rsa:2048");
     Files.copy(directory.resolve("second.key"), key, StandardCopyOption.REPLACE_EXISTING);
-    assertThatThrownBy(() -> new Certificates(chain, key).read())
+    assertThatThrownBy(() -> new TlsCertificateFiles(chain, key).read())
         .isInstanceOf(StorageException.InvalidArgument.class)
         .hasMessageContaining("is not the key of the first certificate");
     Files.writeString(key, "secret");
-    assertThatThrownBy(() -> new Certificates(chain, key).read())
+    assertThatThrownBy(() -> new TlsCertificateFiles(chain, key).read())
         .isInstanceOf(StorageException.InvalidArgument.class)
         .hasMessageContaining("openssl pkcs8");
     Files.writeString(chain, "nothing");
-    assertThatThrownBy(() -> new Certificates(chain, key).read())
+    assertThatThrownBy(() -> new TlsCertificateFiles(chain, key).read())
         .isInstanceOf(StorageException.InvalidArgument.class);
   }
 }

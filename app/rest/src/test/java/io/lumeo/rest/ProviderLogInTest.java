@@ -7,7 +7,7 @@ import io.lumeo.accounts.GroupRoles;
 import io.lumeo.accounts.oidc.Client;
 import io.lumeo.accounts.oidc.Provider;
 import io.lumeo.http.ErrorResponse;
-import io.lumeo.http.Role;
+import io.lumeo.http.UserRole;
 import io.lumeo.testing.OpenIdProvider;
 import java.net.URI;
 import java.net.http.HttpRequest;
@@ -51,7 +51,7 @@ class ProviderLogInTest {
             List.of("profile"),
             "groups");
     var roles =
-        new GroupRoles(Map.of(Role.OPERATOR, List.of("storage"), Role.VIEWER, List.of("staff")));
+        new GroupRoles(Map.of(UserRole.OPERATOR, List.of("storage"), UserRole.VIEWER, List.of("staff")));
     api =
         new Api(
             directory,
@@ -261,7 +261,7 @@ class ProviderLogInTest {
 
   @Test
   void whoHasAPasswordComesInWhateverBecomesOfTheProvider() throws Exception {
-    api.accounts.addUser("grace", Role.ADMINISTRATOR, "correct horse battery");
+    api.accounts.addUser("grace", UserRole.ADMINISTRATOR, "correct horse battery");
     other.babbles(OpenIdProvider.DISCOVERY, "<html>Down for maintenance</html>");
 
     var begun = send("POST", PROVIDER, "", "none=0");

@@ -2,7 +2,7 @@ package io.lumeo.rest;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.http.Proxies;
+import io.lumeo.http.TrustedProxies;
 import java.net.InetAddress;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -15,8 +15,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class ProxiesTest {
-  private static final Proxies OURS =
-      new Proxies(Set.of(InetAddress.ofLiteral("10.0.0.1"), InetAddress.ofLiteral("2001:db8::1")));
+  private static final TrustedProxies OURS =
+      new TrustedProxies(Set.of(InetAddress.ofLiteral("10.0.0.1"), InetAddress.ofLiteral("2001:db8::1")));
 
   @ParameterizedTest
   @CsvSource({
@@ -32,7 +32,7 @@ class ProxiesTest {
   })
   void onlyWhatOurOwnHaveWrittenIsBelieved(String peer, String rows, String asker) {
     var row = Arrays.asList(rows.split(";", -1));
-    assertThat(OURS.asker(InetAddress.ofLiteral(peer), row).getHostAddress()).isEqualTo(asker);
+    assertThat(OURS.clientAddress(InetAddress.ofLiteral(peer), row).getHostAddress()).isEqualTo(asker);
   }
 
   @Test
@@ -40,7 +40,7 @@ class ProxiesTest {
     var proxy = List.of(InetAddress.getLoopbackAddress());
     try (var api = new Api(directory, UnaryOperator.identity(), http -> http.proxies(proxy))) {
       var guess = "{\"user\": \"ada\", \"password\": \"a guess\"}";
-      api.send("POST", "/api/v1/session", guess, Proxies.FORWARDED_FOR, "127.0.0.9, 192.0.2.7");
+      api.send("POST", "/api/v1/session", guess, TrustedProxies.FORWARDED_FOR, "127.0.0.9, 192.0.2.7");
 
       var link = "{\"link\": \"%s\"}".formatted(api.accounts.link());
       var entered = api.send("POST", "/api/v1/session", link, "X-Forwarded-Proto", "https");

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.http.Caller;
+import io.lumeo.http.CallerIdentity;
 import java.io.InterruptedIOException;
 import java.nio.file.Path;
 import java.time.Clock;
@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class TasksTest {
-  private static final Caller ADA = Caller.nobody("10.0.0.1");
+  private static final CallerIdentity ADA = CallerIdentity.anonymous("10.0.0.1");
 
   @TempDir Path directory;
 

@@ -5,7 +5,7 @@ import io.lumeo.audit.AuditEntry;
 import io.lumeo.audit.AuditLog;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.block.StorageException;
-import io.lumeo.http.Caller;
+import io.lumeo.http.CallerIdentity;
 import io.lumeo.rest.AuditEvent;
 import io.lumeo.rest.Auditor;
 import io.lumeo.rest.operations.CallRequester;
@@ -47,7 +47,7 @@ final class AuditLogWriter implements Auditor {
   }
 
   @Override
-  public void admit(Caller caller, String verb) throws IOException {
+  public void admit(CallerIdentity caller, String verb) throws IOException {
     var reserve = audit.reserve();
     if (verb.equals(AuditEvent.LOG_IN) || verb.equals(AuditEvent.LOG_OUT)) {
       if (!reserve.isHalfSpent()) {
@@ -73,12 +73,12 @@ final class AuditLogWriter implements Auditor {
   }
 
   /// The owner could write to the disk anyway, and must always be able to delete and extend.
-  private static boolean isLimited(Caller caller) {
-    return caller.via() != Caller.Via.OWNER;
+  private static boolean isLimited(CallerIdentity caller) {
+    return caller.via() != CallerIdentity.AuthMethod.OWNER;
   }
 
   /// An intent cannot be left out of the record, so the change that needs it is refused.
-  private void requireUnderRate(Caller caller) throws StorageException {
+  private void requireUnderRate(CallerIdentity caller) throws StorageException {
     if (isLimited(caller) && refusalsOf(caller).isOverRateAfterIntent(clock.instant())) {
       throw new StorageException.Busy(
           "too many changes of %s have failed; try again in a minute".formatted(caller.name()));
@@ -86,7 +86,7 @@ final class AuditLogWriter implements Auditor {
   }
 
   @Override
-  public Auditor.Ending begin(Caller caller, String verb, List<String> targets) throws IOException {
+  public Auditor.Ending begin(CallerIdentity caller, String verb, List<String> targets) throws IOException {
     requireUnderRate(caller); // again: many may have been admitted before the first one failed
     var intent =
         AuditEntry.of(CallRequester.actor(caller), caller.from(), verb, AuditResult.DONE, "")
@@ -134,7 +134,7 @@ final class AuditLogWriter implements Auditor {
             omitted == 0 ? "" : " (%d refusals before it were not recorded)".formatted(omitted)));
   }
 
-  private RefusalRateLimit refusalsOf(Caller caller) {
+  private RefusalRateLimit refusalsOf(CallerIdentity caller) {
     return refusals.computeIfAbsent(CallRequester.actor(caller), _ -> new RefusalRateLimit());
   }
 

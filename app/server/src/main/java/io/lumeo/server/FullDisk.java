@@ -1,7 +1,7 @@
 package io.lumeo.server;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.http.Caller;
+import io.lumeo.http.CallerIdentity;
 import io.lumeo.rest.AuditEvent;
 import io.lumeo.rest.Auditor;
 import java.io.IOException;
@@ -32,7 +32,7 @@ record FullDisk(String reason) implements Auditor {
   }
 
   @Override
-  public void admit(Caller caller, String verb) throws IOException {
+  public void admit(CallerIdentity caller, String verb) throws IOException {
     throw new StorageException.OutOfSpace(
         "the change was rejected because it cannot be audited: " + warning());
   }

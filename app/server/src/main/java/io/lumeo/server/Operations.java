@@ -16,7 +16,7 @@ import io.lumeo.configuration.Configuration;
 import io.lumeo.configuration.ConfigurationDirectory;
 import io.lumeo.configuration.Secrets;
 import io.lumeo.configuration.settings.ProviderSettings;
-import io.lumeo.http.Role;
+import io.lumeo.http.UserRole;
 import io.lumeo.pools.OpenPool;
 import io.lumeo.pools.PoolAccess;
 import io.lumeo.rest.Events;
@@ -238,11 +238,11 @@ public final class Operations implements Closeable {
     var roles =
         new GroupRoles(
             Map.of(
-                Role.ADMINISTRATOR,
+                UserRole.ADMINISTRATOR,
                 told.roles().administrator(),
-                Role.OPERATOR,
+                UserRole.OPERATOR,
                 told.roles().operator(),
-                Role.VIEWER,
+                UserRole.VIEWER,
                 told.roles().viewer()));
     http.provider(told.name(), new Provider(client, agent.state().time()), roles);
   }

@@ -2,10 +2,10 @@ package io.lumeo.server;
 
 import io.lumeo.block.BlockDevice;
 import io.lumeo.block.StorageException;
-import io.lumeo.nbd.Export;
-import io.lumeo.nbd.ExportInfo;
-import io.lumeo.nbd.Exports;
-import io.lumeo.nbd.MetadataContext;
+import io.lumeo.nbd.NbdExport;
+import io.lumeo.nbd.NbdExportInfo;
+import io.lumeo.nbd.NbdExportProvider;
+import io.lumeo.nbd.NbdMetadataContext;
 import io.lumeo.pools.OpenPool;
 import io.lumeo.pools.Serving;
 import io.lumeo.server.cluster.ChangesSince;
@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Snapshots are served read-only by name, but are not listed: a pool has many, and a client that
 /// takes the first export must get a volume. The trash is not served.
-public final class PoolExports implements Exports {
+public final class PoolExports implements NbdExportProvider {
   /// A disconnect takes a moment to be noticed.
   private static final Duration FAREWELL = Duration.ofSeconds(2);
 
@@ -48,16 +48,16 @@ public final class PoolExports implements Exports {
   }
 
   @Override
-  public List<ExportInfo> list() {
+  public List<NbdExportInfo> list() {
     return volumes.list().stream()
         .filter(PoolExports::isListed)
-        .map(volume -> new ExportInfo(volume.name(), description(volume)))
+        .map(volume -> new NbdExportInfo(volume.name(), description(volume)))
         .toList();
   }
 
   /// The empty name asks for a default; there is one when there is one volume.
   @Override
-  public Export open(String name) throws IOException {
+  public NbdExport open(String name) throws IOException {
     var volume = find(name);
     enter(volume);
     try {
@@ -184,7 +184,7 @@ public final class PoolExports implements Exports {
   }
 
   /// Null if there is no such snapshot, or the two cannot be compared.
-  private @Nullable MetadataContext changes(String snapshot, String since) throws IOException {
+  private @Nullable NbdMetadataContext changes(String snapshot, String since) throws IOException {
     try {
       var base =
           OpenPool.exportNames(volumes)
@@ -201,9 +201,9 @@ public final class PoolExports implements Exports {
   /// A volume as one connection has it open.
   record VolumeExport(
       PoolExports owner, ThinId id, String name, BlockDevice device, String description)
-      implements Export {
+      implements NbdExport {
     @Override
-    public @Nullable MetadataContext context(String context) throws IOException {
+    public @Nullable NbdMetadataContext context(String context) throws IOException {
       return context.startsWith(ChangesSince.NAMESPACE)
           ? owner.changes(name, context.substring(ChangesSince.NAMESPACE.length()))
           : null;

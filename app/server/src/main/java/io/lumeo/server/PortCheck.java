@@ -2,7 +2,7 @@ package io.lumeo.server;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.block.TrustedDirectory;
-import io.lumeo.nbd.SocketAddresses;
+import io.lumeo.nbd.SocketAddressFormatter;
 import java.io.Closeable;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -50,7 +50,7 @@ final class PortCheck {
           "%s cannot listen on %s: %s; stop the process that uses it, or choose another port %s"
               .formatted(
                   what,
-                  SocketAddresses.toText(address),
+                  SocketAddressFormatter.format(address),
                   e.getMessage(),
                   isConfigured
                       ? "with '%s' in the configuration".formatted(key)

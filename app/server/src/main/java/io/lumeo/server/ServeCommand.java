@@ -7,7 +7,7 @@ import io.lumeo.cli.pools.PoolFormat;
 import io.lumeo.configuration.settings.ListenAddress;
 import io.lumeo.configuration.settings.ServerSettings;
 import io.lumeo.configuration.settings.ServerSettings.ServedPool;
-import io.lumeo.nbd.SocketAddresses;
+import io.lumeo.nbd.SocketAddressFormatter;
 import io.lumeo.service.StopSignal;
 import io.lumeo.service.client.RunningServer;
 import io.lumeo.service.config.ConfigurationFile;
@@ -120,7 +120,7 @@ final class ServeCommand implements Callable<Integer> {
   }
 
   private static String text(InetSocketAddress address) {
-    return SocketAddresses.toText(address);
+    return SocketAddressFormatter.format(address);
   }
 
   private void say(String line) {

@@ -3,9 +3,9 @@ package io.lumeo.server;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.TrustedDirectory;
 import io.lumeo.common.json.JsonRecordMapper;
-import io.lumeo.nbd.CommandStatistics;
-import io.lumeo.nbd.SocketAddresses;
-import io.lumeo.nbd.protocol.Command;
+import io.lumeo.nbd.NbdCommandStatistics;
+import io.lumeo.nbd.SocketAddressFormatter;
+import io.lumeo.nbd.protocol.NbdCommand;
 import io.lumeo.nbd.server.NbdServer;
 import io.lumeo.pools.ExportView;
 import io.lumeo.pools.IoView;
@@ -191,7 +191,7 @@ public final class ServedPool implements Closeable {
     try {
       volumes.get(volume);
     } catch (StorageException.NotFound _) {
-      nbd.forget(volume);
+      nbd.removeStatistics(volume);
     }
   }
 
@@ -201,7 +201,7 @@ public final class ServedPool implements Closeable {
         .collect(
             Collectors.groupingBy(
                 client -> ((PoolExports.VolumeExport) client.export()).id(),
-                Collectors.mapping(NbdServer.Client::address, Collectors.toList())));
+                Collectors.mapping(NbdServer.ConnectedClient::address, Collectors.toList())));
   }
 
   /// The I/O counters of every export ever opened, by name.
@@ -210,10 +210,10 @@ public final class ServedPool implements Closeable {
         .collect(Collectors.toMap(Map.Entry::getKey, export -> io(export.getValue().commands())));
   }
 
-  private static IoView io(Map<Command, CommandStatistics> commands) {
-    var none = new CommandStatistics(0, 0, 0);
-    var read = commands.getOrDefault(Command.READ, none);
-    var written = commands.getOrDefault(Command.WRITE, none);
+  private static IoView io(Map<NbdCommand, NbdCommandStatistics> commands) {
+    var none = new NbdCommandStatistics(0, 0, 0);
+    var read = commands.getOrDefault(NbdCommand.READ, none);
+    var written = commands.getOrDefault(NbdCommand.WRITE, none);
     return new IoView(read.bytes(), written.bytes(), read.requests(), written.requests());
   }
 
@@ -241,7 +241,7 @@ public final class ServedPool implements Closeable {
   /// A volume's URI on TCP, if enabled.
   Optional<String> tcpUri(String volume) {
     return nbdAddress()
-        .map(address -> "nbd://%s/%s".formatted(SocketAddresses.toText(address), encode(volume)));
+        .map(address -> "nbd://%s/%s".formatted(SocketAddressFormatter.format(address), encode(volume)));
   }
 
   private static String encode(String name) {

@@ -3,7 +3,7 @@ package io.lumeo.server;
 import io.lumeo.agent.process.Standby;
 import io.lumeo.block.StorageException;
 import io.lumeo.cli.Version;
-import io.lumeo.http.Route;
+import io.lumeo.http.ApiRoute;
 import io.lumeo.pools.OpenPool;
 import io.lumeo.rest.RestServer;
 import io.lumeo.rest.operations.Resources;
@@ -284,7 +284,7 @@ public final class Server implements AutoCloseable {
     return pool.flatMap(ServedPool::nbdAddress);
   }
 
-  List<Route> routes() {
+  List<ApiRoute> routes() {
     return rest.routes();
   }
 

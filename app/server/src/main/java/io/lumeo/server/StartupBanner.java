@@ -1,7 +1,7 @@
 package io.lumeo.server;
 
 import io.lumeo.cli.Size;
-import io.lumeo.nbd.SocketAddresses;
+import io.lumeo.nbd.SocketAddressFormatter;
 import io.lumeo.pools.PoolView;
 import io.lumeo.thin.volume.PoolFiles;
 import io.lumeo.thin.volume.ThinVolume;
@@ -135,7 +135,7 @@ final class StartupBanner {
   }
 
   private String rest() {
-    return SocketAddresses.toText(server.restAddress());
+    return SocketAddressFormatter.format(server.restAddress());
   }
 
   private Path token() {

@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.lumeo.audit.AuditLocation;
 import io.lumeo.audit.AuditLog;
 import io.lumeo.audit.Redaction;
-import io.lumeo.http.Caller;
-import io.lumeo.http.Role;
+import io.lumeo.http.CallerIdentity;
+import io.lumeo.http.UserRole;
 import io.lumeo.nbd.client.NbdClient;
 import io.lumeo.rest.AuditEvent;
 import io.lumeo.service.local.ProcessEnvironment;
@@ -253,7 +253,7 @@ class FullStateDiskIT {
     try (var state = Database.open(directory.resolve("state.db"));
         var audit = AuditLog.open(place, state, now::get, new Random(1), Redaction.none())) {
       var witness = new AuditLogWriter(audit, now::get);
-      var viewer = new Caller("eve", Role.VIEWER, Caller.Via.SESSION, "127.0.0.1");
+      var viewer = new CallerIdentity("eve", UserRole.VIEWER, CallerIdentity.AuthMethod.SESSION, "127.0.0.1");
       var refusal =
           new AuditEvent(
               viewer,
@@ -278,8 +278,8 @@ class FullStateDiskIT {
           .asString()
           .contains("900 refusals before it were not recorded");
 
-      var operator = new Caller("ci", Role.OPERATOR, Caller.Via.TOKEN, "127.0.0.1");
-      var owner = new Caller("owner", Role.ADMINISTRATOR, Caller.Via.OWNER, "127.0.0.1");
+      var operator = new CallerIdentity("ci", UserRole.OPERATOR, CallerIdentity.AuthMethod.TOKEN, "127.0.0.1");
+      var owner = new CallerIdentity("owner", UserRole.ADMINISTRATOR, CallerIdentity.AuthMethod.OWNER, "127.0.0.1");
       for (var caller : List.of(operator, owner)) {
         witness.begin(caller, "volume.delete", List.of()).saw(Collections.nCopies(100, refusal));
       }

@@ -11,8 +11,8 @@ import io.lumeo.block.ZeroMode;
 import io.lumeo.cli.pools.PoolFormat;
 import io.lumeo.copies.CopyRequest;
 import io.lumeo.copies.SnapshotCopier;
-import io.lumeo.nbd.Export;
-import io.lumeo.nbd.ExportInfo;
+import io.lumeo.nbd.NbdExport;
+import io.lumeo.nbd.NbdExportInfo;
 import io.lumeo.nbd.client.NbdClient;
 import io.lumeo.pools.ExportView;
 import io.lumeo.pools.IoView;
@@ -221,7 +221,7 @@ class ServerTest extends ServerTestBase {
     try (var server = start()) {
       assertThat(NbdClient.list(tcp(server)))
           .isEqualTo(NbdClient.list(socket(server)))
-          .extracting(ExportInfo::name)
+          .extracting(NbdExportInfo::name)
           .containsExactly("vol0");
     }
   }
@@ -243,7 +243,7 @@ class ServerTest extends ServerTestBase {
       server.volumes().volumes().createSnapshot("s", "vol0", Set.of());
       write(server, "vol0", 2);
 
-      assertThat(NbdClient.list(tcp(server))).extracting(ExportInfo::name).containsExactly("vol0");
+      assertThat(NbdClient.list(tcp(server))).extracting(NbdExportInfo::name).containsExactly("vol0");
       assertThat(read(server, "s")).isEqualTo(1);
       try (var client = connect(server, "s")) {
         assertThat(client.isReadOnly()).isTrue();
@@ -367,7 +367,7 @@ class ServerTest extends ServerTestBase {
       volumes.createVolume("v", 1 << 20, Set.of(), null, null);
       volumes.createVolume("other", 2 << 20, Set.of(), null, null);
       var exports = new PoolExports(volumes);
-      var opened = new CompletableFuture<Export>();
+      var opened = new CompletableFuture<NbdExport>();
       synchronized (exports) { // where it is counted who has a volume open
         var connecting =
             Thread.ofPlatform()
@@ -404,7 +404,7 @@ class ServerTest extends ServerTestBase {
     }
   }
 
-  private static Export openUnchecked(PoolExports exports, String name) {
+  private static NbdExport openUnchecked(PoolExports exports, String name) {
     try {
       return exports.open(name);
     } catch (IOException e) {

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.lumeo.common.json.Json;
-import io.lumeo.http.Route;
+import io.lumeo.http.ApiRoute;
 import io.lumeo.nbd.client.NbdClient;
 import io.lumeo.service.local.ProcessEnvironment;
 import io.lumeo.storage.plan.Change;
@@ -80,7 +80,7 @@ final class SmallServer implements AutoCloseable {
         .formatted(provider.issuer());
   }
 
-  List<Route> routes() {
+  List<ApiRoute> routes() {
     return server.routes();
   }
 

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.lumeo.common.json.Json;
-import io.lumeo.http.Role;
+import io.lumeo.http.UserRole;
 import io.lumeo.server.ApiDocument.Operation;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -30,7 +30,7 @@ class WhoMayAskTest {
 
   private SmallServer server;
   private ApiDocument document;
-  private Map<String, Optional<Role>> least;
+  private Map<String, Optional<UserRole>> least;
 
   @BeforeEach
   void serve() throws Exception {
@@ -45,15 +45,15 @@ class WhoMayAskTest {
   }
 
   /// The least role by operation; none where nothing need be shown.
-  private static Map<String, Optional<Role>> table() throws IOException {
-    var table = new TreeMap<String, Optional<Role>>();
+  private static Map<String, Optional<UserRole>> table() throws IOException {
+    var table = new TreeMap<String, Optional<UserRole>>();
     for (var line : Tables.lines("who-may-ask.txt")) {
       var words = line.split(" +", 3);
       table.put(
           words[1] + " " + words[2],
           words[0].equals("nobody")
               ? Optional.empty()
-              : Optional.of(Role.valueOf(words[0].toUpperCase(Locale.ROOT))));
+              : Optional.of(UserRole.valueOf(words[0].toUpperCase(Locale.ROOT))));
     }
     return table;
   }
@@ -128,8 +128,8 @@ class WhoMayAskTest {
   /// @param isForged whether it is a page from elsewhere that asks, in somebody's browser
   /// @param scope the beginning of all paths that it is for
   private record Visitor(
-      String name, Optional<Role> role, boolean isForged, String scope, List<String> shown) {
-    Visitor(String name, Role role, boolean isForged, String... shown) {
+      String name, Optional<UserRole> role, boolean isForged, String scope, List<String> shown) {
+    Visitor(String name, UserRole role, boolean isForged, String... shown) {
       this(name, Optional.of(role), isForged, "/", List.of(shown));
     }
 
@@ -137,7 +137,7 @@ class WhoMayAskTest {
       return new Visitor(name, Optional.empty(), false, "/", List.of(shown));
     }
 
-    Verdict expected(Operation operation, Optional<Role> least) {
+    Verdict expected(Operation operation, Optional<UserRole> least) {
       if (least.isEmpty()) {
         return Verdict.LET_IN;
       }
@@ -200,7 +200,7 @@ class WhoMayAskTest {
 
   private List<Visitor> visitors() throws Exception {
     var visitors = new ArrayList<Visitor>();
-    for (var role : Role.values()) {
+    for (var role : UserRole.values()) {
       var word = role.name().toLowerCase(Locale.ROOT);
       var user = server.join(word, word);
       visitors.add(new Visitor(word, role, false, user.whole()));
@@ -223,7 +223,7 @@ class WhoMayAskTest {
     var token = server.token("operator", ", \"scopes\": [\"%s\"]".formatted(scope));
     return new Visitor(
         "a token for " + scope,
-        Optional.of(Role.OPERATOR),
+        Optional.of(UserRole.OPERATOR),
         false,
         beginning,
         List.of(bearer(token.field("secret"))));

@@ -1,6 +1,6 @@
 package io.lumeo.s3;
 
-import io.lumeo.http.Role;
+import io.lumeo.http.UserRole;
 import io.lumeo.s3.S3Exception.Code;
 import java.io.IOException;
 
@@ -55,7 +55,7 @@ final class BucketOperations {
   /// Also allowed for keys restricted to a prefix, because backup tools use it to ensure that their
   /// bucket exists. The body is ignored; it can only name a region.
   Response create(Call call) throws IOException {
-    call.requireTouches(Role.OPERATOR);
+    call.requireTouches(UserRole.OPERATOR);
     buckets.create(call.bucket());
     return Response.empty(200).with("location", "/" + call.bucket());
   }
@@ -77,7 +77,7 @@ final class BucketOperations {
   }
 
   Response delete(Call call) throws IOException {
-    call.path(Role.ADMINISTRATOR);
+    call.path(UserRole.ADMINISTRATOR);
     buckets.delete(call.bucket());
     return Response.empty(204);
   }
@@ -90,7 +90,7 @@ final class BucketOperations {
   }
 
   Response setVersioning(Call call) throws IOException {
-    call.path(Role.ADMINISTRATOR);
+    call.path(UserRole.ADMINISTRATOR);
     buckets.requireAndKeep(call.bucket());
     var wanted = Element.read(call.payload().checksummed(null, _ -> {}), "VersioningConfiguration");
     if (wanted.text("MfaDelete").orElse("").equals("Enabled")) {
@@ -105,7 +105,7 @@ final class BucketOperations {
   }
 
   private void require(Call call) throws IOException {
-    call.requireTouches(Role.VIEWER);
+    call.requireTouches(UserRole.VIEWER);
     buckets.require(call.bucket());
   }
 }

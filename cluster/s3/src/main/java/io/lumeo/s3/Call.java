@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.common.json.JsonRecordMapper;
-import io.lumeo.http.Role;
+import io.lumeo.http.UserRole;
 import io.lumeo.s3.S3Exception.Code;
 import io.lumeo.s3.auth.AccessKey;
 
@@ -20,12 +20,12 @@ record Call(
     Payload payload,
     LoggedRequest logged) {
   /// Returns the object's file path after checking that the caller has `role` for it.
-  String path(Role role) throws S3Exception {
+  String path(UserRole role) throws S3Exception {
     return path(role, bucket, key);
   }
 
   /// Returns the authorized path of another object, or of the prefix `objectKey`.
-  String path(Role role, String objectBucket, String objectKey) throws S3Exception {
+  String path(UserRole role, String objectBucket, String objectKey) throws S3Exception {
     var path = objectBucket + "/" + objectKey;
     require(role, caller.covers(path));
     if (path.getBytes(UTF_8).length > FileVersion.MAX_PATH_BYTES) {
@@ -39,7 +39,7 @@ record Call(
   }
 
   /// Authorizes an operation that is also allowed for keys restricted to a prefix of the bucket.
-  void requireTouches(Role role) throws S3Exception {
+  void requireTouches(UserRole role) throws S3Exception {
     require(role, caller.touches(bucket));
   }
 
@@ -48,7 +48,7 @@ record Call(
     return path.substring(bucket.length() + 1);
   }
 
-  private void require(Role role, boolean isInside) throws S3Exception {
+  private void require(UserRole role, boolean isInside) throws S3Exception {
     if (!isInside) {
       throw Code.ACCESS_DENIED.because(
           "access key '%s' is limited to %s"

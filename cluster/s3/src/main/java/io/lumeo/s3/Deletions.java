@@ -4,7 +4,7 @@ import io.lumeo.cluster.files.FileStore;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.cluster.protocol.files.Precondition;
-import io.lumeo.http.Role;
+import io.lumeo.http.UserRole;
 import io.lumeo.s3.S3Exception.Code;
 import java.io.IOException;
 import java.util.List;
@@ -110,7 +110,7 @@ final class Deletions {
   }
 
   private Versioning begin(Call call) throws IOException {
-    call.requireTouches(Role.OPERATOR);
+    call.requireTouches(UserRole.OPERATOR);
     buckets.requireAndKeep(call.bucket());
     return buckets.versioning(call.bucket());
   }
@@ -136,10 +136,10 @@ final class Deletions {
     }
     var version = target.version();
     if (!versioning.isOff() && version != null) {
-      var path = call.path(Role.ADMINISTRATOR, call.bucket(), target.key());
+      var path = call.path(UserRole.ADMINISTRATOR, call.bucket(), target.key());
       return purge(versions.named(versioning, path, version), target);
     }
-    var path = call.path(Role.OPERATOR, call.bucket(), target.key());
+    var path = call.path(UserRole.OPERATOR, call.bucket(), target.key());
     if (version != null && !version.equals(Versions.NULL)) {
       throw Code.INVALID_ARGUMENT.because("the bucket is not versioned");
     }

@@ -1,6 +1,6 @@
 package io.lumeo.s3;
 
-import io.lumeo.http.PercentCoding;
+import io.lumeo.http.PercentEncoding;
 import io.lumeo.s3.S3Exception.Code;
 import org.jspecify.annotations.Nullable;
 
@@ -17,6 +17,6 @@ record KeyEncoding(@Nullable String type) {
   }
 
   @Nullable String encode(@Nullable String key) {
-    return type == null || key == null ? key : PercentCoding.encodePath(key);
+    return type == null || key == null ? key : PercentEncoding.encodePath(key);
   }
 }

@@ -7,7 +7,7 @@ import io.lumeo.cluster.protocol.files.FilePage;
 import io.lumeo.cluster.protocol.files.FileQuery;
 import io.lumeo.cluster.protocol.files.FileQuery.Scope;
 import io.lumeo.cluster.protocol.files.FileVersion;
-import io.lumeo.http.Role;
+import io.lumeo.http.UserRole;
 import io.lumeo.s3.S3Exception.Code;
 import java.io.IOException;
 import java.util.Base64;
@@ -101,7 +101,7 @@ final class Listings {
       throws IOException {
     var request = call.request();
     var prefix = request.parameter("prefix").orElse("");
-    var path = call.path(Role.VIEWER, call.bucket(), prefix);
+    var path = call.path(UserRole.VIEWER, call.bucket(), prefix);
     var delimiter = request.parameter("delimiter").orElse("");
     var encoding = KeyEncoding.of(request);
     int limit = Math.min(request.count("max-keys", FileQuery.MAX_LIMIT), FileQuery.MAX_LIMIT);

@@ -2,7 +2,7 @@ package io.lumeo.s3;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.lumeo.http.HeaderSyntax;
+import io.lumeo.http.HeaderValidator;
 import io.lumeo.s3.S3Exception.Code;
 import java.util.Arrays;
 import java.util.Base64;
@@ -42,7 +42,7 @@ final class Metadata {
     for (var header : request.headers().entrySet()) {
       var name = header.getKey();
       if (STANDARD.contains(name) || name.startsWith(USER)) {
-        if (!HeaderSyntax.isHeaderName(name) || !PRINTABLE.matcher(header.getValue()).matches()) {
+        if (!HeaderValidator.isHeaderName(name) || !PRINTABLE.matcher(header.getValue()).matches()) {
           throw Code.INVALID_ARGUMENT.because(
               "metadata must be ASCII; encode other characters as in RFC 2047");
         }
@@ -64,7 +64,7 @@ final class Metadata {
     var headers = new HashMap<>(Map.of("content-type", "binary/octet-stream"));
     metadata.forEach((key, value) -> {
       var name = key.toLowerCase(Locale.ROOT);
-      if (!HeaderSyntax.isHeaderName(name)) {
+      if (!HeaderValidator.isHeaderName(name)) {
         headers.merge(
             "x-amz-missing-meta", "1", (count, _) -> String.valueOf(Integer.parseInt(count) + 1));
       } else if (STANDARD.contains(name) || name.startsWith(USER)) {

@@ -2,7 +2,7 @@ package io.lumeo.s3;
 
 import io.lumeo.cluster.files.FileStore;
 import io.lumeo.cluster.protocol.files.FileVersion;
-import io.lumeo.http.Role;
+import io.lumeo.http.UserRole;
 import io.lumeo.s3.S3Exception.Code;
 import io.lumeo.s3.checksum.Checksum;
 import java.io.BufferedInputStream;
@@ -26,7 +26,7 @@ final class ObjectOperations {
   }
 
   Response put(Call call) throws IOException {
-    var path = call.path(Role.OPERATOR);
+    var path = call.path(UserRole.OPERATOR);
     var metadata = new HashMap<>(Metadata.of(call.request()));
     var precondition = Conditions.ofWrite(call.request(), files, path);
     var body =
@@ -105,7 +105,7 @@ final class ObjectOperations {
 
   /// Copies only metadata, so there is no size limit.
   Response copy(Call call) throws IOException {
-    var path = call.path(Role.OPERATOR);
+    var path = call.path(UserRole.OPERATOR);
     return versions.use(() -> versions.source(call), source -> copy(call, source, path));
   }
 

@@ -1,12 +1,12 @@
 package io.lumeo.s3;
 
-import io.lumeo.http.Exchange;
+import io.lumeo.http.ServerExchange;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /// Detects a client that transfers less than 1 MiB/s. Only time spent waiting for the client
 /// counts, not time spent waiting for the cluster, and a fast start earns no credit. Thread-safe.
-final class Pace implements Exchange.Watcher {
+final class Pace implements ServerExchange.TransferListener {
   private static final long BYTES_A_SECOND = 1 << 20;
   private static final long GRACE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
@@ -25,14 +25,14 @@ final class Pace implements Exchange.Watcher {
   }
 
   @Override
-  public synchronized void transferBegins() {
+  public synchronized void onTransferStart() {
     waiting = true;
     sinceNanos = nanos.getAsLong();
   }
 
   /// The lag is capped, so that a client that speeds up can recover.
   @Override
-  public synchronized void transferEnded(int bytes) {
+  public synchronized void onTransferEnd(int bytes) {
     long earnedNanos = TimeUnit.SECONDS.toNanos(bytes) / BYTES_A_SECOND;
     behindNanos = Math.clamp(behindNow() - earnedNanos, 0, 2 * GRACE_NANOS);
     waiting = false;

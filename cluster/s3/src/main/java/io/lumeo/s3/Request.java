@@ -1,6 +1,6 @@
 package io.lumeo.s3;
 
-import io.lumeo.http.PercentCoding;
+import io.lumeo.http.PercentEncoding;
 import io.lumeo.s3.S3Exception.Code;
 import java.io.IOException;
 import java.io.InputStream;
@@ -33,7 +33,7 @@ public record Request(
       throw Code.INVALID_URI.because("the path must begin with a slash");
     }
     return new Request(
-        method, PercentCoding.decode(path), PercentCoding.parameters(query), headers, body);
+        method, PercentEncoding.decode(path), PercentEncoding.parameters(query), headers, body);
   }
 
   public Optional<String> header(String name) {

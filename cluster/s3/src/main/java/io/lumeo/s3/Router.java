@@ -1,7 +1,7 @@
 package io.lumeo.s3;
 
 import io.lumeo.cluster.files.FileStore;
-import io.lumeo.http.PercentCoding;
+import io.lumeo.http.PercentEncoding;
 import io.lumeo.s3.S3Exception.Code;
 import java.io.IOException;
 import java.time.InstantSource;
@@ -111,7 +111,7 @@ final class Router {
     return request.query().keySet().stream()
         .filter(name -> !ARGUMENT.matcher(name).matches())
         .sorted()
-        .map(name -> " ?" + PercentCoding.encode(name))
+        .map(name -> " ?" + PercentEncoding.encode(name))
         .collect(Collectors.joining("", request.method(), ""));
   }
 

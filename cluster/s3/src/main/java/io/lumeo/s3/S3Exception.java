@@ -2,8 +2,8 @@ package io.lumeo.s3;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.cluster.protocol.ClusterException;
-import io.lumeo.http.HttpProblem;
-import io.lumeo.http.ReceivedBody;
+import io.lumeo.http.HttpProblemException;
+import io.lumeo.http.HttpRequestBody;
 import io.lumeo.problem.ProblemCode;
 import java.io.IOException;
 import java.util.Map;
@@ -79,9 +79,9 @@ public final class S3Exception extends IOException {
   public static S3Exception of(Exception failure) {
     return switch (failure) {
       case S3Exception refusal -> refusal;
-      case ReceivedBody.TruncatedException truncated ->
+      case HttpRequestBody.TruncatedException truncated ->
           Code.INCOMPLETE_BODY.because(truncated.problem().detail());
-      case HttpProblem malformed -> of(malformed);
+      case HttpProblemException malformed -> of(malformed);
       case StorageException.InvalidArgument invalid ->
           Code.INVALID_ARGUMENT.because(invalid.problem().detail());
       case ClusterException cluster -> of(cluster);
@@ -89,7 +89,7 @@ public final class S3Exception extends IOException {
     };
   }
 
-  private static S3Exception of(HttpProblem malformed) {
+  private static S3Exception of(HttpProblemException malformed) {
     var code =
         malformed.problem().code() == ProblemCode.INVALID_ARGUMENT
             ? Code.INVALID_URI

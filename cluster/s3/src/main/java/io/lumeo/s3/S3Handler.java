@@ -2,10 +2,10 @@ package io.lumeo.s3;
 
 import io.lumeo.cluster.files.FileStore;
 import io.lumeo.cluster.protocol.RequestLog;
-import io.lumeo.http.Answer;
-import io.lumeo.http.Exchange;
+import io.lumeo.http.ApiResponse;
+import io.lumeo.http.ServerExchange;
 import io.lumeo.http.HttpServer;
-import io.lumeo.http.PercentCoding;
+import io.lumeo.http.PercentEncoding;
 import io.lumeo.s3.S3Exception.Code;
 import io.lumeo.s3.auth.AccessKeys;
 import io.lumeo.s3.auth.Signature;
@@ -38,7 +38,7 @@ final class S3Handler implements HttpServer.Handler {
   }
 
   @Override
-  public Answer answer(io.lumeo.http.Request received) {
+  public ApiResponse handle(io.lumeo.http.HttpServerRequest received) {
     var logged =
         new LoggedRequest(
             log, received.id(), received.address(), received.method(), received.rawPath());
@@ -46,12 +46,12 @@ final class S3Handler implements HttpServer.Handler {
     logged.answered(response);
     received.exchange().onClose(() -> close(response));
     var answer =
-        Answer.flowing("", response.lengthBytes(), out -> write(response, out))
+        ApiResponse.streaming("", response.lengthBytes(), out -> write(response, out))
             .withStatus(response.status());
     for (var header : response.headers().entrySet()) {
-      answer = answer.with(header.getKey(), header.getValue());
+      answer = answer.withHeader(header.getKey(), header.getValue());
     }
-    return answer.with("x-amz-request-id", received.id());
+    return answer.withHeader("x-amz-request-id", received.id());
   }
 
   /// The flush starts the response: a failure then closes the connection, and S3 clients retry.
@@ -70,7 +70,7 @@ final class S3Handler implements HttpServer.Handler {
     }
   }
 
-  private Response answerOrRefusal(io.lumeo.http.Request received, LoggedRequest logged) {
+  private Response answerOrRefusal(io.lumeo.http.HttpServerRequest received, LoggedRequest logged) {
     var id = received.id();
     try {
       var request =
@@ -89,14 +89,14 @@ final class S3Handler implements HttpServer.Handler {
               .formatted(
                   id,
                   received.method(),
-                  PercentCoding.encodePath(received.rawPath()),
+                  PercentEncoding.encodePath(received.rawPath()),
                   refusal.code().text);
       LOG.log(refusal.code() == Code.INTERNAL_ERROR ? Level.ERROR : Level.DEBUG, what, e);
       return Response.of(refusal, id);
     }
   }
 
-  private Response route(Request signed, Exchange exchange, LoggedRequest logged)
+  private Response route(Request signed, ServerExchange exchange, LoggedRequest logged)
       throws IOException {
     var request = signed.hoisted().inPathStyle(domain);
     logged.understood(request);
@@ -108,9 +108,9 @@ final class S3Handler implements HttpServer.Handler {
                     "the access key is unknown, revoked, expired, or suspended after a restore"));
     var chain = signature.verify(issued.secret());
     logged.signedBy(issued.key());
-    exchange.authenticated("key " + signature.keyId());
+    exchange.markAuthenticated("key " + signature.keyId());
     var pace = new Pace(System::nanoTime);
-    exchange.watch(pace);
+    exchange.setTransferListener(pace);
     exchange.onClose(admission.enter(signature.keyId(), pace, exchange::disconnect));
     var names = request.path().substring(1).split("/", 2);
     var key = names.length == 2 ? names[1] : "";

@@ -3,7 +3,7 @@ package io.lumeo.s3;
 import io.lumeo.block.StorageException;
 import io.lumeo.cluster.files.FileStore;
 import io.lumeo.cluster.protocol.RequestLog;
-import io.lumeo.http.Certificates;
+import io.lumeo.http.TlsCertificateFiles;
 import io.lumeo.http.HttpLimits;
 import io.lumeo.http.HttpServer;
 import java.io.IOException;
@@ -35,7 +35,7 @@ public final class S3Server implements AutoCloseable {
   public static S3Server start(
       InetSocketAddress address,
       @Nullable String domain,
-      @Nullable Certificates certificates,
+      @Nullable TlsCertificateFiles certificates,
       FileStore files,
       RequestLog log)
       throws IOException {

@@ -4,8 +4,8 @@ import io.lumeo.cluster.files.FileStore;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.cluster.protocol.files.Upload;
-import io.lumeo.http.PercentCoding;
-import io.lumeo.http.Role;
+import io.lumeo.http.PercentEncoding;
+import io.lumeo.http.UserRole;
 import io.lumeo.s3.S3Exception.Code;
 import io.lumeo.s3.checksum.Checksum;
 import io.lumeo.s3.checksum.UploadChecksum;
@@ -32,7 +32,7 @@ final class Uploads {
   }
 
   Response begin(Call call) throws IOException {
-    var path = call.path(Role.OPERATOR);
+    var path = call.path(UserRole.OPERATOR);
     var checksum =
         UploadChecksum.of(call.request().headers()).map(UploadChecksum::fields).orElse(Map.of());
     var metadata = new HashMap<>(Metadata.of(call.request()));
@@ -44,7 +44,7 @@ final class Uploads {
   }
 
   Response putPart(Call call) throws IOException {
-    var upload = existing(call, Role.OPERATOR);
+    var upload = existing(call, UserRole.OPERATOR);
     var wanted = UploadChecksum.of(upload.metadata()).map(UploadChecksum::algorithm).orElse(null);
     var headers = new HashMap<String, String>();
     var checksum = new AtomicReference<>("");
@@ -63,7 +63,7 @@ final class Uploads {
 
   /// The bytes pass through the gateway, because the part's ETag is their MD5.
   Response copyPart(Call call) throws IOException {
-    var upload = existing(call, Role.OPERATOR);
+    var upload = existing(call, UserRole.OPERATOR);
     return versions.use(() -> versions.source(call), source -> copyPart(call, source, upload));
   }
 
@@ -91,12 +91,12 @@ final class Uploads {
   }
 
   Response complete(Call call) throws IOException {
-    var upload = find(call, Role.OPERATOR);
+    var upload = find(call, UserRole.OPERATOR);
     var list = PartList.of(Element.read(call.payload(), "CompleteMultipartUpload"));
     var file = upload.isPresent() ? complete(call, upload.get(), list) : completed(call, list);
     var result =
         result("CompleteMultipartUploadResult", call)
-            .add("Location", "/" + PercentCoding.encodePath(file.path()))
+            .add("Location", "/" + PercentEncoding.encodePath(file.path()))
             .add("ETag", Conditions.quoted(file.etag()));
     Checksum.Value.in(file.metadata())
         .ifPresent(sum ->
@@ -105,12 +105,12 @@ final class Uploads {
   }
 
   Response abort(Call call) throws IOException {
-    files.abortUpload(existing(call, Role.OPERATOR).id());
+    files.abortUpload(existing(call, UserRole.OPERATOR).id());
     return Response.empty(204);
   }
 
   Response parts(Call call) throws IOException {
-    var upload = existing(call, Role.VIEWER);
+    var upload = existing(call, UserRole.VIEWER);
     int after = call.request().count("part-number-marker", 0);
     int limit = Math.min(call.request().count("max-parts", MAX_LISTED), MAX_LISTED);
     var algorithm = UploadChecksum.of(upload.metadata()).map(UploadChecksum::algorithm);
@@ -134,7 +134,7 @@ final class Uploads {
   Response list(Call call) throws IOException {
     var request = call.request();
     var prefix = request.parameter("prefix").orElse("");
-    var path = call.path(Role.VIEWER, call.bucket(), prefix);
+    var path = call.path(UserRole.VIEWER, call.bucket(), prefix);
     var delimiter = request.parameter("delimiter").orElse("");
     var marker = request.parameter("key-marker").orElse("");
     var idMarker = request.parameter("upload-id-marker").orElse("");
@@ -198,17 +198,17 @@ final class Uploads {
   /// Handles a retry by a client that lost the response.
   private FileVersion completed(Call call, PartList list) throws IOException {
     return files
-        .head(call.path(Role.OPERATOR))
+        .head(call.path(UserRole.OPERATOR))
         .filter(file -> list.etag().equals(Optional.of(file.etag())))
         .orElseThrow(Uploads::missing);
   }
 
-  private Upload existing(Call call, Role role) throws IOException {
+  private Upload existing(Call call, UserRole role) throws IOException {
     return find(call, role).orElseThrow(Uploads::missing);
   }
 
   /// Upload IDs are cluster-wide, so the path must match too.
-  private Optional<Upload> find(Call call, Role role) throws IOException {
+  private Optional<Upload> find(Call call, UserRole role) throws IOException {
     var path = call.path(role);
     var id = id(call.request().parameter("uploadId").orElse(""));
     return id.isEmpty()

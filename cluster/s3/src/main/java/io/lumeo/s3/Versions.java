@@ -4,8 +4,8 @@ import io.lumeo.cluster.files.FileStore;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.files.FileQuery;
 import io.lumeo.cluster.protocol.files.FileVersion;
-import io.lumeo.http.PercentCoding;
-import io.lumeo.http.Role;
+import io.lumeo.http.PercentEncoding;
+import io.lumeo.http.UserRole;
 import io.lumeo.s3.S3Exception.Code;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -44,18 +44,18 @@ final class Versions {
 
   /// The object that a call reads.
   FileVersion target(Call call) throws IOException {
-    return existing(call.bucket(), call.path(Role.VIEWER), call.request().query().get("versionId"));
+    return existing(call.bucket(), call.path(UserRole.VIEWER), call.request().query().get("versionId"));
   }
 
   /// The object that a call copies, if its conditions hold.
   FileVersion source(Call call) throws IOException {
     var sides = call.request().header(COPY_SOURCE).orElse("").split("\\?", 2);
-    var names = PercentCoding.decode(sides[0]).replaceFirst("^/", "").split("/", 2);
+    var names = PercentEncoding.decode(sides[0]).replaceFirst("^/", "").split("/", 2);
     if (names.length < 2 || names[1].isEmpty() || !Buckets.isName(names[0])) {
       throw Code.INVALID_ARGUMENT.because("invalid copy source: expected BUCKET/KEY");
     }
-    var version = sides.length == 2 ? PercentCoding.parameters(sides[1]).get("versionId") : null;
-    var file = existing(names[0], call.path(Role.VIEWER, names[0], names[1]), version);
+    var version = sides.length == 2 ? PercentEncoding.parameters(sides[1]).get("versionId") : null;
+    var file = existing(names[0], call.path(UserRole.VIEWER, names[0], names[1]), version);
     var conditions = new Conditions(call.request(), COPY_SOURCE + "-");
     conditions.requireMatch(file);
     if (conditions.isNotModified(file)) {

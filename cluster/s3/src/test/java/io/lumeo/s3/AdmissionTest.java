@@ -3,8 +3,8 @@ package io.lumeo.s3;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.lumeo.http.ConnectionLimits;
-import io.lumeo.http.Exchange;
+import io.lumeo.http.HttpConnectionLimiter;
+import io.lumeo.http.ServerExchange;
 import io.lumeo.http.HttpLimits;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -128,10 +128,10 @@ class AdmissionTest {
             nanos += Duration.ofMillis(millisASlice).toNanos();
           }
         };
-    var connections = new ConnectionLimits(HttpLimits.DEFAULT, Set.of());
+    var connections = new HttpConnectionLimiter(HttpLimits.DEFAULT, Set.of());
     var end = new InetSocketAddress(0);
-    try (var exchange = new Exchange(connections, new ConnectionLimits.Ends(end, end))) {
-      exchange.watch(pace);
+    try (var exchange = new ServerExchange(connections, new HttpConnectionLimiter.Endpoints(end, end))) {
+      exchange.setTransferListener(pace);
       exchange.body(client).write(new byte[mebibytes << 20]);
     } finally {
       connections.closeAll();
@@ -142,7 +142,7 @@ class AdmissionTest {
     var clients = new ArrayList<Client>();
     for (var key : keys) {
       clients.add(new Client(key));
-      clients.getLast().pace.transferBegins();
+      clients.getLast().pace.onTransferStart();
     }
     return clients;
   }

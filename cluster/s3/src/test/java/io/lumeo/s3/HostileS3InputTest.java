@@ -4,8 +4,8 @@ import static io.lumeo.s3.auth.SignatureTest.refused;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.lumeo.http.HeaderSyntax;
-import io.lumeo.http.PercentCoding;
+import io.lumeo.http.HeaderValidator;
+import io.lumeo.http.PercentEncoding;
 import io.lumeo.s3.S3Exception.Code;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -41,11 +41,11 @@ class HostileS3InputTest {
 
   @Test
   void anAddressHasOneMeaning() throws IOException {
-    assertThat(PercentCoding.decode("a+b%2B%E9%94%AE")).isEqualTo("a+b+键");
+    assertThat(PercentEncoding.decode("a+b%2B%E9%94%AE")).isEqualTo("a+b+键");
     for (var hostile : List.of("%", "%4", "%zz", "%C0%AF", "%ED%A0%80", "é")) {
-      refused(Code.INVALID_URI, () -> PercentCoding.decode(hostile));
+      refused(Code.INVALID_URI, () -> PercentEncoding.decode(hostile));
     }
-    refused(Code.INVALID_ARGUMENT, () -> PercentCoding.parameters("prefix=mine/&%70refix="));
+    refused(Code.INVALID_ARGUMENT, () -> PercentEncoding.parameters("prefix=mine/&%70refix="));
   }
 
   @Test
@@ -55,7 +55,7 @@ class HostileS3InputTest {
                 Map.of("host", "a"),
                 Map.of("content-length", "5"),
                 Map.of("transfer-encoding", "chunked")))
-        .allMatch(HeaderSyntax::hasOneEnd);
+        .allMatch(HeaderValidator::hasUnambiguousFraming);
     assertThat(
             List.of(
                 Map.of("content-length", "5", "transfer-encoding", "chunked"),
@@ -64,7 +64,7 @@ class HostileS3InputTest {
                 Map.of("transfer-encoding", "identity,chunked"),
                 Map.of("transfer-encoding ", "chunked"),
                 Map.of("note", "a\nContent-Length: 5")))
-        .noneMatch(HeaderSyntax::hasOneEnd);
+        .noneMatch(HeaderValidator::hasUnambiguousFraming);
   }
 
   @Test

@@ -69,13 +69,13 @@ import org.jspecify.annotations.Nullable;
 /// @param resolver returns the only addresses to connect to, so no proxy is used; null for the
 ///   JVM's name service and proxy settings. TLS verifies the name in the URI either way
 public record HttpClient(
-    Duration timeout, int maxBodyBytes, @Nullable SSLContext tls, @Nullable Resolver resolver) {
+    Duration timeout, int maxBodyBytes, @Nullable SSLContext tls, @Nullable HostResolver resolver) {
   private static final Http1Config HEAD_LIMITS =
       Http1Config.custom().setMaxLineLength(16 << 10).setMaxHeaderCount(100).build();
 
   /// Resolves a host name, once per request.
   @FunctionalInterface
-  public interface Resolver {
+  public interface HostResolver {
     /// Returns the addresses to connect to.
     ///
     /// @throws UnknownHostException if the host has no usable address

@@ -40,22 +40,22 @@ public final class HttpServer implements AutoCloseable {
   private static final Duration STOP_GRACE = Duration.ofSeconds(5);
 
   /// Helidon's default.
-  private static final int MOST_HEADERS_KIB = 16;
+  private static final int MAX_HEADERS_KIB = 16;
 
   /// A file name of 1,024 bytes is three times as long when encoded, and a listing names two.
   static final int MAX_REQUEST_LINE_BYTES = 16 << 10;
 
   private final Profile profile;
-  private final Proxies proxies;
-  private final ConnectionLimits connections;
+  private final TrustedProxies proxies;
+  private final HttpConnectionLimiter connections;
   private final Http1Config protocol;
   private final ListenerConfig accepted;
   private final List<WebServer> listeners = new ArrayList<>();
-  private final List<CertificateWatch> watches = new ArrayList<>();
+  private final List<CertificateReloader> reloaders = new ArrayList<>();
 
   /// The requests that a server accepts.
   public enum Profile {
-    /// Strictly validated requests with bodies of at most [ReceivedBody#LONGEST_BYTES].
+    /// Strictly validated requests with bodies of at most [HttpRequestBody#MAX_BYTES].
     API,
     /// Bodies of any size. Paths and headers are user data that the handler validates: Helidon
     /// would refuse an object with a `Content-Encoding`, for example.
@@ -68,17 +68,17 @@ public final class HttpServer implements AutoCloseable {
     /// Returns the response to a request.
     ///
     /// @throws IOException to send an [ErrorResponse]
-    Answer answer(Request request) throws IOException;
+    ApiResponse handle(HttpServerRequest request) throws IOException;
 
     /// Converts a failure to an [ErrorResponse], and logs an unexpected one.
-    default Answer answerOrError(Request request) {
+    default ApiResponse handleOrError(HttpServerRequest request) {
       try {
-        return answer(request);
+        return handle(request);
       } catch (IOException e) {
-        return Answer.of(e);
+        return ApiResponse.of(e);
       } catch (RuntimeException e) {
         LOG.log(Level.ERROR, request + " failed", e);
-        return Answer.of(e);
+        return ApiResponse.of(e);
       }
     }
   }
@@ -88,9 +88,9 @@ public final class HttpServer implements AutoCloseable {
   /// @param proxies the trusted reverse proxies
   public HttpServer(Profile profile, HttpLimits limits, Set<InetAddress> proxies) {
     this.profile = profile;
-    this.proxies = new Proxies(proxies);
-    this.connections = new ConnectionLimits(limits, proxies);
-    var http = Http1Config.builder().addReceiveListener(HttpAdapter.LISTENER);
+    this.proxies = new TrustedProxies(proxies);
+    this.connections = new HttpConnectionLimiter(limits, proxies);
+    var http = Http1Config.builder().addReceiveListener(HelidonHandlerAdapter.LISTENER);
     if (profile == Profile.FILES) {
       http.maxPrologueLength(MAX_REQUEST_LINE_BYTES)
           .validatePath(false)
@@ -107,7 +107,7 @@ public final class HttpServer implements AutoCloseable {
   /// @param certificates are reloaded when their files change; null for plain HTTP
   /// @throws BindException if the address is in use or not of this machine
   public synchronized InetSocketAddress listen(
-      InetSocketAddress address, @Nullable Certificates certificates, Handler handler)
+      InetSocketAddress address, @Nullable TlsCertificateFiles certificates, Handler handler)
       throws IOException {
     // Helidon only logs why it cannot bind.
     try (var probe = new ServerSocket()) {
@@ -131,7 +131,7 @@ public final class HttpServer implements AutoCloseable {
     }
     listeners.add(listener);
     if (certificates != null) {
-      watches.add(new CertificateWatch(certificates, listener::reloadTls));
+      reloaders.add(new CertificateReloader(certificates, listener::reloadTls));
     }
     return new InetSocketAddress(address.getAddress(), listener.port());
   }
@@ -144,15 +144,15 @@ public final class HttpServer implements AutoCloseable {
   public void serve(Socket socket, InputStream in, OutputStream out, Handler handler)
       throws IOException {
     socket.setSoTimeout(0); // every transfer has a deadline
-    var ends = connections.enter(socket);
-    var headTimeout = connections.closeAfterTimeout(ends);
+    var endpoints = connections.register(socket);
+    var headTimeout = connections.closeAfterTimeout(endpoints);
     Handler once =
         request -> {
           headTimeout.cancel(false);
-          return handler.answerOrError(request).with("Connection", "close");
+          return handler.handleOrError(request).withHeader("Connection", "close");
         };
     try {
-      var context = new AcceptedConnection(socket, in, out, accepted, routing(once));
+      var context = new HelidonConnectionAdapter(socket, in, out, accepted, routing(once));
       Http1ConnectionSelector.builder()
           .config(protocol)
           .build()
@@ -165,39 +165,39 @@ public final class HttpServer implements AutoCloseable {
       throw new InterruptedIOException("the server is stopping");
     } finally {
       headTimeout.cancel(false);
-      connections.close(ends);
+      connections.close(endpoints);
     }
   }
 
   /// Stops listening, gives running requests a few seconds, and closes all connections.
   @Override
   public synchronized void close() {
-    watches.forEach(CertificateWatch::close);
+    reloaders.forEach(CertificateReloader::close);
     listeners.forEach(WebServer::stop);
     connections.closeAll();
   }
 
   private HttpRouting.Builder routing(Handler handler) {
-    return HttpRouting.builder().any(new HttpAdapter(handler, proxies, connections)::handle);
+    return HttpRouting.builder().any(new HelidonHandlerAdapter(handler, proxies, connections)::handle);
   }
 
   private <B extends ListenerConfig.BuilderBase<B, ?>> B configure(B listener) {
-    var refusals = DirectHandlers.builder();
+    var errorHandlers = DirectHandlers.builder();
     for (var event : DirectHandler.EventType.values()) {
-      refusals.addHandler(event, HttpServer::refuse);
+      errorHandlers.addHandler(event, HttpServer::reject);
     }
     return listener
         .protocolsDiscoverServices(false)
         .addProtocol(protocol)
         .mediaContext(MediaContext.create())
         .contentEncoding(ContentEncodingContext.create())
-        .maxPayloadSize(profile == Profile.API ? ReceivedBody.LONGEST_BYTES : -1)
-        .directHandlers(refusals.build());
+        .maxPayloadSize(profile == Profile.API ? HttpRequestBody.MAX_BYTES : -1)
+        .directHandlers(errorHandlers.build());
   }
 
   /// Responds to a request that never reached a handler: malformed, too large or of an unsupported
   /// version.
-  private static DirectHandler.TransportResponse refuse(
+  private static DirectHandler.TransportResponse reject(
       DirectHandler.TransportRequest request,
       DirectHandler.EventType event,
       Status status,
@@ -216,7 +216,7 @@ public final class HttpServer implements AutoCloseable {
           case BAD_REQUEST ->
               ("%s: expected HTTP/1.1 with one Host header, one body length and at most %d"
                   + " KiB of headers")
-                  .formatted(status.reasonPhrase(), MOST_HEADERS_KIB);
+                  .formatted(status.reasonPhrase(), MAX_HEADERS_KIB);
           default -> status.reasonPhrase();
         };
     var problem = ErrorResponse.of(kind, detail);

@@ -10,5 +10,5 @@ public interface ProgressListener {
   boolean update(long done, long total);
 
   /// Reports the id of the plan that executes the request.
-  default void isDoneBy(String plan) {}
+  default void linkPlan(String plan) {}
 }

@@ -31,7 +31,7 @@ class HttpClientTest {
   @ParameterizedTest
   @ValueSource(ints = {302, 307, 429, 503})
   void aRequestIsNeitherRedirectedNorRetried(int status) throws IOException {
-    assertThat(get(10, Answer.nothing().withStatus(status).with("Location", "/other")).status())
+    assertThat(get(10, ApiResponse.noContent().withStatus(status).withHeader("Location", "/other")).status())
         .isEqualTo(status);
     assertThat(paths).containsExactly("/first");
   }
@@ -39,7 +39,7 @@ class HttpClientTest {
   @Test
   void anEndlessBodyIsAnErrorUnlessOnlyTheStatusIsWanted() throws IOException {
     var endless =
-        Answer.flowing(
+        ApiResponse.streaming(
             "text/plain",
             out -> {
               while (true) {
@@ -53,7 +53,7 @@ class HttpClientTest {
     assertThat(get(0, endless).status()).isEqualTo(200);
   }
 
-  private HttpClient.Response get(int maxBodyBytes, Answer answer) throws IOException {
+  private HttpClient.Response get(int maxBodyBytes, ApiResponse response) throws IOException {
     var loopback = InetAddress.getLoopbackAddress();
     var address =
         server.listen(
@@ -61,7 +61,7 @@ class HttpClientTest {
             null,
             request -> {
               paths.add(request.rawPath());
-              return answer;
+              return response;
             });
     return new HttpClient(
             Duration.ofMinutes(1), maxBodyBytes, null, _ -> new InetAddress[] {loopback})

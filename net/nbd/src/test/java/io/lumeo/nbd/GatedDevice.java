@@ -11,7 +11,7 @@ import java.util.concurrent.TimeUnit;
 /// Other I/O completes immediately.
 public final class GatedDevice extends ForwardingDevice {
   private static final int GATED_BYTES = 4096;
-  private static final long PATIENCE_SECONDS = Timeouts.HANG.toSeconds();
+  private static final long TIMEOUT_SECONDS = Timeouts.HANG.toSeconds();
 
   private final Semaphore waiting = new Semaphore(0);
   private final Semaphore gate = new Semaphore(0);
@@ -22,7 +22,7 @@ public final class GatedDevice extends ForwardingDevice {
 
   /// Waits until `count` more calls wait at the gate.
   public void awaitWaiting(int count) throws InterruptedException {
-    if (!waiting.tryAcquire(count, PATIENCE_SECONDS, TimeUnit.SECONDS)) {
+    if (!waiting.tryAcquire(count, TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
       throw new AssertionError("too few calls wait: " + waiting.availablePermits());
     }
   }

@@ -3,11 +3,11 @@ package io.lumeo.nbd;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.block.ExtentState;
-import io.lumeo.nbd.RawClient.SimpleReply;
+import io.lumeo.nbd.RawNbdClient.SimpleReply;
 import io.lumeo.nbd.client.NbdClient;
-import io.lumeo.nbd.protocol.Command;
-import io.lumeo.nbd.protocol.Protocol;
-import io.lumeo.nbd.server.ServerFixture;
+import io.lumeo.nbd.protocol.NbdCommand;
+import io.lumeo.nbd.protocol.NbdProtocol;
+import io.lumeo.nbd.server.NbdServerFixture;
 import io.lumeo.testing.CrashingDisk;
 import io.lumeo.thin.ThinPool;
 import io.lumeo.thin.PoolClock;
@@ -37,7 +37,7 @@ class LargeRequestsTest {
   private static final ThinId VOLUME = new ThinId(0);
 
   private ThinPool pool;
-  private ServerFixture server;
+  private NbdServerFixture server;
 
   @BeforeEach
   void serveAPool() throws IOException {
@@ -46,7 +46,7 @@ class LargeRequestsTest {
     ThinPool.format(metadata, data, BLOCK);
     pool = ThinPool.open(metadata, data, PoolOptions.DEFAULT, PoolClock.system());
     pool.createThin(VOLUME);
-    server = ServerFixture.of(pool.openDevice(VOLUME, SIZE, false, null));
+    server = NbdServerFixture.of(pool.openDevice(VOLUME, SIZE, false, null));
   }
 
   @AfterEach
@@ -56,21 +56,21 @@ class LargeRequestsTest {
   }
 
   /// A reported extent: its offset, length and flags.
-  private record Told(long offset, long lengthBytes, int flags) {
+  private record ReportedExtent(long offset, long lengthBytes, int flags) {
     boolean isHole() {
-      return (flags & Protocol.STATE_HOLE) != 0;
+      return (flags & NbdProtocol.STATE_HOLE) != 0;
     }
   }
 
   /// Exactly the advertised maximum.
   @Test
-  void aWriteOfAllThatIsAnnouncedIsTaken() throws IOException {
+  void writeOfTheMaximumPayloadIsAccepted() throws IOException {
     var payload = new byte[32 << 20];
     new Random(1).nextBytes(payload);
     try (var client = server.simple()) {
       client.write(0, 1, 7, payload);
       assertThat(client.simpleReply()).isEqualTo(new SimpleReply(0, 1));
-      client.request(Command.READ, 0, 2, 7, payload.length);
+      client.request(NbdCommand.READ, 0, 2, 7, payload.length);
       assertThat(client.simpleReply()).isEqualTo(new SimpleReply(0, 2));
       assertThat(Arrays.equals(client.receive(payload.length).array(), payload)).isTrue();
     }
@@ -79,16 +79,16 @@ class LargeRequestsTest {
   @ParameterizedTest
   @ValueSource(longs = {Integer.MAX_VALUE, 1L << 31, (1L << 31) + 1, LONGEST - 511, LONGEST})
   void trimFreesTheWholeRangeAndNothingBeyond(long lengthBytes) throws IOException {
-    clears(Command.TRIM, lengthBytes);
+    clears(NbdCommand.TRIM, lengthBytes);
   }
 
   @ParameterizedTest
   @ValueSource(longs = {Integer.MAX_VALUE, 1L << 31, (1L << 31) + 1, LONGEST - 511, LONGEST})
   void writeZeroesClearsTheWholeRangeAndNothingBeyond(long lengthBytes) throws IOException {
-    clears(Command.WRITE_ZEROES, lengthBytes);
+    clears(NbdCommand.WRITE_ZEROES, lengthBytes);
   }
 
-  private void clears(Command command, long lengthBytes) throws IOException {
+  private void clears(NbdCommand command, long lengthBytes) throws IOException {
     long offset = 3L * BLOCK + 100;
     long end = offset + lengthBytes;
     long[] whole = {10L * BLOCK, (1L << 31) - BLOCK, (end / BLOCK - 1) * BLOCK};
@@ -118,39 +118,39 @@ class LargeRequestsTest {
   }
 
   @Test
-  void theStatusOfTheLongestRangeIsTold() throws IOException {
+  void statusOfTheMaximumRangeIsReported() throws IOException {
     mark(1L << 30);
     mark(LONGEST / BLOCK * BLOCK);
     mark(6L << 30);
     try (var client = server.structured()) {
       assertThat(status(client, 0, LONGEST, 0))
           .containsExactly(
-              new Told(0, 1L << 30, 3),
-              new Told(1L << 30, BLOCK, 0),
-              new Told((1L << 30) + BLOCK, (3L << 30) - 2 * BLOCK, 3),
-              new Told((4L << 30) - BLOCK, BLOCK - 1, 0));
-      assertThat(status(client, (2L << 30) + 1, LONGEST, Protocol.CMD_FLAG_REQ_ONE))
-          .containsExactly(new Told((2L << 30) + 1, (2L << 30) - BLOCK - 1, 3));
+              new ReportedExtent(0, 1L << 30, 3),
+              new ReportedExtent(1L << 30, BLOCK, 0),
+              new ReportedExtent((1L << 30) + BLOCK, (3L << 30) - 2 * BLOCK, 3),
+              new ReportedExtent((4L << 30) - BLOCK, BLOCK - 1, 0));
+      assertThat(status(client, (2L << 30) + 1, LONGEST, NbdProtocol.CMD_FLAG_REQ_ONE))
+          .containsExactly(new ReportedExtent((2L << 30) + 1, (2L << 30) - BLOCK - 1, 3));
     }
   }
 
   @Test
   void theStatusOfOneHoleOfTheLongestRangeIsOneExtent() throws IOException {
     try (var client = server.structured()) {
-      assertThat(status(client, 1, LONGEST, 0)).containsExactly(new Told(1, LONGEST, 3));
+      assertThat(status(client, 1, LONGEST, 0)).containsExactly(new ReportedExtent(1, LONGEST, 3));
       assertThat(status(client, SIZE - LONGEST, LONGEST, 0))
-          .containsExactly(new Told(SIZE - LONGEST, LONGEST, 3));
+          .containsExactly(new ReportedExtent(SIZE - LONGEST, LONGEST, 3));
     }
   }
 
   /// The reply has the maximum size, and the client continues from its end.
   @Test
-  void theStatusOfMoreExtentsThanAnAnswerHoldsIsToldInSeveral() throws IOException {
+  void statusOfManyExtentsSpansSeveralReplies() throws IOException {
     int marks = 10_000;
     for (int i = 0; i < marks; i++) {
       server.device.write(2L * i * BLOCK, MemorySegment.ofArray(new byte[] {1}));
     }
-    var told = new ArrayList<Told>();
+    var told = new ArrayList<ReportedExtent>();
     try (var client = server.structured()) {
       var first = status(client, 0, LONGEST, 0);
       assertThat(first).hasSize(MAX_DESCRIPTORS);
@@ -161,7 +161,7 @@ class LargeRequestsTest {
     }
     assertThat(told).hasSize(2 * marks);
     for (int i = 0; i < marks; i++) {
-      assertThat(told.get(2 * i)).isEqualTo(new Told(2L * i * BLOCK, BLOCK, 0));
+      assertThat(told.get(2 * i)).isEqualTo(new ReportedExtent(2L * i * BLOCK, BLOCK, 0));
       assertThat(told.get(2 * i + 1).isHole()).isTrue();
     }
 
@@ -181,17 +181,17 @@ class LargeRequestsTest {
   }
 
   @Test
-  void whatIsLongerThanTheVolumeHasLeftIsRefusedAndDoesNothing() throws IOException {
+  void rangePastTheEndIsRejectedWithoutEffect() throws IOException {
     mark(SIZE - BLOCK);
     long offset = SIZE - LONGEST + 1;
     try (var client = server.simple()) {
-      client.request(Command.TRIM, 0, 1, offset, LONGEST);
+      client.request(NbdCommand.TRIM, 0, 1, offset, LONGEST);
       assertThat(client.simpleReply()).isEqualTo(new SimpleReply(EINVAL, 1));
-      client.request(Command.WRITE_ZEROES, 0, 2, offset, LONGEST);
+      client.request(NbdCommand.WRITE_ZEROES, 0, 2, offset, LONGEST);
       assertThat(client.simpleReply().error()).isNotZero();
-      client.request(Command.READ, 0, 3, 0, 1L << 31);
+      client.request(NbdCommand.READ, 0, 3, 0, 1L << 31);
       assertThat(client.simpleReply()).isEqualTo(new SimpleReply(EINVAL, 3));
-      client.request(Command.READ, 0, 4, 0, LONGEST);
+      client.request(NbdCommand.READ, 0, 4, 0, LONGEST);
       assertThat(client.simpleReply()).isEqualTo(new SimpleReply(EINVAL, 4));
     }
     assertThat(read(SIZE - BLOCK, BLOCK)).containsOnly(1);
@@ -210,26 +210,26 @@ class LargeRequestsTest {
     return bytes;
   }
 
-  private static List<Told> status(RawClient client, long offset, long lengthBytes, int flags)
+  private static List<ReportedExtent> status(RawNbdClient client, long offset, long lengthBytes, int flags)
       throws IOException {
-    client.request(Command.BLOCK_STATUS, flags, 9, offset, lengthBytes);
+    client.request(NbdCommand.BLOCK_STATUS, flags, 9, offset, lengthBytes);
     var chunk = client.chunk();
-    assertThat(chunk.type()).isEqualTo(Protocol.CHUNK_BLOCK_STATUS);
+    assertThat(chunk.type()).isEqualTo(NbdProtocol.CHUNK_BLOCK_STATUS);
     assertThat(chunk.done()).isTrue();
     ByteBuffer body = chunk.body();
     assertThat(body.getInt()).isEqualTo(1);
-    var told = new ArrayList<Told>();
+    var told = new ArrayList<ReportedExtent>();
     long at = offset;
     while (body.hasRemaining()) {
       long bytes = Integer.toUnsignedLong(body.getInt());
-      told.add(new Told(at, bytes, body.getInt()));
+      told.add(new ReportedExtent(at, bytes, body.getInt()));
       at += bytes;
     }
     assertThat(at).as("the end of what is told").isLessThanOrEqualTo(offset + lengthBytes);
     return told;
   }
 
-  private static long end(List<Told> told) {
+  private static long end(List<ReportedExtent> told) {
     return told.getLast().offset() + told.getLast().lengthBytes();
   }
 }

@@ -3,9 +3,9 @@ package io.lumeo.nbd;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.block.MemoryDevice;
-import io.lumeo.nbd.protocol.Command;
-import io.lumeo.nbd.protocol.Protocol;
-import io.lumeo.nbd.server.ServerFixture;
+import io.lumeo.nbd.protocol.NbdCommand;
+import io.lumeo.nbd.protocol.NbdProtocol;
+import io.lumeo.nbd.server.NbdServerFixture;
 import io.lumeo.testing.SeededTest;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -19,16 +19,16 @@ import org.junit.jupiter.api.BeforeEach;
 /// Sends untrusted input in both phases. The server must survive, release its resources and keep
 /// serving another client.
 class NbdFuzzTest {
-  private static final int STRANGERS = 20;
+  private static final int FUZZ_CLIENTS = 20;
   private static final int[] OPTIONS = {1, 2, 3, 5, 6, 7, 8, 9, 10, 11, 4, 77, -1};
 
-  private ServerFixture server;
-  private RawClient friend;
+  private NbdServerFixture server;
+  private RawNbdClient friend;
 
   @BeforeEach
   void start() throws IOException {
-    var limits = Limits.DEFAULT.withStall(Duration.ofSeconds(20));
-    server = ServerFixture.of(new MemoryDevice(ServerFixture.SIZE), limits);
+    var limits = NbdLimits.DEFAULT.withStall(Duration.ofSeconds(20));
+    server = NbdServerFixture.of(new MemoryDevice(NbdServerFixture.SIZE), limits);
     server.exports.with("fuzzed", new MemoryDevice(1 << 20));
     friend = server.structured();
     friend.write(0, 1, 0, pattern());
@@ -37,7 +37,7 @@ class NbdFuzzTest {
 
   @AfterEach
   void stop() throws IOException {
-    friend.request(Command.READ, 0, 7, 0, 4096);
+    friend.request(NbdCommand.READ, 0, 7, 0, 4096);
     assertThat(friend.chunk().data()).isEqualTo(pattern());
     friend.close();
     server.close();
@@ -47,39 +47,39 @@ class NbdFuzzTest {
   }
 
   @SeededTest
-  void garbageAfterTheGreeting(Random random) throws IOException {
-    for (int i = 0; i < STRANGERS; i++) {
+  void garbageAfterTheInitialHandshake(Random random) throws IOException {
+    for (int i = 0; i < FUZZ_CLIENTS; i++) {
       byte[] garbage = new byte[random.nextInt(3000)];
       random.nextBytes(garbage);
-      try (var stranger = stranger()) {
-        sendAndHangUp(stranger, ByteBuffer.wrap(garbage));
+      try (var fuzzClient = fuzzClient()) {
+        sendAndHangUp(fuzzClient, ByteBuffer.wrap(garbage));
       }
     }
   }
 
   @SeededTest
   void mutatedOptions(Random random) throws IOException {
-    for (int i = 0; i < STRANGERS; i++) {
+    for (int i = 0; i < FUZZ_CLIENTS; i++) {
       var bytes = ByteBuffer.allocate(200_000);
       bytes.putInt(random.nextInt(10) == 0 ? random.nextInt() : 3);
       int count = random.nextInt(8);
       for (int j = 0; j < count; j++) {
         byte[] data = optionData(random);
-        bytes.putLong(Protocol.IHAVEOPT);
+        bytes.putLong(NbdProtocol.IHAVEOPT);
         bytes.putInt(OPTIONS[random.nextInt(OPTIONS.length)]);
         bytes.putInt(random.nextInt(10) == 0 ? random.nextInt() : data.length);
         bytes.put(data);
       }
       mutate(bytes, random, 4);
-      try (var stranger = stranger()) {
-        sendAndHangUp(stranger, bytes.flip());
+      try (var fuzzClient = fuzzClient()) {
+        sendAndHangUp(fuzzClient, bytes.flip());
       }
     }
   }
 
   @SeededTest
   void mutatedRequests(Random random) throws IOException {
-    for (int i = 0; i < STRANGERS; i++) {
+    for (int i = 0; i < FUZZ_CLIENTS; i++) {
       var bytes = ByteBuffer.allocate(400_000);
       int count = random.nextInt(40);
       for (int j = 0; j < count; j++) {
@@ -88,26 +88,26 @@ class NbdFuzzTest {
       if (random.nextBoolean()) {
         mutate(bytes, random, 0);
       }
-      try (var stranger = stranger()) {
-        stranger.read(ByteBuffer.allocate(18));
-        send(stranger, negotiation(random));
-        sendAndHangUp(stranger, bytes.flip());
+      try (var fuzzClient = fuzzClient()) {
+        fuzzClient.read(ByteBuffer.allocate(18));
+        send(fuzzClient, negotiation(random));
+        sendAndHangUp(fuzzClient, bytes.flip());
       }
     }
   }
 
   private static ByteBuffer negotiation(Random random) {
-    byte[] go = RawClient.info("fuzzed");
-    byte[] contexts = RawClient.contexts("fuzzed", Protocol.BASE_ALLOCATION);
+    byte[] go = RawNbdClient.info("fuzzed");
+    byte[] contexts = RawNbdClient.contexts("fuzzed", NbdProtocol.BASE_ALLOCATION);
     var bytes = ByteBuffer.allocate(300).putInt(3);
     if (random.nextBoolean()) {
-      bytes.putLong(Protocol.IHAVEOPT).putInt(Protocol.OPT_STRUCTURED_REPLY).putInt(0);
-      bytes.putLong(Protocol.IHAVEOPT).putInt(Protocol.OPT_SET_META_CONTEXT);
+      bytes.putLong(NbdProtocol.IHAVEOPT).putInt(NbdProtocol.OPT_STRUCTURED_REPLY).putInt(0);
+      bytes.putLong(NbdProtocol.IHAVEOPT).putInt(NbdProtocol.OPT_SET_META_CONTEXT);
       bytes.putInt(contexts.length).put(contexts);
     }
     return bytes
-        .putLong(Protocol.IHAVEOPT)
-        .putInt(Protocol.OPT_GO)
+        .putLong(NbdProtocol.IHAVEOPT)
+        .putInt(NbdProtocol.OPT_GO)
         .putInt(go.length)
         .put(go)
         .flip();
@@ -115,7 +115,7 @@ class NbdFuzzTest {
 
   private static void putRequest(ByteBuffer bytes, Random random) {
     int type = random.nextInt(20) == 0 ? random.nextInt(1 << 16) : random.nextInt(8);
-    if (type == Command.DISCONNECT.type() && random.nextInt(10) != 0) {
+    if (type == NbdCommand.DISCONNECT.type() && random.nextInt(10) != 0) {
       return;
     }
     int flags = random.nextInt(3) == 0 ? random.nextInt(64) : 0;
@@ -123,13 +123,13 @@ class NbdFuzzTest {
     int length = random.nextInt(20) == 0 ? random.nextInt() : random.nextInt(8000);
     byte[] payload = new byte[type == 1 ? length & 0x1fff : 0];
     bytes.put(
-        RawClient.requestBytes(type, flags, random.nextLong(), offset, length, payload).flip());
+        RawNbdClient.requestBytes(type, flags, random.nextLong(), offset, length, payload).flip());
   }
 
   private static byte[] optionData(Random random) {
     return switch (random.nextInt(4)) {
-      case 0 -> RawClient.info("fuzzed", random.nextInt(5), random.nextInt(5));
-      case 1 -> RawClient.contexts("fuzzed", Protocol.BASE_ALLOCATION, "base:");
+      case 0 -> RawNbdClient.info("fuzzed", random.nextInt(5), random.nextInt(5));
+      case 1 -> RawNbdClient.contexts("fuzzed", NbdProtocol.BASE_ALLOCATION, "base:");
       case 2 -> new byte[random.nextInt(10_000)];
       default -> new byte[0];
     };
@@ -142,17 +142,17 @@ class NbdFuzzTest {
     }
   }
 
-  private SocketChannel stranger() throws IOException {
+  private SocketChannel fuzzClient() throws IOException {
     return SocketChannel.open(server.address());
   }
 
   /// Sends the bytes, then disconnects immediately or after reading for a while.
-  private static void sendAndHangUp(SocketChannel stranger, ByteBuffer bytes) throws IOException {
+  private static void sendAndHangUp(SocketChannel fuzzClient, ByteBuffer bytes) throws IOException {
     try {
-      send(stranger, bytes);
-      stranger.shutdownOutput();
+      send(fuzzClient, bytes);
+      fuzzClient.shutdownOutput();
       var ignored = ByteBuffer.allocate(1 << 16);
-      while (stranger.read(ignored) >= 0) {
+      while (fuzzClient.read(ignored) >= 0) {
         ignored.clear();
       }
     } catch (IOException e) {
@@ -161,9 +161,9 @@ class NbdFuzzTest {
     }
   }
 
-  private static void send(SocketChannel stranger, ByteBuffer bytes) throws IOException {
+  private static void send(SocketChannel fuzzClient, ByteBuffer bytes) throws IOException {
     while (bytes.hasRemaining()) {
-      stranger.write(bytes);
+      fuzzClient.write(bytes);
     }
   }
 

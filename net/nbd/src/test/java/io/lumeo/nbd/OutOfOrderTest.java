@@ -3,10 +3,10 @@ package io.lumeo.nbd;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.block.MemoryDevice;
-import io.lumeo.nbd.RawClient.SimpleReply;
-import io.lumeo.nbd.protocol.Command;
+import io.lumeo.nbd.RawNbdClient.SimpleReply;
+import io.lumeo.nbd.protocol.NbdCommand;
 import io.lumeo.nbd.protocol.NbdError;
-import io.lumeo.nbd.server.ServerFixture;
+import io.lumeo.nbd.server.NbdServerFixture;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.util.HashSet;
@@ -17,13 +17,13 @@ import org.junit.jupiter.api.Test;
 
 /// Tests that a request blocked on the device does not delay others on its connection.
 class OutOfOrderTest {
-  private final GatedDevice device = new GatedDevice(new MemoryDevice(ServerFixture.SIZE));
-  private ServerFixture server;
-  private RawClient client;
+  private final GatedDevice device = new GatedDevice(new MemoryDevice(NbdServerFixture.SIZE));
+  private NbdServerFixture server;
+  private RawNbdClient client;
 
   @BeforeEach
   void start() throws IOException {
-    server = ServerFixture.of(device);
+    server = NbdServerFixture.of(device);
     client = server.simple();
   }
 
@@ -37,7 +37,7 @@ class OutOfOrderTest {
 
   @Test
   void aReadThatWaitsIsOvertaken() throws Exception {
-    client.request(Command.READ, 0, 1, 0, 512);
+    client.request(NbdCommand.READ, 0, 1, 0, 512);
     device.awaitWaiting(1);
     overtake();
     device.release(1);
@@ -47,7 +47,7 @@ class OutOfOrderTest {
 
   @Test
   void aFlushThatWaitsIsOvertaken() throws Exception {
-    client.request(Command.FLUSH, 0, 1, 0, 0);
+    client.request(NbdCommand.FLUSH, 0, 1, 0, 0);
     device.awaitWaiting(1);
     overtake();
     device.release(1);
@@ -62,7 +62,7 @@ class OutOfOrderTest {
     overtake();
     device.release(2);
     assertThat(client.simpleReply()).isEqualTo(new SimpleReply(0, 1));
-    client.request(Command.READ, 0, 2, 7, 5);
+    client.request(NbdCommand.READ, 0, 2, 7, 5);
     assertThat(client.simpleReply()).isEqualTo(new SimpleReply(0, 2));
     assertThat(client.receive(5).array()).isEqualTo(payload);
   }
@@ -91,7 +91,7 @@ class OutOfOrderTest {
     }
     assertThat(cookies).hasSize(many);
     device.release(1);
-    client.request(Command.READ, 0, 99, 0, many);
+    client.request(NbdCommand.READ, 0, 99, 0, many);
     client.simpleReply();
     byte[] bytes = client.receive(many).array();
     for (int i = 0; i < many; i++) {
@@ -100,10 +100,10 @@ class OutOfOrderTest {
   }
 
   @Test
-  void whatCameWithAWriteThatWaitsIsServed() throws Exception {
+  void requestsBatchedWithABlockedWriteAreServed() throws Exception {
     var both = java.nio.ByteBuffer.allocate(1000);
-    both.put(RawClient.requestBytes(1, 0, 1, 0, 3, (byte) 1, (byte) 2, (byte) 3).flip());
-    both.put(RawClient.requestBytes(1, 0, 2, 8192, 2, (byte) 4, (byte) 5).flip());
+    both.put(RawNbdClient.requestBytes(1, 0, 1, 0, 3, (byte) 1, (byte) 2, (byte) 3).flip());
+    both.put(RawNbdClient.requestBytes(1, 0, 2, 8192, 2, (byte) 4, (byte) 5).flip());
     client.send(both);
     device.awaitWaiting(1);
     assertThat(client.simpleReply()).isEqualTo(new SimpleReply(0, 2));
@@ -112,8 +112,8 @@ class OutOfOrderTest {
   }
 
   @Test
-  void aFailureOfAWriteThatWasOvertakenIsTold() throws Exception {
-    client.request(Command.TRIM, 0, 1, 0, 512);
+  void failureOfAnOvertakenWriteIsReported() throws Exception {
+    client.request(NbdCommand.TRIM, 0, 1, 0, 512);
     device.awaitWaiting(1);
     overtake();
     device.close(); // the blocked request will fail
@@ -122,7 +122,7 @@ class OutOfOrderTest {
   }
 
   @Test
-  void whateverADeviceThrowsTheConnectionLives() throws Exception {
+  void connectionSurvivesAnyDeviceException() throws Exception {
     var thrower =
         new ForwardingDevice(new MemoryDevice(8192)) {
           @Override
@@ -143,49 +143,49 @@ class OutOfOrderTest {
           }
         };
     server.exports.with("thrower", thrower);
-    try (var unlucky = RawClient.structured(server.address(), "thrower")) {
-      unlucky.request(Command.READ, 0, 1, 0, 512);
+    try (var unlucky = RawNbdClient.structured(server.address(), "thrower")) {
+      unlucky.request(NbdCommand.READ, 0, 1, 0, 512);
       assertThat(unlucky.chunk().error()).isEqualTo(NbdError.EIO.code());
       unlucky.write(0, 2, 0, (byte) 1);
       assertThat(unlucky.chunk().error()).isEqualTo(NbdError.EIO.code());
       unlucky.write(0, 3, 1, (byte) 1);
       assertThat(unlucky.chunk().error()).isEqualTo(NbdError.ENOMEM.code());
-      unlucky.request(Command.FLUSH, 0, 4, 0, 0);
+      unlucky.request(NbdCommand.FLUSH, 0, 4, 0, 0);
       assertThat(unlucky.chunk().error()).isEqualTo(NbdError.EIO.code());
-      unlucky.request(Command.WRITE_ZEROES, 0, 5, 0, 8192);
+      unlucky.request(NbdCommand.WRITE_ZEROES, 0, 5, 0, 8192);
       assertThat(unlucky.simpleReply()).isEqualTo(new SimpleReply(0, 5));
     }
   }
 
   @Test
-  void aClientThatLeavesDoesNotStopWhatIsInFlight() throws Exception {
+  void disconnectDoesNotAbortInFlightRequests() throws Exception {
     byte[] payload = {9, 8, 7};
     client.write(0, 1, 0, payload);
     device.awaitWaiting(1);
     client.close();
     device.release(2);
     try (var other = server.simple()) {
-      other.request(Command.READ, 0, 1, 0, 3);
+      other.request(NbdCommand.READ, 0, 1, 0, 3);
       other.simpleReply();
       other.receive(3);
     }
   }
 
   @Test
-  void whatIsInFlightIsAnsweredBeforeADisconnect() throws Exception {
+  void inFlightRequestsCompleteBeforeADisconnect() throws Exception {
     client.write(0, 1, 0, new byte[3]);
-    client.request(Command.FLUSH, 0, 2, 0, 0);
-    client.request(Command.DISCONNECT, 0, 3, 0, 0);
+    client.request(NbdCommand.FLUSH, 0, 2, 0, 0);
+    client.request(NbdCommand.DISCONNECT, 0, 3, 0, 0);
     device.awaitWaiting(2);
     device.release(2);
     long first = client.simpleReply().cookie();
     long second = client.simpleReply().cookie();
     assertThat(Set.of(first, second)).containsExactlyInAnyOrder(1L, 2L);
-    client.assertHungUp();
+    client.assertDisconnected();
   }
 
   private void overtake() throws IOException {
-    client.request(Command.READ, 0, 42, 8192, 16);
+    client.request(NbdCommand.READ, 0, 42, 8192, 16);
     assertThat(client.simpleReply()).isEqualTo(new SimpleReply(0, 42));
     client.receive(16);
   }

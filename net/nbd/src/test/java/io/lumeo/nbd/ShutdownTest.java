@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.MemoryDevice;
 import io.lumeo.block.StorageException;
-import io.lumeo.nbd.RawClient.SimpleReply;
-import io.lumeo.nbd.protocol.Command;
+import io.lumeo.nbd.RawNbdClient.SimpleReply;
+import io.lumeo.nbd.protocol.NbdCommand;
 import io.lumeo.nbd.protocol.NbdError;
 import io.lumeo.nbd.server.NbdServer;
-import io.lumeo.nbd.server.ServerFixture;
+import io.lumeo.nbd.server.NbdServerFixture;
 import java.io.IOException;
 import java.net.UnixDomainSocketAddress;
 import java.nio.file.Files;
@@ -22,50 +22,50 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class ShutdownTest {
-  private final GatedDevice device = new GatedDevice(new MemoryDevice(ServerFixture.SIZE));
+  private final GatedDevice device = new GatedDevice(new MemoryDevice(NbdServerFixture.SIZE));
 
   @Test
-  void whatIsInFlightIsFinishedAndWhatComesIsRefused() throws Exception {
-    var server = ServerFixture.of(device);
+  void inFlightRequestsCompleteAndNewOnesAreRejected() throws Exception {
+    var server = NbdServerFixture.of(device);
     try (var client = server.simple()) {
       client.write(0, 1, 0, new byte[] {1, 2, 3});
-      client.request(Command.FLUSH, 0, 2, 0, 0);
+      client.request(NbdCommand.FLUSH, 0, 2, 0, 0);
       device.awaitWaiting(2);
       var closing = Thread.ofVirtual().start(server::close);
-      assertThat(firstErrorOfAReadAsked(client)).isEqualTo(NbdError.ESHUTDOWN.code());
+      assertThat(firstReadError(client)).isEqualTo(NbdError.ESHUTDOWN.code());
       device.release(2);
       Set<SimpleReply> finished = new HashSet<>();
       finished.add(client.simpleReply());
       finished.add(client.simpleReply());
       assertThat(finished).containsExactlyInAnyOrder(new SimpleReply(0, 1), new SimpleReply(0, 2));
-      client.assertHungUp();
+      client.assertDisconnected();
       closing.join();
     }
     assertThat(server.exports.openCount()).isZero();
   }
 
   @Test
-  void beforeARestartWhatComesIsLeftForTheClientToRepeat() throws Exception {
-    var server = ServerFixture.of(device);
+  void restartLeavesNewRequestsForTheClientToResend() throws Exception {
+    var server = NbdServerFixture.of(device);
     try (var client = server.simple();
         var idle = server.simple()) {
-      client.request(Command.FLUSH, 0, 1, 0, 0);
+      client.request(NbdCommand.FLUSH, 0, 1, 0, 0);
       device.awaitWaiting(1);
       var closing = Thread.ofVirtual().start(server.server::closeForRestart);
-      idle.assertHungUp();
+      idle.assertDisconnected();
       // More than the sockets hold, so the server has seen it before the flush ends.
       client.write(0, 2, 8192, new byte[16 << 20]);
       device.release(1);
       assertThat(client.simpleReply()).isEqualTo(new SimpleReply(0, 1));
-      client.assertHungUp();
+      client.assertDisconnected();
       closing.join();
     }
   }
 
   /// Sends reads until the server starts rejecting them.
-  private static int firstErrorOfAReadAsked(RawClient client) throws IOException {
+  private static int firstReadError(RawNbdClient client) throws IOException {
     while (true) {
-      client.request(Command.READ, 0, 3, 8192, 1);
+      client.request(NbdCommand.READ, 0, 3, 8192, 1);
       int error = client.simpleReply().error();
       if (error != 0) {
         return error;
@@ -75,20 +75,20 @@ class ShutdownTest {
   }
 
   @Test
-  void anIdleConnectionIsClosedAtOnce() throws IOException {
-    var server = ServerFixture.of(device);
+  void idleConnectionIsClosedImmediately() throws IOException {
+    var server = NbdServerFixture.of(device);
     try (var client = server.simple();
-        var negotiating = RawClient.greeted(server.address())) {
+        var negotiating = RawNbdClient.negotiating(server.address())) {
       server.close();
-      client.assertHungUp();
-      negotiating.assertHungUp();
+      client.assertDisconnected();
+      negotiating.assertDisconnected();
     }
     assertThat(server.server.statistics().connections()).isZero();
   }
 
   @Test
-  void nobodyConnectsAfterwards() throws IOException {
-    var server = ServerFixture.of(device);
+  void closedServerAcceptsNoConnections() throws IOException {
+    var server = NbdServerFixture.of(device);
     server.close();
     // Refused, or disconnected if it was already in the closing socket's backlog.
     assertThatThrownBy(server::simple).isInstanceOf(IOException.class);
@@ -96,20 +96,20 @@ class ShutdownTest {
 
   @Test
   void closingTwiceIsAllowed() throws IOException {
-    var server = ServerFixture.of(device);
+    var server = NbdServerFixture.of(device);
     server.close();
     server.close();
   }
 
   @Test
-  void whatDoesNotFinishInTimeIsCutOff() throws Exception {
-    var limits = Limits.DEFAULT.withShutdown(Duration.ofMillis(50));
-    var server = ServerFixture.of(device, limits);
+  void connectionsAreClosedAfterTheTimeout() throws Exception {
+    var limits = NbdLimits.DEFAULT.withShutdown(Duration.ofMillis(50));
+    var server = NbdServerFixture.of(device, limits);
     try (var client = server.simple()) {
-      client.request(Command.FLUSH, 0, 2, 0, 0);
+      client.request(NbdCommand.FLUSH, 0, 2, 0, 0);
       device.awaitWaiting(1);
       server.close();
-      client.assertHungUp();
+      client.assertDisconnected();
     } finally {
       device.release(1);
     }
@@ -117,14 +117,14 @@ class ShutdownTest {
 
   @Test
   void anInterruptEndsTheWaitForConnections() throws Exception {
-    var server = ServerFixture.of(device);
+    var server = NbdServerFixture.of(device);
     try (var client = server.simple()) {
-      client.request(Command.FLUSH, 0, 2, 0, 0);
+      client.request(NbdCommand.FLUSH, 0, 2, 0, 0);
       device.awaitWaiting(1);
       Thread.currentThread().interrupt();
       server.close();
       assertThat(Thread.interrupted()).isTrue();
-      client.assertHungUp();
+      client.assertDisconnected();
     } finally {
       device.release(1);
     }
@@ -146,8 +146,8 @@ class ShutdownTest {
           .isEqualTo("rw-------");
       var second = NbdServer.builder(exports).listen(address);
       assertThatThrownBy(second::start).isInstanceOf(StorageException.Busy.class);
-      try (var client = RawClient.simple(address, "disk")) {
-        client.request(Command.READ, 0, 1, 8192, 1);
+      try (var client = RawNbdClient.simple(address, "disk")) {
+        client.request(NbdCommand.READ, 0, 1, 8192, 1);
         assertThat(client.simpleReply().error()).isZero();
       }
     }

@@ -10,7 +10,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /// Exports for tests; counts how many are open.
-public final class TestExports implements Exports {
+public final class TestExports implements NbdExportProvider {
   private final Map<String, BlockDevice> devices = new ConcurrentSkipListMap<>();
   private final AtomicInteger open = new AtomicInteger();
   private final AtomicInteger opened = new AtomicInteger();
@@ -24,9 +24,9 @@ public final class TestExports implements Exports {
     return this;
   }
 
-  private static void odd(long offset, long lengthBytes, MetadataContext.Visitor visitor)
+  private static void odd(long offset, long lengthBytes, NbdMetadataContext.Visitor visitor)
       throws IOException {
-    for (long at = offset; at < offset + lengthBytes && visitor.take(1, (int) at % 2); ) {
+    for (long at = offset; at < offset + lengthBytes && visitor.visit(1, (int) at % 2); ) {
       at++;
     }
   }
@@ -40,19 +40,19 @@ public final class TestExports implements Exports {
   }
 
   @Override
-  public List<ExportInfo> list() {
-    return devices.keySet().stream().map(name -> new ExportInfo(name, "about " + name)).toList();
+  public List<NbdExportInfo> list() {
+    return devices.keySet().stream().map(name -> new NbdExportInfo(name, "about " + name)).toList();
   }
 
   @Override
-  public Export open(String name) throws StorageException {
+  public NbdExport open(String name) throws StorageException {
     var device = devices.get(name);
     if (device == null) {
       throw new StorageException.NotFound("There is no export \"" + name + "\"; ask for the list");
     }
     open.incrementAndGet();
     opened.incrementAndGet();
-    return new Export() {
+    return new NbdExport() {
       @Override
       public String name() {
         return name.isEmpty() ? "default" : name;
@@ -70,7 +70,7 @@ public final class TestExports implements Exports {
 
       /// The export named `told` has a context that flags every odd byte.
       @Override
-      public @Nullable MetadataContext context(String context) {
+      public @Nullable NbdMetadataContext context(String context) {
         return name.equals("told") && context.equals("test:odd") ? TestExports::odd : null;
       }
 

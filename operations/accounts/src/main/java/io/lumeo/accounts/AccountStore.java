@@ -1,7 +1,7 @@
 package io.lumeo.accounts;
 
-import io.lumeo.http.Role;
-import io.lumeo.http.Scope;
+import io.lumeo.http.UserRole;
+import io.lumeo.http.TokenScope;
 import io.lumeo.state.Database;
 import io.lumeo.state.StateException;
 import java.sql.ResultSet;
@@ -94,7 +94,7 @@ final class AccountStore {
   private static User toUser(ResultSet row, StatementContext context) throws SQLException {
     return new User(
         row.getString("name"),
-        Role.valueOf(row.getString("role")),
+        UserRole.valueOf(row.getString("role")),
         row.getInt("disabled") == 1,
         row.getString("provider"),
         Instant.ofEpochMilli(row.getLong("created")),
@@ -152,7 +152,7 @@ final class AccountStore {
     });
   }
 
-  void setRole(String user, Role role) {
+  void setRole(String user, UserRole role) {
     execute("UPDATE account_user SET role = ? WHERE name = ?", role.name(), user);
   }
 
@@ -231,7 +231,7 @@ final class AccountStore {
     return new StoredSession(
         new Session(
             row.getString("user"),
-            role == null ? Role.ADMINISTRATOR : Role.valueOf(role),
+            role == null ? UserRole.ADMINISTRATOR : UserRole.valueOf(role),
             row.getString("csrf"),
             Instant.ofEpochMilli(row.getLong("ends"))),
         Instant.ofEpochMilli(row.getLong("seen")));
@@ -282,8 +282,8 @@ final class AccountStore {
     return new ApiToken(
         row.getString("id"),
         row.getString("name"),
-        Role.valueOf(row.getString("role")),
-        row.getString("scopes").lines().map(Scope::new).toList(),
+        UserRole.valueOf(row.getString("role")),
+        row.getString("scopes").lines().map(TokenScope::new).toList(),
         Instant.ofEpochMilli(row.getLong("created")),
         row.getString("author"),
         instant(row, "ends"),
@@ -302,7 +302,7 @@ final class AccountStore {
         token.createdAt().toEpochMilli(),
         token.createdBy(),
         ends == null ? null : ends.toEpochMilli(),
-        token.scopes().stream().map(Scope::path).collect(Collectors.joining("\n")));
+        token.scopes().stream().map(TokenScope::path).collect(Collectors.joining("\n")));
   }
 
   /// Finds an unexpired token and records this use.

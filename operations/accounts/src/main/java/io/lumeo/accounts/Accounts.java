@@ -2,9 +2,9 @@ package io.lumeo.accounts;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.common.Sha256;
-import io.lumeo.http.Role;
-import io.lumeo.http.Scope;
-import io.lumeo.http.Secrets;
+import io.lumeo.http.UserRole;
+import io.lumeo.http.TokenScope;
+import io.lumeo.http.SecretGenerator;
 import io.lumeo.state.Database;
 import io.lumeo.state.StateException;
 import java.io.IOException;
@@ -84,7 +84,7 @@ public final class Accounts {
   /// Adds a user.
   ///
   /// @throws StorageException.AlreadyExists if there is one of that name
-  public User addUser(String name, Role role, String password) throws StorageException {
+  public User addUser(String name, UserRole role, String password) throws StorageException {
     checkName(name);
     Passwords.check(password);
     if (name.equals(OWNER)) {
@@ -109,7 +109,7 @@ public final class Accounts {
   /// Changes a user's role, password or both. A new password ends all of the user's sessions.
   ///
   /// @throws StorageException.Unsupported if an OIDC provider manages the user
-  public User changeUser(String name, @Nullable Role role, @Nullable String password)
+  public User changeUser(String name, @Nullable UserRole role, @Nullable String password)
       throws StorageException {
     var known = user(name);
     if (password != null) {
@@ -205,7 +205,7 @@ public final class Accounts {
   }
 
   /// Only an authenticated user learns that it is disabled.
-  private LogIn enter(User user, Role role, Duration lasts, Instant now) {
+  private LogIn enter(User user, UserRole role, Duration lasts, Instant now) {
     return user.disabled()
         ? new LogIn.Barred("user %s is disabled; contact an administrator".formatted(user.name()))
         : begin(user.name(), role, lasts, now);
@@ -254,7 +254,7 @@ public final class Accounts {
 
   /// An existing user keeps the name; otherwise a provider with user-chosen names would allow
   /// impersonation.
-  private LogIn logInNewUser(ExternalIdentity identity, Role role) {
+  private LogIn logInNewUser(ExternalIdentity identity, UserRole role) {
     var now = now();
     var user = new User(nameOf(identity), role, false, identity.provider(), now, null);
     return !user.name().equals(OWNER) && store.addExternal(user, identity.subject())
@@ -273,7 +273,7 @@ public final class Accounts {
   /// Creates a one-time code that logs in [OWNER] within ten minutes. Users may have to copy it, so
   /// it is half as long as other secrets; 128 bits cannot be guessed in that time.
   public String link() {
-    var code = Secrets.next().substring(0, 32);
+    var code = SecretGenerator.next().substring(0, 32);
     store.addLink(Sha256.hex(code), now().plus(LINK));
     return code;
   }
@@ -284,15 +284,15 @@ public final class Accounts {
   public LogIn logIn(String link, String address) {
     var now = now();
     if (store.takeLink(Sha256.hex(link), now)) {
-      return begin(OWNER, Role.ADMINISTRATOR, SESSION, now);
+      return begin(OWNER, UserRole.ADMINISTRATOR, SESSION, now);
     }
     var wait = rateLimit.begin(NOBODY, address, now);
     return wait.isPositive() ? new LogIn.TooMany(wait) : new LogIn.Refused();
   }
 
-  private LogIn begin(String user, Role role, Duration lasts, Instant now) {
-    var secret = Secrets.next();
-    var session = new Session(user, role, Secrets.next(), now.plus(lasts));
+  private LogIn begin(String user, UserRole role, Duration lasts, Instant now) {
+    var secret = SecretGenerator.next();
+    var session = new Session(user, role, SecretGenerator.next(), now.plus(lasts));
     store.addSession(Sha256.hex(secret), session, now);
     return new LogIn.Done(session, secret);
   }
@@ -326,10 +326,10 @@ public final class Accounts {
   /// @throws StorageException.InvalidArgument if the name is invalid, the expiry is in the past, or
   ///     an administrator token has scopes
   public Issued issue(
-      String name, Role role, List<Scope> scopes, @Nullable Instant expiresAt, String by)
+      String name, UserRole role, List<TokenScope> scopes, @Nullable Instant expiresAt, String by)
       throws StorageException {
     checkName(name);
-    if (role == Role.ADMINISTRATOR && !scopes.isEmpty()) {
+    if (role == UserRole.ADMINISTRATOR && !scopes.isEmpty()) {
       // Any administrator right can be used to gain all the others.
       throw new StorageException.InvalidArgument(
           "an administrator token cannot have scopes; use the operator or viewer role, or"
@@ -340,7 +340,7 @@ public final class Accounts {
       throw new StorageException.InvalidArgument(
           "the expiry time %s is in the past".formatted(expiresAt));
     }
-    var secret = TOKEN_PREFIX + Secrets.next();
+    var secret = TOKEN_PREFIX + SecretGenerator.next();
     var hash = Sha256.hex(secret);
     var token =
         new ApiToken(

@@ -1,7 +1,7 @@
 package io.lumeo.accounts;
 
-import io.lumeo.http.Role;
-import io.lumeo.http.Scope;
+import io.lumeo.http.UserRole;
+import io.lumeo.http.TokenScope;
 import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
 public record ApiToken(
     String id,
     String name,
-    Role role,
-    List<Scope> scopes,
+    UserRole role,
+    List<TokenScope> scopes,
     Instant createdAt,
     String createdBy,
     @Nullable Instant expiresAt,

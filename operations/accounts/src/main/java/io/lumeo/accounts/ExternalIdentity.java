@@ -1,6 +1,6 @@
 package io.lumeo.accounts;
 
-import io.lumeo.http.Role;
+import io.lumeo.http.UserRole;
 import org.jspecify.annotations.Nullable;
 
 /// An identity from an OpenID provider, with its local role.
@@ -9,4 +9,4 @@ import org.jspecify.annotations.Nullable;
 /// @param subject the provider's permanent id for the user
 /// @param name the current user name at the provider
 /// @param role the role mapped from the user's groups, or null if none
-public record ExternalIdentity(String provider, String subject, String name, @Nullable Role role) {}
+public record ExternalIdentity(String provider, String subject, String name, @Nullable UserRole role) {}

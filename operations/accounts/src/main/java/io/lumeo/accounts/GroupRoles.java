@@ -1,6 +1,6 @@
 package io.lumeo.accounts;
 
-import io.lumeo.http.Role;
+import io.lumeo.http.UserRole;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.Collections;
@@ -10,11 +10,11 @@ import java.util.Map;
 import java.util.Optional;
 
 /// Maps an OpenID provider's groups to roles.
-public record GroupRoles(Map<Role, List<String>> groups) {
+public record GroupRoles(Map<UserRole, List<String>> groups) {
 
   /// The highest role that any of these groups has.
-  public Optional<Role> of(Collection<String> memberships) {
-    return Arrays.stream(Role.values())
+  public Optional<UserRole> of(Collection<String> memberships) {
+    return Arrays.stream(UserRole.values())
         .sorted(Comparator.reverseOrder())
         .filter(role -> !Collections.disjoint(groups.getOrDefault(role, List.of()), memberships))
         .findFirst();

@@ -1,6 +1,6 @@
 package io.lumeo.accounts;
 
-import io.lumeo.http.Role;
+import io.lumeo.http.UserRole;
 import java.time.Instant;
 
 /// A logged-in user's session.
@@ -8,4 +8,4 @@ import java.time.Instant;
 /// @param csrf the CSRF token that every change must send with the cookie: another site can trigger
 ///   the cookie, but cannot know this
 /// @param expiresAt when it ends, whatever is done with it
-public record Session(String user, Role role, String csrf, Instant expiresAt) {}
+public record Session(String user, UserRole role, String csrf, Instant expiresAt) {}

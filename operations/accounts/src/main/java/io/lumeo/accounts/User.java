@@ -1,6 +1,6 @@
 package io.lumeo.accounts;
 
-import io.lumeo.http.Role;
+import io.lumeo.http.UserRole;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 /// @param lastSeenAt the time of the last activity, or null
 public record User(
     String name,
-    Role role,
+    UserRole role,
     boolean disabled,
     @Nullable String provider,
     Instant createdAt,

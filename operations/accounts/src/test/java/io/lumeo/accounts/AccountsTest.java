@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.http.Caller;
-import io.lumeo.http.Role;
-import io.lumeo.http.Scope;
+import io.lumeo.http.CallerIdentity;
+import io.lumeo.http.UserRole;
+import io.lumeo.http.TokenScope;
 import io.lumeo.state.Database;
 import io.lumeo.state.StateException;
 import io.lumeo.state.StateLocation;
@@ -62,13 +62,13 @@ class AccountsTest {
 
   @Test
   void aUserLogsInWithTheRightPasswordOnly() throws Exception {
-    accounts.addUser("ada", Role.OPERATOR, PASSWORD);
+    accounts.addUser("ada", UserRole.OPERATOR, PASSWORD);
 
     assertThat(accounts.logIn("ada", "correct horse", "10.0.0.1")).isEqualTo(new LogIn.Refused());
     assertThat(accounts.logIn("ada", "", "10.0.0.1")).isEqualTo(new LogIn.Refused());
     assertThat(accounts.logIn("bob", PASSWORD, "10.0.0.1")).isEqualTo(new LogIn.Refused());
     var done = logIn("ada", PASSWORD);
-    assertThat(done.session().role()).isEqualTo(Role.OPERATOR);
+    assertThat(done.session().role()).isEqualTo(UserRole.OPERATOR);
     assertThat(accounts.session(done.secret())).hasValue(done.session());
     assertThat(accounts.session(done.secret() + "0")).isEmpty();
     assertThat(accounts.user("ada").lastSeenAt()).isEqualTo(now);
@@ -76,7 +76,7 @@ class AccountsTest {
 
   @Test
   void aSessionEndsByItselfWhenIdleAndWhenLoggedOut() throws Exception {
-    accounts.addUser("ada", Role.VIEWER, PASSWORD);
+    accounts.addUser("ada", UserRole.VIEWER, PASSWORD);
     var idle = logIn("ada", PASSWORD);
     var used = logIn("ada", PASSWORD);
     var left = logIn("ada", PASSWORD);
@@ -95,12 +95,12 @@ class AccountsTest {
 
   @Test
   void whatAUserMayDoChangesAtOnce() throws Exception {
-    accounts.addUser("ada", Role.VIEWER, PASSWORD);
+    accounts.addUser("ada", UserRole.VIEWER, PASSWORD);
     var session = logIn("ada", PASSWORD);
 
-    accounts.changeUser("ada", Role.ADMINISTRATOR, null);
+    accounts.changeUser("ada", UserRole.ADMINISTRATOR, null);
     assertThat(accounts.session(session.secret()).orElseThrow().role())
-        .isEqualTo(Role.ADMINISTRATOR);
+        .isEqualTo(UserRole.ADMINISTRATOR);
 
     accounts.changeUser("ada", null, "another " + PASSWORD);
     assertThat(accounts.session(session.secret())).as("of the old password").isEmpty();
@@ -115,7 +115,7 @@ class AccountsTest {
   /// A login with the old password may race with the change.
   @Test
   void noSessionOutlivesThePasswordByWhichItBegan() throws Exception {
-    accounts.addUser("ada", Role.VIEWER, PASSWORD);
+    accounts.addUser("ada", UserRole.VIEWER, PASSWORD);
     var looks = new AtomicInteger();
     var meanwhile =
         Accounts.open(
@@ -140,7 +140,7 @@ class AccountsTest {
   /// A login may race with the user's removal.
   @Test
   void aSessionOfNobodyIsNone() throws Exception {
-    accounts.addUser("ada", Role.VIEWER, PASSWORD);
+    accounts.addUser("ada", UserRole.VIEWER, PASSWORD);
     var session = logIn("ada", PASSWORD);
 
     database.write(handle -> handle.execute("DELETE FROM account_user"));
@@ -150,7 +150,7 @@ class AccountsTest {
 
   @Test
   void guessingIsStoppedForAUserAndThenForAnAddress() throws Exception {
-    accounts.addUser("ada", Role.VIEWER, PASSWORD);
+    accounts.addUser("ada", UserRole.VIEWER, PASSWORD);
     for (int i = 0; i < LogInRateLimit.MOST_FOR_USER; i++) {
       assertThat(accounts.logIn("ada", "guess " + i, "10.0.0." + i))
           .isInstanceOf(LogIn.Refused.class);
@@ -180,7 +180,7 @@ class AccountsTest {
   /// Else anybody could keep an administrator out.
   @Test
   void whoeverGuessesDoesNotLockAUserOutWhereItIsKnown() throws Exception {
-    accounts.addUser("ada", Role.VIEWER, PASSWORD);
+    accounts.addUser("ada", UserRole.VIEWER, PASSWORD);
     logIn("ada", PASSWORD);
     for (int i = 0; i < LogInRateLimit.MOST_FOR_USER; i++) {
       accounts.logIn("ada", "guess", "192.0.2." + i);
@@ -197,7 +197,7 @@ class AccountsTest {
   /// All are counted before the first of them is looked at.
   @Test
   void manyGuessesAtOnceAreNoMoreThanOneAfterTheOther() throws Exception {
-    accounts.addUser("ada", Role.VIEWER, PASSWORD);
+    accounts.addUser("ada", UserRole.VIEWER, PASSWORD);
     try (var threads = Executors.newFixedThreadPool(8)) {
       var attempts = new ArrayList<Future<LogIn>>();
       for (int i = 0; i < 4 * LogInRateLimit.MOST_FOR_USER; i++) {
@@ -218,7 +218,7 @@ class AccountsTest {
 
     var done = (LogIn.Done) accounts.logIn(link, "10.0.0.1");
     assertThat(done.session().user()).isEqualTo("owner");
-    assertThat(accounts.session(done.secret()).orElseThrow().role()).isEqualTo(Role.ADMINISTRATOR);
+    assertThat(accounts.session(done.secret()).orElseThrow().role()).isEqualTo(UserRole.ADMINISTRATOR);
     assertThat(accounts.logIn(link, "10.0.0.1")).isInstanceOf(LogIn.Refused.class);
     now = now.plus(Accounts.LINK);
     assertThat(accounts.logIn(late, "10.0.0.1")).isInstanceOf(LogIn.Refused.class);
@@ -226,8 +226,8 @@ class AccountsTest {
 
   @Test
   void aTokenHoldsUntilItEndsOrIsTakenBack() throws Exception {
-    var forever = accounts.issue("ci", Role.VIEWER, List.of(), null, "bob");
-    var hour = accounts.issue("once", Role.OPERATOR, List.of(), now.plusSeconds(3600), "bob");
+    var forever = accounts.issue("ci", UserRole.VIEWER, List.of(), null, "bob");
+    var hour = accounts.issue("once", UserRole.OPERATOR, List.of(), now.plusSeconds(3600), "bob");
 
     assertThat(accounts.token(forever.secret())).hasValue(forever.token());
     assertThat(accounts.token("lumeo_" + "0".repeat(64))).isEmpty();
@@ -239,26 +239,26 @@ class AccountsTest {
     assertThat(accounts.token(forever.secret())).isEmpty();
     assertThatThrownBy(() -> accounts.revoke(forever.token().id()))
         .isInstanceOf(StorageException.NotFound.class);
-    assertThatThrownBy(() -> accounts.issue("late", Role.VIEWER, List.of(), now, "bob"))
+    assertThatThrownBy(() -> accounts.issue("late", UserRole.VIEWER, List.of(), now, "bob"))
         .hasMessageContaining("is in the past");
   }
 
   @Test
   void aTokenIsForWhatItsScopesNameAndWhatLiesBelow() throws Exception {
-    var scopes = List.of(Scope.of("metrics"), Scope.of("systems/db1/volumes/vg0%2Fhome"));
-    var issued = accounts.issue("backup", Role.OPERATOR, scopes, null, "bob");
+    var scopes = List.of(TokenScope.of("metrics"), TokenScope.of("systems/db1/volumes/vg0%2Fhome"));
+    var issued = accounts.issue("backup", UserRole.OPERATOR, scopes, null, "bob");
 
     var known = accounts.token(issued.secret()).orElseThrow();
     assertThat(known.scopes()).isEqualTo(scopes);
-    var caller = new Caller("backup", known.role(), Caller.Via.TOKEN, "10.0.0.1", known.scopes());
-    assertThat(caller.reaches(List.of("metrics"))).isTrue();
-    assertThat(caller.reaches(List.of("systems", "db1", "volumes", "vg0/home", "trim"))).isTrue();
-    assertThat(caller.reaches(List.of("systems", "db1", "volumes"))).isFalse();
-    assertThat(caller.reaches(List.of("systems", "db1", "volumes", "vg0", "home"))).isFalse();
-    assertThat(caller.reaches(List.of("metrics2"))).isFalse();
-    assertThat(accounts.issue("all", Role.OPERATOR, List.of(), null, "bob").token().scopes())
+    var caller = new CallerIdentity("backup", known.role(), CallerIdentity.AuthMethod.TOKEN, "10.0.0.1", known.scopes());
+    assertThat(caller.canAccess(List.of("metrics"))).isTrue();
+    assertThat(caller.canAccess(List.of("systems", "db1", "volumes", "vg0/home", "trim"))).isTrue();
+    assertThat(caller.canAccess(List.of("systems", "db1", "volumes"))).isFalse();
+    assertThat(caller.canAccess(List.of("systems", "db1", "volumes", "vg0", "home"))).isFalse();
+    assertThat(caller.canAccess(List.of("metrics2"))).isFalse();
+    assertThat(accounts.issue("all", UserRole.OPERATOR, List.of(), null, "bob").token().scopes())
         .isEmpty();
-    assertThatThrownBy(() -> accounts.issue("chief", Role.ADMINISTRATOR, scopes, null, "bob"))
+    assertThatThrownBy(() -> accounts.issue("chief", UserRole.ADMINISTRATOR, scopes, null, "bob"))
         .hasMessageContaining("omit the scopes");
   }
 
@@ -266,19 +266,19 @@ class AccountsTest {
   @ValueSource(
       strings = {"", "/", "/volumes", "volumes/", "a//b", "a b", "a\nb", "a?b", "%zz", "%2"})
   void whatIsNoPathIsNoScope(String text) {
-    assertThatThrownBy(() -> Scope.of(text)).isInstanceOf(StorageException.InvalidArgument.class);
-    assertThatThrownBy(() -> Scope.of("a/".repeat(50_000) + "a"))
+    assertThatThrownBy(() -> TokenScope.of(text)).isInstanceOf(StorageException.InvalidArgument.class);
+    assertThatThrownBy(() -> TokenScope.of("a/".repeat(50_000) + "a"))
         .isInstanceOf(StorageException.InvalidArgument.class);
   }
 
   @Test
   void whoReadsTheStateFileCanDoNothingWithIt() throws Exception {
-    accounts.addUser("ada", Role.VIEWER, PASSWORD);
+    accounts.addUser("ada", UserRole.VIEWER, PASSWORD);
     var secrets =
         List.of(
             PASSWORD,
             logIn("ada", PASSWORD).secret(),
-            accounts.issue("ci", Role.VIEWER, List.of(), null, "bob").secret(),
+            accounts.issue("ci", UserRole.VIEWER, List.of(), null, "bob").secret(),
             accounts.link());
     database.close();
 
@@ -293,18 +293,18 @@ class AccountsTest {
   @ParameterizedTest
   @ValueSource(strings = {"", "-rf", "a\nb", "a b", "<script>", "a/b", "owner"})
   void aNameThatWouldMisleadIsRefused(String name) {
-    assertThatThrownBy(() -> accounts.addUser(name, Role.VIEWER, PASSWORD))
+    assertThatThrownBy(() -> accounts.addUser(name, UserRole.VIEWER, PASSWORD))
         .isInstanceOf(StorageException.InvalidArgument.class);
   }
 
   @Test
   void aPasswordIsNeitherShortNorCutOff() throws Exception {
-    assertThatThrownBy(() -> accounts.addUser("ada", Role.VIEWER, "short"))
+    assertThatThrownBy(() -> accounts.addUser("ada", UserRole.VIEWER, "short"))
         .hasMessageContaining("at least 10 characters");
-    assertThatThrownBy(() -> accounts.addUser("ada", Role.VIEWER, "é".repeat(37)))
+    assertThatThrownBy(() -> accounts.addUser("ada", UserRole.VIEWER, "é".repeat(37)))
         .hasMessageContaining("at most 72 bytes");
-    accounts.addUser("ada", Role.VIEWER, PASSWORD);
-    assertThatThrownBy(() -> accounts.addUser("ada", Role.VIEWER, PASSWORD))
+    accounts.addUser("ada", UserRole.VIEWER, PASSWORD);
+    assertThatThrownBy(() -> accounts.addUser("ada", UserRole.VIEWER, PASSWORD))
         .isInstanceOf(StorageException.AlreadyExists.class);
   }
 }

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.http.Role;
+import io.lumeo.http.UserRole;
 import io.lumeo.state.Database;
 import io.lumeo.state.StateException;
 import java.io.IOException;
@@ -42,11 +42,11 @@ class ExternalIdentityTest {
     database.close();
   }
 
-  private LogIn logIn(String subject, String name, @Nullable Role role) throws IOException {
+  private LogIn logIn(String subject, String name, @Nullable UserRole role) throws IOException {
     return accounts.logIn(() -> new ExternalIdentity(PROVIDER, subject, name, role), "10.0.0.1");
   }
 
-  private LogIn.Done enter(String subject, String name, Role role) throws IOException {
+  private LogIn.Done enter(String subject, String name, UserRole role) throws IOException {
     return (LogIn.Done) logIn(subject, name, role);
   }
 
@@ -56,20 +56,20 @@ class ExternalIdentityTest {
 
   @Test
   void whoComesForTheFirstTimeBecomesAUserWithTheRoleOfTheDay() throws Exception {
-    assertThat(enter("7", "ada", Role.VIEWER).session().role()).isEqualTo(Role.VIEWER);
+    assertThat(enter("7", "ada", UserRole.VIEWER).session().role()).isEqualTo(UserRole.VIEWER);
     assertThat(accounts.users())
-        .containsExactly(new User("ada", Role.VIEWER, false, PROVIDER, now, now));
+        .containsExactly(new User("ada", UserRole.VIEWER, false, PROVIDER, now, now));
 
-    var again = enter("7", "ada.lovelace", Role.OPERATOR);
+    var again = enter("7", "ada.lovelace", UserRole.OPERATOR);
 
     assertThat(again.session().user()).as("the name stays").isEqualTo("ada");
-    assertThat(again.session().role()).isEqualTo(Role.OPERATOR);
+    assertThat(again.session().role()).isEqualTo(UserRole.OPERATOR);
     assertThat(accounts.users()).hasSize(1);
   }
 
   @Test
   void theSessionEndsWithTheDay() throws Exception {
-    var secret = enter("7", "ada", Role.VIEWER).secret();
+    var secret = enter("7", "ada", UserRole.VIEWER).secret();
 
     for (int hour = 0; hour < 11; hour++) {
       now = now.plus(Duration.ofHours(1));
@@ -81,7 +81,7 @@ class ExternalIdentityTest {
 
   @Test
   void whoLostItsGroupsIsOutAtTheNextLogIn() throws Exception {
-    var secret = enter("7", "ada", Role.ADMINISTRATOR).secret();
+    var secret = enter("7", "ada", UserRole.ADMINISTRATOR).secret();
 
     assertThat(why(logIn("7", "ada", null))).contains("none of the groups of 'ada' has a role");
     assertThat(accounts.session(secret)).isEmpty();
@@ -91,60 +91,60 @@ class ExternalIdentityTest {
 
   @Test
   void nobodyTakesTheNameOfAnother() throws Exception {
-    accounts.addUser("ada", Role.ADMINISTRATOR, PASSWORD);
-    enter("8", "bob", Role.VIEWER);
+    accounts.addUser("ada", UserRole.ADMINISTRATOR, PASSWORD);
+    enter("8", "bob", UserRole.VIEWER);
 
-    assertThat(why(logIn("7", "ada", Role.VIEWER))).contains("another user 'ada'");
-    assertThat(why(logIn("9", "bob", Role.VIEWER))).contains("another user 'bob'");
-    assertThat(why(logIn("10", "owner", Role.VIEWER))).contains("another user 'owner'");
-    assertThat(accounts.user("ada").role()).isEqualTo(Role.ADMINISTRATOR);
+    assertThat(why(logIn("7", "ada", UserRole.VIEWER))).contains("another user 'ada'");
+    assertThat(why(logIn("9", "bob", UserRole.VIEWER))).contains("another user 'bob'");
+    assertThat(why(logIn("10", "owner", UserRole.VIEWER))).contains("another user 'owner'");
+    assertThat(accounts.user("ada").role()).isEqualTo(UserRole.ADMINISTRATOR);
   }
 
   @Test
   void aNameThatWouldMisleadIsMadeHarmless() throws Exception {
-    assertThat(enter("1", "<Ada Lovelace>", Role.VIEWER).session().user())
+    assertThat(enter("1", "<Ada Lovelace>", UserRole.VIEWER).session().user())
         .isEqualTo("Ada-Lovelace-");
-    assertThat(enter("2", "-".repeat(9), Role.VIEWER).session().user()).matches("user-[0-9a-f]{8}");
-    assertThat(enter("3", "x".repeat(99), Role.VIEWER).session().user()).hasSize(64);
+    assertThat(enter("2", "-".repeat(9), UserRole.VIEWER).session().user()).matches("user-[0-9a-f]{8}");
+    assertThat(enter("3", "x".repeat(99), UserRole.VIEWER).session().user()).hasSize(64);
   }
 
   @Test
   void whatTheProviderGivesIsNotGivenHere() throws Exception {
-    enter("7", "ada", Role.VIEWER);
+    enter("7", "ada", UserRole.VIEWER);
 
     assertThatThrownBy(() -> accounts.changeUser("ada", null, PASSWORD))
         .isInstanceOf(StorageException.Unsupported.class)
         .hasMessageContaining("no local password");
-    assertThatThrownBy(() -> accounts.changeUser("ada", Role.ADMINISTRATOR, null))
+    assertThatThrownBy(() -> accounts.changeUser("ada", UserRole.ADMINISTRATOR, null))
         .isInstanceOf(StorageException.Unsupported.class)
         .hasMessageContaining("its groups at " + PROVIDER);
-    assertThat(accounts.changeUser("ada", Role.VIEWER, null).role()).isEqualTo(Role.VIEWER);
+    assertThat(accounts.changeUser("ada", UserRole.VIEWER, null).role()).isEqualTo(UserRole.VIEWER);
     assertThat(accounts.logIn("ada", "", "a")).isEqualTo(new LogIn.Refused());
     assertThat(accounts.logIn("ada", PASSWORD, "a")).isEqualTo(new LogIn.Refused());
   }
 
   @Test
   void whoIsShutOutIsLoggedOutAndStaysOut() throws Exception {
-    accounts.addUser("bob", Role.ADMINISTRATOR, PASSWORD);
+    accounts.addUser("bob", UserRole.ADMINISTRATOR, PASSWORD);
     var bob = ((LogIn.Done) accounts.logIn("bob", PASSWORD, "a")).secret();
-    var ada = enter("7", "ada", Role.VIEWER).secret();
+    var ada = enter("7", "ada", UserRole.VIEWER).secret();
 
     accounts.disableUser("ada", true);
     assertThat(accounts.disableUser("bob", true).disabled()).isTrue();
 
     assertThat(accounts.session(ada)).isEmpty();
     assertThat(accounts.session(bob)).isEmpty();
-    assertThat(why(logIn("7", "ada", Role.VIEWER))).contains("ada is disabled");
+    assertThat(why(logIn("7", "ada", UserRole.VIEWER))).contains("ada is disabled");
     assertThat(why(accounts.logIn("bob", PASSWORD, "a"))).contains("bob is disabled");
     assertThat(accounts.logIn("bob", "a guess, no more", "a")).isEqualTo(new LogIn.Refused());
     accounts.disableUser("ada", false);
-    assertThat(logIn("7", "ada", Role.VIEWER)).isInstanceOf(LogIn.Done.class);
+    assertThat(logIn("7", "ada", UserRole.VIEWER)).isInstanceOf(LogIn.Done.class);
   }
 
   @Test
   void theProviderIsNotAskedForThoseWhoTryTooOften() throws Exception {
     for (int i = 0; i < LogInRateLimit.MOST_FOR_ADDRESS; i++) {
-      enter("7", "ada", Role.VIEWER); // costs nothing
+      enter("7", "ada", UserRole.VIEWER); // costs nothing
     }
     for (int i = 0; i < LogInRateLimit.MOST_FOR_ADDRESS; i++) {
       assertThatThrownBy(() -> accounts.logIn(ExternalIdentityTest::refuse, "10.0.0.1"))
@@ -165,10 +165,10 @@ class ExternalIdentityTest {
   void theHighestRoleOfAllGroupsHolds() {
     var roles =
         new GroupRoles(
-            Map.of(Role.ADMINISTRATOR, List.of("heads"), Role.VIEWER, List.of("staff", "guests")));
+            Map.of(UserRole.ADMINISTRATOR, List.of("heads"), UserRole.VIEWER, List.of("staff", "guests")));
 
-    assertThat(roles.of(List.of("staff", "heads"))).contains(Role.ADMINISTRATOR);
-    assertThat(roles.of(List.of("cooks", "guests"))).contains(Role.VIEWER);
+    assertThat(roles.of(List.of("staff", "heads"))).contains(UserRole.ADMINISTRATOR);
+    assertThat(roles.of(List.of("cooks", "guests"))).contains(UserRole.VIEWER);
     assertThat(roles.of(List.of("cooks"))).isEmpty();
     assertThat(roles.of(List.of())).isEmpty();
   }

@@ -55,7 +55,7 @@ class HttpStackTest {
         files.add(file.getFileName().toString());
       }
     }
-    assertThat(files).containsExactlyInAnyOrder("HttpServer.java", "AcceptedConnection.java");
+    assertThat(files).containsExactlyInAnyOrder("HttpServer.java", "HelidonConnectionAdapter.java");
   }
 
   @Test
@@ -63,7 +63,7 @@ class HttpStackTest {
     classes()
         .that()
         .haveNameMatching(
-            ".*\\.(Route|ErrorResponse|Authenticator|OpenApi|SlowRequests|HttpAdapter|ReceivedBody)")
+            ".*\\.(Route|ErrorResponse|Authenticator|OpenApiGenerator|SlowRequestLog|HelidonHandlerAdapter|HttpRequestBody)")
         .should()
         .resideInAPackage(HTTP)
         .check(Production.CLASSES);

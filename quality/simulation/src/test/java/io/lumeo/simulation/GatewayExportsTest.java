@@ -11,7 +11,7 @@ import io.lumeo.block.StorageException;
 import io.lumeo.cluster.gateway.GatewayExports;
 import io.lumeo.cluster.protocol.Done;
 import io.lumeo.cluster.protocol.Geometry;
-import io.lumeo.nbd.ExportInfo;
+import io.lumeo.nbd.NbdExportInfo;
 import io.lumeo.nbd.client.NbdClient;
 import io.lumeo.nbd.server.NbdServer;
 import io.lumeo.simulation.SimulatedCluster.Shape;
@@ -97,7 +97,7 @@ class GatewayExportsTest {
 
     beside(() -> {
       assertThat(NbdClient.list(addresses.getLast()))
-          .containsExactly(new ExportInfo("data", "volume"));
+          .containsExactly(new NbdExportInfo("data", "volume"));
       try (var snapshot = NbdClient.connect(addresses.getLast(), "monday")) {
         assertThat(snapshot.isReadOnly()).isTrue();
         assertThat(read(snapshot, 0, BLOCK)).isEqualTo(filled(BLOCK, 1));

@@ -5,7 +5,7 @@ import io.lumeo.cli.Entry;
 import io.lumeo.cli.Printer;
 import io.lumeo.cli.Printer.Column;
 import io.lumeo.common.json.JsonRecordMapper;
-import io.lumeo.http.Role;
+import io.lumeo.http.UserRole;
 import io.lumeo.s3.auth.AccessKeyView;
 import io.lumeo.service.cluster.AccessKeyService;
 import io.lumeo.storage.StorageFailure;
@@ -60,7 +60,7 @@ public final class AccessKeyCommands {
                   "viewer can read; operator (default) can also write, delete and create"
                       + " buckets; administrator can also delete buckets and versions, and"
                       + " enable versioning.")
-          Role role,
+          UserRole role,
       @Option(
               names = "--for",
               paramLabel = "BUCKET[/PREFIX]",

@@ -7,10 +7,10 @@ import io.lumeo.alerts.LabelMatcher;
 import io.lumeo.alerts.Silence;
 import io.lumeo.alerts.Status;
 import io.lumeo.block.StorageException;
-import io.lumeo.http.Answer;
-import io.lumeo.http.Call;
-import io.lumeo.http.Route;
-import io.lumeo.http.Shape;
+import io.lumeo.http.ApiResponse;
+import io.lumeo.http.RequestContext;
+import io.lumeo.http.ApiRoute;
+import io.lumeo.http.BodyType;
 import io.lumeo.problem.ProblemView;
 import io.lumeo.problem.Severity;
 import io.lumeo.rest.Page;
@@ -33,26 +33,26 @@ public record AlertResources(MonitoringService monitoring, ServedSystems systems
   private static final String[] NARROWED = {"state", "severity", "system"};
 
   @Override
-  public List<Route> routes() {
+  public List<ApiRoute> routes() {
     return List.of(
-        Route.of("GET", "/api/v1/alerts", "lists the alerts, most severe first", this::alerts)
-            .narrowedBy(NARROWED)
-            .giving(Shape.many(AlertView.class)),
-        Route.of(
+        ApiRoute.of("GET", "/api/v1/alerts", "lists the alerts, most severe first", this::alerts)
+            .filterableBy(NARROWED)
+            .produces(BodyType.many(AlertView.class)),
+        ApiRoute.of(
                 "POST",
                 "/api/v1/alerts/{alert}/remedies/{remedy}",
                 "applies a remedy of an alert, or shows its plan",
                 this::applyRemedy)
-            .asking(Route.DRY_RUN, "boolean")
-            .asking(ChangeResources.SEQUENCE, "integer")
-            .giving(Shape.one(RemedyResult.class))
-            .changingStorage(),
-        Route.of("GET", SILENCES, "lists the silences", _ -> silences())
-            .giving(Shape.many(SilenceView.class)),
-        Route.of("POST", SILENCES, "creates a silence", this::silence)
-            .taking(Shape.one(SilenceRequest.class))
-            .making(Shape.one(SilenceView.class)),
-        Route.of("DELETE", SILENCES + "/{silence}", "ends a silence", this::end));
+            .queryParam(ApiRoute.DRY_RUN, "boolean")
+            .queryParam(ChangeResources.SEQUENCE, "integer")
+            .produces(BodyType.one(RemedyResult.class))
+            .storageChange(),
+        ApiRoute.of("GET", SILENCES, "lists the silences", _ -> silences())
+            .produces(BodyType.many(SilenceView.class)),
+        ApiRoute.of("POST", SILENCES, "creates a silence", this::silence)
+            .consumes(BodyType.one(SilenceRequest.class))
+            .creates(BodyType.one(SilenceView.class)),
+        ApiRoute.of("DELETE", SILENCES + "/{silence}", "ends a silence", this::end));
   }
 
   /// A pending, firing or recently resolved alert.
@@ -109,8 +109,8 @@ public record AlertResources(MonitoringService monitoring, ServedSystems systems
     }
   }
 
-  private Answer alerts(Call call) {
-    return Answer.ok(
+  private ApiResponse alerts(RequestContext call) {
+    return ApiResponse.ok(
         Page.narrowed(
             call,
             monitoring.alerts().stream()
@@ -156,10 +156,10 @@ public record AlertResources(MonitoringService monitoring, ServedSystems systems
   /// @param runs the policy's results; empty for a change
   public record RemedyResult(@Nullable ChangeView change, List<RunView> runs) {}
 
-  private Answer applyRemedy(Call call) throws StorageFailure, IOException, InterruptedException {
-    var alert = monitoring.alert(call.segment("alert"));
+  private ApiResponse applyRemedy(RequestContext call) throws StorageFailure, IOException, InterruptedException {
+    var alert = monitoring.alert(call.pathParam("alert"));
     var system = alert.system();
-    if (!call.caller().reaches(List.of("systems", system))) {
+    if (!call.caller().canAccess(List.of("systems", system))) {
       throw new StorageException.Denied(
           ("token %s lacks the scope systems/%s, which this remedy requires; ask an"
               + " administrator for access")
@@ -167,9 +167,9 @@ public record AlertResources(MonitoringService monitoring, ServedSystems systems
     }
     var begun = systems.now();
     var done =
-        monitoring.applyRemedy(CallRequester.context(systems, call), alert, call.segment("remedy"));
+        monitoring.applyRemedy(CallRequester.context(systems, call), alert, call.pathParam("remedy"));
     var change = done.change() == null ? null : ChangeView.of(done.change(), call.caller(), begun);
-    return Answer.ok(new RemedyResult(change, RunView.ofPolicy(done.runs())));
+    return ApiResponse.ok(new RemedyResult(change, RunView.ofPolicy(done.runs())));
   }
 
   // --- silences
@@ -202,17 +202,17 @@ public record AlertResources(MonitoringService monitoring, ServedSystems systems
         silence.id().startsWith("configuration-"));
   }
 
-  private Answer silences() {
-    return Answer.ok(monitoring.silences().stream().map(this::view).toList());
+  private ApiResponse silences() {
+    return ApiResponse.ok(monitoring.silences().stream().map(this::view).toList());
   }
 
-  private Answer silence(Call call) throws IOException {
+  private ApiResponse silence(RequestContext call) throws IOException {
     var silence = monitoring.silence(call.body(SilenceRequest.class), call.caller().name());
-    return Answer.created(SILENCES + "/" + silence.id(), view(silence));
+    return ApiResponse.created(SILENCES + "/" + silence.id(), view(silence));
   }
 
-  private Answer end(Call call) throws IOException {
-    monitoring.endSilence(call.segment("silence"));
-    return Answer.nothing();
+  private ApiResponse end(RequestContext call) throws IOException {
+    monitoring.endSilence(call.pathParam("silence"));
+    return ApiResponse.noContent();
   }
 }

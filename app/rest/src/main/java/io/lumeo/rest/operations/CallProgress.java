@@ -1,15 +1,15 @@
 package io.lumeo.rest.operations;
 
-import io.lumeo.http.Call;
+import io.lumeo.http.RequestContext;
 import io.lumeo.service.ProgressScope;
 
 /// Reports progress to the caller, and passes on its cancellation.
 final class CallProgress implements ProgressScope {
-  private final Call call;
+  private final RequestContext call;
   private long done;
   private long total;
 
-  CallProgress(Call call) {
+  CallProgress(RequestContext call) {
     this.call = call;
   }
 
@@ -17,11 +17,11 @@ final class CallProgress implements ProgressScope {
   public void report(String what, long nowDone, long nowTotal) {
     done = nowDone;
     total = nowTotal;
-    call.isAt(done, total);
+    call.reportProgress(done, total);
   }
 
   @Override
   public boolean isCancelled() {
-    return !call.isAt(done, total);
+    return !call.reportProgress(done, total);
   }
 }

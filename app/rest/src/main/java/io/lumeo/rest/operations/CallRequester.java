@@ -3,9 +3,9 @@ package io.lumeo.rest.operations;
 import io.lumeo.agent.change.Author;
 import io.lumeo.block.StorageException;
 import io.lumeo.common.text.HumanFormat;
-import io.lumeo.http.Call;
-import io.lumeo.http.Caller;
-import io.lumeo.http.Route;
+import io.lumeo.http.RequestContext;
+import io.lumeo.http.CallerIdentity;
+import io.lumeo.http.ApiRoute;
 import io.lumeo.service.Activity;
 import io.lumeo.service.ProgressScope;
 import io.lumeo.service.Requester;
@@ -16,11 +16,11 @@ import java.util.List;
 import java.util.Optional;
 
 /// Connects a service to an HTTP request. The request itself is the confirmation.
-public record CallRequester(Call call, boolean dryRun, Optional<Long> expectedSequence)
+public record CallRequester(RequestContext call, boolean dryRun, Optional<Long> expectedSequence)
     implements Requester {
-  static ServerContext context(ServedSystems systems, Call call) throws StorageException {
+  static ServerContext context(ServedSystems systems, RequestContext call) throws StorageException {
     var requester =
-        new CallRequester(call, call.flag(Route.DRY_RUN), call.number(ChangeResources.SEQUENCE));
+        new CallRequester(call, call.flag(ApiRoute.DRY_RUN), call.number(ChangeResources.SEQUENCE));
     return new ServerContext(systems, author(call.caller()), requester, Optional.empty());
   }
 
@@ -36,7 +36,7 @@ public record CallRequester(Call call, boolean dryRun, Optional<Long> expectedSe
 
   @Override
   public void applying(String plan) {
-    call.isDoneBy(plan);
+    call.linkPlan(plan);
   }
 
   /// A rollback reads the snapshot and may delete it, and the path names only the volume.
@@ -44,7 +44,7 @@ public record CallRequester(Call call, boolean dryRun, Optional<Long> expectedSe
   public void requireAccess(Address address) throws StorageException {
     var snapshot = address.path();
     var caller = call.caller();
-    if (!caller.reaches(List.of("systems", call.segment("system"), "snapshots", snapshot))) {
+    if (!caller.canAccess(List.of("systems", call.pathParam("system"), "snapshots", snapshot))) {
       throw new StorageException.Denied(
           ("snapshot %s belongs to another volume and is outside the scope of token %s; ask"
               + " an administrator for access")
@@ -52,14 +52,14 @@ public record CallRequester(Call call, boolean dryRun, Optional<Long> expectedSe
     }
   }
 
-  static Author author(Caller caller) {
+  static Author author(CallerIdentity caller) {
     return Author.byHand(actor(caller), caller.name(), caller.from());
   }
 
   /// The caller, as the audit record names it.
-  public static String actor(Caller caller) {
+  public static String actor(CallerIdentity caller) {
     return switch (caller.via()) {
-      case OWNER, CERTIFICATE, ADDRESS, NOBODY -> caller.name();
+      case OWNER, CERTIFICATE, ADDRESS, ANONYMOUS -> caller.name();
       case TOKEN -> "token:" + caller.name();
       case SESSION -> "user:" + caller.name();
     };

@@ -9,11 +9,11 @@ import io.lumeo.block.StorageException;
 import io.lumeo.common.json.Json;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.common.text.HumanFormat;
-import io.lumeo.http.Answer;
-import io.lumeo.http.Call;
-import io.lumeo.http.Role;
-import io.lumeo.http.Route;
-import io.lumeo.http.Shape;
+import io.lumeo.http.ApiResponse;
+import io.lumeo.http.RequestContext;
+import io.lumeo.http.UserRole;
+import io.lumeo.http.ApiRoute;
+import io.lumeo.http.BodyType;
 import io.lumeo.rest.ResourceGroup;
 import io.lumeo.service.ChangeReport;
 import io.lumeo.service.ServiceContext;
@@ -67,21 +67,21 @@ record ChangeResources(ServedSystems systems) implements ResourceGroup {
   private static final long MOST_HOURS = 10 * 8760;
 
   private interface Action {
-    ChangeReport apply(ServiceContext context, Call call) throws StorageFailure, IOException;
+    ChangeReport apply(ServiceContext context, RequestContext call) throws StorageFailure, IOException;
   }
 
   @Override
-  public List<Route> routes() {
+  public List<ApiRoute> routes() {
     return List.of(
         change("POST", VOLUMES, "creates an empty volume or a clone", this::volume)
-            .taking(Shape.one(VolumeRequest.class)),
+            .consumes(BodyType.one(VolumeRequest.class)),
         change("PATCH", VOLUME, "changes a volume's name, size, tags or quota", this::update)
-            .taking(Shape.one(VolumeChange.class)),
+            .consumes(BodyType.one(VolumeChange.class)),
         change("DELETE", VOLUME, "moves a volume to the trash", this::delete)
-            .asking(KEEP_HOURS, "integer")
-            .asking(NOW, "boolean"),
+            .queryParam(KEEP_HOURS, "integer")
+            .queryParam(NOW, "boolean"),
         change("POST", VOLUME + "/rollback", "rolls a volume back to a snapshot", this::rollBack)
-            .taking(Shape.one(RestoreRequest.class)),
+            .consumes(BodyType.one(RestoreRequest.class)),
         change(
             "POST",
             VOLUME + "/trim",
@@ -98,19 +98,19 @@ record ChangeResources(ServedSystems systems) implements ResourceGroup {
             "locks an encrypted volume",
             (context, call) -> new VolumeService(context).lock(ref(call))),
         change("POST", SNAPSHOTS, "creates a snapshot, or several atomically", this::snapshots)
-            .taking(Shape.oneOrMany(SnapshotRequest.class)),
+            .consumes(BodyType.oneOrMany(SnapshotRequest.class)),
         change("PATCH", SNAPSHOT, "renames or tags a snapshot, or extends its store", this::update)
-            .taking(Shape.one(VolumeChange.class)),
+            .consumes(BodyType.one(VolumeChange.class)),
         change("DELETE", SNAPSHOT, "moves a snapshot to the trash", this::delete)
-            .asking(KEEP_HOURS, "integer")
-            .asking(NOW, "boolean"),
+            .queryParam(KEEP_HOURS, "integer")
+            .queryParam(NOW, "boolean"),
         change(
                 "PATCH",
                 SYSTEM + "/pools/{pool}",
                 "extends a pool, or changes its settings",
                 (context, call) ->
                     new PoolService(context).update(pool(call), call.body(PoolChange.class)))
-            .taking(Shape.one(PoolChange.class)),
+            .consumes(BodyType.one(PoolChange.class)),
         change(
                 "POST",
                 SYSTEM + "/pools/{pool}/messages",
@@ -118,7 +118,7 @@ record ChangeResources(ServedSystems systems) implements ResourceGroup {
                 (context, call) ->
                     new PoolService(context)
                         .sendMessage(pool(call), call.body(PoolMessage.class).message()))
-            .taking(Shape.one(PoolMessage.class)),
+            .consumes(BodyType.one(PoolMessage.class)),
         change(
             "POST",
             TRASHED + "/restore",
@@ -130,30 +130,30 @@ record ChangeResources(ServedSystems systems) implements ResourceGroup {
                 "permanently deletes an item in the trash",
                 (context, call) ->
                     new TrashService(context).purge(ref(call).address(), call.flag(NOW)))
-            .asking(NOW, "boolean"));
+            .queryParam(NOW, "boolean"));
   }
 
-  private Route change(String method, String template, String summary, Action action) {
-    return Route.of(
+  private ApiRoute change(String method, String template, String summary, Action action) {
+    return ApiRoute.of(
             method,
             template,
             summary,
             call -> {
-              var _ = systems.member(call.segment("system")); // 404 comes before an invalid body
+              var _ = systems.member(call.pathParam("system")); // 404 comes before an invalid body
               var begun = systems.now();
-              return Answer.ok(
+              return ApiResponse.ok(
                   ChangeView.of(
                       action.apply(CallRequester.context(systems, call), call),
                       call.caller(),
                       begun));
             })
-        .asking(Route.DRY_RUN, "boolean")
-        .asking(SEQUENCE, "integer")
-        .giving(Shape.one(ChangeView.class))
-        .changingStorage();
+        .queryParam(ApiRoute.DRY_RUN, "boolean")
+        .queryParam(SEQUENCE, "integer")
+        .produces(BodyType.one(ChangeView.class))
+        .storageChange();
   }
 
-  private ChangeReport volume(ServiceContext context, Call call)
+  private ChangeReport volume(ServiceContext context, RequestContext call)
       throws StorageFailure, IOException {
     var wanted = call.body(VolumeRequest.class);
     var tags = tags(wanted.tags());
@@ -168,14 +168,14 @@ record ChangeResources(ServedSystems systems) implements ResourceGroup {
                   wanted.quotaBytes(),
                   wanted.optionsAsText()));
     }
-    if (wanted.externalOrigin() != null && !call.caller().role().includes(Role.ADMINISTRATOR)) {
+    if (wanted.externalOrigin() != null && !call.caller().role().includes(UserRole.ADMINISTRATOR)) {
       // The volume could expose any file that the server can read, including the owner's token.
       throw new StorageException.Denied(
           "only an administrator can set externalOrigin; omit it, or ask an administrator");
     }
     var pool =
         wanted.pool() == null
-            ? onlyPool(systems.member(call.segment("system")).seen()).uuid()
+            ? onlyPool(systems.member(call.pathParam("system")).seen()).uuid()
             : wanted.pool();
     return new VolumeService(context)
         .create(
@@ -215,7 +215,7 @@ record ChangeResources(ServedSystems systems) implements ResourceGroup {
     return new TreeSet<>(wanted);
   }
 
-  private ChangeReport snapshots(ServiceContext context, Call call)
+  private ChangeReport snapshots(ServiceContext context, RequestContext call)
       throws StorageFailure, IOException {
     var tree = Json.read(call.body().bytes());
     var snapshots = new ArrayList<NewSnapshot>();
@@ -235,7 +235,7 @@ record ChangeResources(ServedSystems systems) implements ResourceGroup {
     if (snapshots.isEmpty()) {
       throw new StorageFailure.InvalidArgument("the array is empty; specify at least one snapshot");
     }
-    return new SnapshotService(context).create(call.segment("system"), snapshots);
+    return new SnapshotService(context).create(call.pathParam("system"), snapshots);
   }
 
   private static @Nullable StoreSize store(SnapshotRequest wanted) {
@@ -245,7 +245,7 @@ record ChangeResources(ServedSystems systems) implements ResourceGroup {
     return wanted.storePercent() == null ? null : new StoreSize.OfOrigin(wanted.storePercent());
   }
 
-  private ChangeReport update(ServiceContext context, Call call)
+  private ChangeReport update(ServiceContext context, RequestContext call)
       throws StorageFailure, IOException {
     var volumes = new VolumeService(context);
     var wanted = call.body(VolumeChange.class);
@@ -263,7 +263,7 @@ record ChangeResources(ServedSystems systems) implements ResourceGroup {
     return volumes.set(ref(call), tags, wanted.quotaBytes());
   }
 
-  private ChangeReport delete(ServiceContext context, Call call)
+  private ChangeReport delete(ServiceContext context, RequestContext call)
       throws StorageFailure, IOException {
     var trash = new TrashService(context);
     var hours = call.number(KEEP_HOURS);
@@ -282,20 +282,20 @@ record ChangeResources(ServedSystems systems) implements ResourceGroup {
     return trash.trash(List.of(ref(call)), hours.map(Duration::ofHours).orElse(null));
   }
 
-  private ChangeReport rollBack(ServiceContext context, Call call)
+  private ChangeReport rollBack(ServiceContext context, RequestContext call)
       throws StorageFailure, IOException {
     var wanted = call.body(RestoreRequest.class);
     return new SnapshotService(context)
         .rollBack(
             new Rollback(
                 address(call, wanted.snapshot()),
-                call.segment("volume"),
+                call.pathParam("volume"),
                 wanted.keepSnapshot(),
                 !Boolean.FALSE.equals(wanted.keepContent()),
                 null));
   }
 
-  private static Address pool(Call call) {
-    return address(call, call.segment("pool"));
+  private static Address pool(RequestContext call) {
+    return address(call, call.pathParam("pool"));
   }
 }

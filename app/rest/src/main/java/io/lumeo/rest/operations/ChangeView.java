@@ -1,7 +1,7 @@
 package io.lumeo.rest.operations;
 
 import io.lumeo.common.json.JsonRecordMapper;
-import io.lumeo.http.Caller;
+import io.lumeo.http.CallerIdentity;
 import io.lumeo.service.ChangeReport;
 import io.lumeo.storage.plan.PlanView;
 import java.time.Instant;
@@ -36,11 +36,11 @@ public record ChangeView(
     UNDONE
   }
 
-  static ChangeView of(ChangeReport report, Caller caller, Instant begunAt) {
+  static ChangeView of(ChangeReport report, CallerIdentity caller, Instant begunAt) {
     var ended = report.results().getFirst();
     var plan = ended.view();
     // A token for some volumes learns nothing of policies.
-    if (!report.deselections().isEmpty() && caller.reaches(List.of("policies"))) {
+    if (!report.deselections().isEmpty() && caller.canAccess(List.of("policies"))) {
       var notes = new ArrayList<>(plan.notes());
       for (var lost : report.deselections()) {
         notes.add(

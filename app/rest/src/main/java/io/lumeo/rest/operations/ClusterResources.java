@@ -7,11 +7,11 @@ import io.lumeo.cluster.driver.NodeView;
 import io.lumeo.cluster.driver.ScrubView;
 import io.lumeo.cluster.protocol.DatanodeRequest.ScrubAction;
 import io.lumeo.cluster.protocol.NodeMode;
-import io.lumeo.http.Answer;
-import io.lumeo.http.Call;
-import io.lumeo.http.Role;
-import io.lumeo.http.Route;
-import io.lumeo.http.Shape;
+import io.lumeo.http.ApiResponse;
+import io.lumeo.http.RequestContext;
+import io.lumeo.http.UserRole;
+import io.lumeo.http.ApiRoute;
+import io.lumeo.http.BodyType;
 import io.lumeo.rest.ResourceGroup;
 import io.lumeo.service.cluster.ChosenCluster;
 import io.lumeo.service.cluster.ClusterService;
@@ -35,63 +35,63 @@ record ClusterResources(ServedSystems systems) implements ResourceGroup {
   public record ClusterChange(@Nullable Boolean rebalancing, @Nullable Long repairBytesPerSecond) {}
 
   @Override
-  public List<Route> routes() {
+  public List<ApiRoute> routes() {
     return List.of(
-        Route.of(
+        ApiRoute.of(
                 "GET",
                 CLUSTER,
                 "returns a cluster's nodes, space and repair status",
-                call -> Answer.ok(cluster(call).status()))
+                call -> ApiResponse.ok(cluster(call).status()))
             .versionedBy("uuid", "rebalancing", "repairBytesPerSecond")
-            .giving(Shape.one(ClusterView.class)),
-        Route.of("PATCH", CLUSTER, "starts or stops a rebalance, or limits repair", this::change)
-            .taking(Shape.one(ClusterChange.class))
-            .giving(Shape.one(ClusterView.class)),
-        Route.of("POST", CLUSTER + "/scan", "recomputes a cluster's space usage", this::scan)
-            .giving(Shape.one(ClusterView.class)),
-        Route.of(
+            .produces(BodyType.one(ClusterView.class)),
+        ApiRoute.of("PATCH", CLUSTER, "starts or stops a rebalance, or limits repair", this::change)
+            .consumes(BodyType.one(ClusterChange.class))
+            .produces(BodyType.one(ClusterView.class)),
+        ApiRoute.of("POST", CLUSTER + "/scan", "recomputes a cluster's space usage", this::scan)
+            .produces(BodyType.one(ClusterView.class)),
+        ApiRoute.of(
                 "GET",
                 NODES,
                 "lists the masters, datanodes and gateways",
-                call -> Answer.ok(cluster(call).status().nodes()))
-            .giving(Shape.many(NodeView.class)),
-        Route.of(
+                call -> ApiResponse.ok(cluster(call).status().nodes()))
+            .produces(BodyType.many(NodeView.class)),
+        ApiRoute.of(
                 "GET",
                 NODE,
                 "returns a node",
-                call -> Answer.ok(cluster(call).status().node(call.segment("node"))))
+                call -> ApiResponse.ok(cluster(call).status().node(call.pathParam("node"))))
             .versionedBy("name", "role", "mode")
-            .giving(Shape.one(NodeView.class)),
+            .produces(BodyType.one(NodeView.class)),
         mode("maintenance", "puts a datanode into maintenance", NodeMode.MAINTENANCE),
         mode("decommission", "decommissions a datanode", NodeMode.DECOMMISSIONING)
-            .needs(Role.ADMINISTRATOR),
+            .requireRole(UserRole.ADMINISTRATOR),
         mode("resume", "returns a datanode to service", NodeMode.IN_SERVICE),
         scrub("GET", ScrubAction.NONE, "returns a datanode's scrub progress"),
         scrub("POST", ScrubAction.START, "starts a scrub of a datanode"),
         scrub("DELETE", ScrubAction.STOP, "stops a datanode's scrub"),
-        Route.of("DELETE", NODE, "removes a node from the cluster", this::remove)
-            .needs(Role.ADMINISTRATOR));
+        ApiRoute.of("DELETE", NODE, "removes a node from the cluster", this::remove)
+            .requireRole(UserRole.ADMINISTRATOR));
   }
 
-  private Route mode(String verb, String summary, NodeMode mode) {
-    return Route.of(
+  private ApiRoute mode(String verb, String summary, NodeMode mode) {
+    return ApiRoute.of(
             "POST",
             NODE + "/" + verb,
             summary,
-            call -> Answer.ok(cluster(call).setMode(call.segment("node"), mode)))
-        .giving(Shape.one(NodeView.class));
+            call -> ApiResponse.ok(cluster(call).setMode(call.pathParam("node"), mode)))
+        .produces(BodyType.one(NodeView.class));
   }
 
-  private Route scrub(String method, ScrubAction action, String summary) {
-    return Route.of(
+  private ApiRoute scrub(String method, ScrubAction action, String summary) {
+    return ApiRoute.of(
             method,
             NODE + "/scrub",
             summary,
-            call -> Answer.ok(cluster(call).scrub(call.segment("node"), action)))
-        .giving(Shape.one(ScrubView.class));
+            call -> ApiResponse.ok(cluster(call).scrub(call.pathParam("node"), action)))
+        .produces(BodyType.one(ScrubView.class));
   }
 
-  private Answer change(Call call) throws StorageFailure, IOException {
+  private ApiResponse change(RequestContext call) throws StorageFailure, IOException {
     var cluster = cluster(call);
     var wanted = call.body(ClusterChange.class);
     if (wanted.repairBytesPerSecond() != null) {
@@ -100,21 +100,21 @@ record ClusterResources(ServedSystems systems) implements ResourceGroup {
     if (wanted.rebalancing() != null) {
       cluster.rebalance(wanted.rebalancing());
     }
-    return Answer.ok(cluster.status());
+    return ApiResponse.ok(cluster.status());
   }
 
-  private Answer scan(Call call) throws StorageFailure, IOException {
-    return Answer.ok(cluster(call).scan());
+  private ApiResponse scan(RequestContext call) throws StorageFailure, IOException {
+    return ApiResponse.ok(cluster(call).scan());
   }
 
-  private Answer remove(Call call) throws StorageFailure, IOException {
-    cluster(call).remove(call.segment("node"));
+  private ApiResponse remove(RequestContext call) throws StorageFailure, IOException {
+    cluster(call).remove(call.pathParam("node"));
 
-    return Answer.nothing();
+    return ApiResponse.noContent();
   }
 
-  private ClusterService cluster(Call call) throws StorageFailure, IOException {
+  private ClusterService cluster(RequestContext call) throws StorageFailure, IOException {
     return new ClusterService(
-        ChosenCluster.of(CallRequester.context(systems, call), call.segment("system")));
+        ChosenCluster.of(CallRequester.context(systems, call), call.pathParam("system")));
   }
 }

@@ -3,11 +3,11 @@ package io.lumeo.rest.operations;
 import io.lumeo.block.StorageException;
 import io.lumeo.configuration.ConfigurationHistory.Version;
 import io.lumeo.configuration.syntax.Mistake;
-import io.lumeo.http.Answer;
-import io.lumeo.http.Call;
-import io.lumeo.http.Role;
-import io.lumeo.http.Route;
-import io.lumeo.http.Shape;
+import io.lumeo.http.ApiResponse;
+import io.lumeo.http.RequestContext;
+import io.lumeo.http.UserRole;
+import io.lumeo.http.ApiRoute;
+import io.lumeo.http.BodyType;
 import io.lumeo.rest.ResourceGroup;
 import io.lumeo.service.config.ConfigurationService;
 import io.lumeo.service.config.ConfigurationService.ConfigurationView;
@@ -29,34 +29,34 @@ record ConfigurationResources(ServedSystems systems) implements ResourceGroup {
   private static final String VERSION = VERSIONS + "/{version}";
 
   @Override
-  public List<Route> routes() {
+  public List<ApiRoute> routes() {
     return List.of(
-        Route.of(
+        ApiRoute.of(
                 "GET",
                 CONFIGURATION,
                 "returns the configuration",
-                call -> Answer.ok(service(call).current()))
-            .needs(Role.ADMINISTRATOR)
-            .giving(Shape.one(ConfigurationView.class)),
-        Route.of("PUT", CONFIGURATION, "replaces the configuration", this::replace)
-            .needs(Role.ADMINISTRATOR)
-            .taking(Shape.one(ConfigurationRequest.class))
-            .giving(Shape.one(ConfigurationView.class)),
-        Route.of("POST", CONFIGURATION + "/check", "validates a configuration", this::check)
-            .harmless()
-            .taking(Shape.one(CheckRequest.class))
-            .giving(Shape.many(Mistake.class)),
-        Route.of("GET", VERSIONS, "lists the configuration versions, newest first", this::versions)
-            .giving(Shape.many(VersionView.class)),
-        Route.of("GET", VERSION, "returns a configuration version", this::version)
-            .needs(Role.ADMINISTRATOR)
-            .giving(Shape.one(ConfigurationView.class)),
-        Route.of("GET", VERSION + "/diff", "returns a version's changes as a unified diff", this::diff)
-            .asking("from", "integer")
-            .giving(Shape.one(DiffView.class)),
-        Route.of("POST", VERSION + "/rollback", "rolls the configuration back to a version", this::rollBack)
-            .needs(Role.ADMINISTRATOR)
-            .giving(Shape.one(ConfigurationView.class)));
+                call -> ApiResponse.ok(service(call).current()))
+            .requireRole(UserRole.ADMINISTRATOR)
+            .produces(BodyType.one(ConfigurationView.class)),
+        ApiRoute.of("PUT", CONFIGURATION, "replaces the configuration", this::replace)
+            .requireRole(UserRole.ADMINISTRATOR)
+            .consumes(BodyType.one(ConfigurationRequest.class))
+            .produces(BodyType.one(ConfigurationView.class)),
+        ApiRoute.of("POST", CONFIGURATION + "/check", "validates a configuration", this::check)
+            .readOnly()
+            .consumes(BodyType.one(CheckRequest.class))
+            .produces(BodyType.many(Mistake.class)),
+        ApiRoute.of("GET", VERSIONS, "lists the configuration versions, newest first", this::versions)
+            .produces(BodyType.many(VersionView.class)),
+        ApiRoute.of("GET", VERSION, "returns a configuration version", this::version)
+            .requireRole(UserRole.ADMINISTRATOR)
+            .produces(BodyType.one(ConfigurationView.class)),
+        ApiRoute.of("GET", VERSION + "/diff", "returns a version's changes as a unified diff", this::diff)
+            .queryParam("from", "integer")
+            .produces(BodyType.one(DiffView.class)),
+        ApiRoute.of("POST", VERSION + "/rollback", "rolls the configuration back to a version", this::rollBack)
+            .requireRole(UserRole.ADMINISTRATOR)
+            .produces(BodyType.one(ConfigurationView.class)));
   }
 
   /// A request to replace the main file.
@@ -77,52 +77,52 @@ record ConfigurationResources(ServedSystems systems) implements ResourceGroup {
   /// A diff between two versions, with secrets masked.
   public record DiffView(int from, int to, String diff) {}
 
-  private Answer check(Call call) throws IOException {
-    return Answer.ok(service(call).check(call.body(CheckRequest.class).text()));
+  private ApiResponse check(RequestContext call) throws IOException {
+    return ApiResponse.ok(service(call).check(call.body(CheckRequest.class).text()));
   }
 
   /// An `If-Match` header was checked before, as for every change.
-  private Answer replace(Call call) throws IOException {
+  private ApiResponse replace(RequestContext call) throws IOException {
     var wanted = call.body(ConfigurationRequest.class);
-    return Answer.ok(
+    return ApiResponse.ok(
         service(call)
             .replace(wanted.text(), Objects.requireNonNullElse(wanted.comment(), "changed")));
   }
 
-  private static int number(Call call) throws StorageException {
-    var text = call.segment("version");
+  private static int number(RequestContext call) throws StorageException {
+    var text = call.pathParam("version");
     if (!text.matches("\\d{1,9}")) {
       throw new StorageException.NotFound("version '%s' does not exist".formatted(text));
     }
     return Integer.parseInt(text);
   }
 
-  private Answer version(Call call) throws StorageFailure, IOException {
-    return Answer.ok(service(call).version(number(call)));
+  private ApiResponse version(RequestContext call) throws StorageFailure, IOException {
+    return ApiResponse.ok(service(call).version(number(call)));
   }
 
   /// Compares with the previous version by default.
-  private Answer diff(Call call) throws StorageFailure, IOException {
+  private ApiResponse diff(RequestContext call) throws StorageFailure, IOException {
     var to = number(call);
     var from = call.query("from").orElse(Integer.toString(Math.max(1, to - 1)));
     if (!from.matches("\\d{1,9}")) {
       throw new StorageException.InvalidArgument("invalid version '%s': expected a number".formatted(from));
     }
     var first = Integer.parseInt(from);
-    return Answer.ok(new DiffView(first, to, service(call).diff(first, to)));
+    return ApiResponse.ok(new DiffView(first, to, service(call).diff(first, to)));
   }
 
-  private Answer rollBack(Call call) throws StorageFailure, IOException {
+  private ApiResponse rollBack(RequestContext call) throws StorageFailure, IOException {
     var service = service(call);
     var active = service.rollBack(number(call), "roll back to version " + number(call));
-    return Answer.ok(service.version(active.orElseThrow().number()));
+    return ApiResponse.ok(service.version(active.orElseThrow().number()));
   }
 
-  private Answer versions(Call call) throws StorageFailure, IOException {
-    return Answer.ok(service(call).versions().stream().map(VersionView::of).toList());
+  private ApiResponse versions(RequestContext call) throws StorageFailure, IOException {
+    return ApiResponse.ok(service(call).versions().stream().map(VersionView::of).toList());
   }
 
-  private ConfigurationService service(Call call) throws IOException {
+  private ConfigurationService service(RequestContext call) throws IOException {
     return new ConfigurationService(CallRequester.context(systems, call));
   }
 }

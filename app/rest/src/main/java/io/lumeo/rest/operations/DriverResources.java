@@ -1,12 +1,12 @@
 package io.lumeo.rest.operations;
 
 import io.lumeo.agent.change.Author;
-import io.lumeo.http.Answer;
-import io.lumeo.http.Call;
-import io.lumeo.http.Caller;
-import io.lumeo.http.Role;
-import io.lumeo.http.Route;
-import io.lumeo.http.Shape;
+import io.lumeo.http.ApiResponse;
+import io.lumeo.http.RequestContext;
+import io.lumeo.http.CallerIdentity;
+import io.lumeo.http.UserRole;
+import io.lumeo.http.ApiRoute;
+import io.lumeo.http.BodyType;
 import io.lumeo.rest.Page;
 import io.lumeo.rest.ResourceGroup;
 import io.lumeo.service.client.DriverBodies.Details;
@@ -44,73 +44,73 @@ final class DriverResources implements ResourceGroup {
   }
 
   @Override
-  public List<Route> routes() {
+  public List<ApiRoute> routes() {
     return Stream.of(
-            Route.of("GET", INVENTORY, "returns the driver's inventory", this::inventory)
+            ApiRoute.of("GET", INVENTORY, "returns the driver's inventory", this::inventory)
                 .paged()
-                .giving(Shape.one(InventoryPage.class)),
-            Route.of(
+                .produces(BodyType.one(InventoryPage.class)),
+            ApiRoute.of(
                     "GET",
                     INVENTORY + "/{uuid}",
                     "returns the driver-specific details of a pool or volume",
-                    call -> Answer.ok(driver.details(system(call), call.segment("uuid"))))
-                .giving(Shape.one(Details.class)),
-            Route.of(
+                    call -> ApiResponse.ok(driver.details(system(call), call.pathParam("uuid"))))
+                .produces(BodyType.one(Details.class)),
+            ApiRoute.of(
                     "GET",
                     INVENTORY + "/{uuid}/unmodified",
                     "lists the ranges of a snapshot that are unchanged since its creation",
-                    call -> Answer.ok(driver.unmodified(system(call), call.segment("uuid"))))
-                .giving(Shape.one(UnmodifiedExtents.class)),
-            Route.of("GET", PLANS, "lists the interrupted plans", this::unfinished)
-                .giving(Shape.one(UnfinishedPlans.class)),
-            Route.of("POST", PLANS, "plans a change", this::plan)
-                .harmless()
-                .taking(Shape.one(Change.class))
-                .giving(Shape.one(Plan.class)),
+                    call -> ApiResponse.ok(driver.unmodified(system(call), call.pathParam("uuid"))))
+                .produces(BodyType.one(UnmodifiedExtents.class)),
+            ApiRoute.of("GET", PLANS, "lists the interrupted plans", this::unfinished)
+                .produces(BodyType.one(UnfinishedPlans.class)),
+            ApiRoute.of("POST", PLANS, "plans a change", this::plan)
+                .readOnly()
+                .consumes(BodyType.one(Change.class))
+                .produces(BodyType.one(Plan.class)),
             change("apply", "applies a plan", this::apply)
-                .asking("verb", "string")
-                .asking("reason", "string"),
+                .queryParam("verb", "string")
+                .queryParam("reason", "string"),
             change("finish", "resumes an interrupted plan", call -> settle(call, true)),
             change("undo", "rolls back an interrupted plan", call -> settle(call, false)))
-        .map(route -> route.needs(Role.ADMINISTRATOR))
+        .map(route -> route.requireRole(UserRole.ADMINISTRATOR))
         .toList();
   }
 
-  private Route change(String verb, String summary, Route.Action action) {
+  private ApiRoute change(String verb, String summary, ApiRoute.RouteHandler action) {
 
-    return Route.of("POST", PLANS + "/{plan}/" + verb, summary, action)
-        .giving(Shape.one(Outcome.class))
-        .changingStorage();
+    return ApiRoute.of("POST", PLANS + "/{plan}/" + verb, summary, action)
+        .produces(BodyType.one(Outcome.class))
+        .storageChange();
   }
 
-  private Answer unfinished(Call call) throws StorageFailure, IOException {
-    return Answer.ok(driver.unfinished(system(call)));
+  private ApiResponse unfinished(RequestContext call) throws StorageFailure, IOException {
+    return ApiResponse.ok(driver.unfinished(system(call)));
   }
 
   /// A page has all pools, and the next volumes by name.
-  private Answer inventory(Call call) throws StorageFailure, IOException {
-    return Answer.ok(
+  private ApiResponse inventory(RequestContext call) throws StorageFailure, IOException {
+    return ApiResponse.ok(
         driver.inventory(system(call), call.query("after").orElse(""), Page.limit(call)));
   }
 
-  private Answer plan(Call call) throws StorageFailure, IOException {
-    return Answer.ok(driver.plan(system(call), call.body(Change.class)));
+  private ApiResponse plan(RequestContext call) throws StorageFailure, IOException {
+    return ApiResponse.ok(driver.plan(system(call), call.body(Change.class)));
   }
 
   /// The client has already enforced the owner's rules.
-  private Answer apply(Call call) throws StorageFailure, IOException {
+  private ApiResponse apply(RequestContext call) throws StorageFailure, IOException {
     var context =
         new ServerContext(
             systems,
             author(call),
             new CallRequester(call, false, Optional.empty()),
             Optional.empty());
-    return Answer.ok(
-        driver.apply(context, system(call), call.segment("plan"), claim(call, "verb")));
+    return ApiResponse.ok(
+        driver.apply(context, system(call), call.pathParam("plan"), claim(call, "verb")));
   }
 
   /// The actor is always the authenticated caller; the reason names the user that it acts for.
-  private static Author author(Call call) {
+  private static Author author(RequestContext call) {
     var caller = CallRequester.author(call.caller());
     return claim(call, "reason")
         .map(reason -> new Author(caller.actor(), caller.source(), "on behalf of " + reason))
@@ -119,17 +119,17 @@ final class DriverResources implements ResourceGroup {
 
   /// Trusts only the owner, who can write the audit log anyway. Other callers could disguise a
   /// change.
-  private static Optional<String> claim(Call call, String name) {
-    return call.query(name).filter(_ -> call.caller().via() == Caller.Via.OWNER);
+  private static Optional<String> claim(RequestContext call, String name) {
+    return call.query(name).filter(_ -> call.caller().via() == CallerIdentity.AuthMethod.OWNER);
   }
 
-  private Answer settle(Call call, boolean finish) throws StorageFailure, IOException {
-    return Answer.ok(
+  private ApiResponse settle(RequestContext call, boolean finish) throws StorageFailure, IOException {
+    return ApiResponse.ok(
         driver.settle(
-            CallRequester.context(systems, call), system(call), call.segment("plan"), finish));
+            CallRequester.context(systems, call), system(call), call.pathParam("plan"), finish));
   }
 
-  private static String system(Call call) {
-    return call.segment("system");
+  private static String system(RequestContext call) {
+    return call.pathParam("system");
   }
 }

@@ -7,10 +7,10 @@ import io.lumeo.block.StorageException;
 import io.lumeo.common.json.InvalidJsonException;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.forecasts.Measure;
-import io.lumeo.http.Answer;
-import io.lumeo.http.Call;
-import io.lumeo.http.Route;
-import io.lumeo.http.Shape;
+import io.lumeo.http.ApiResponse;
+import io.lumeo.http.RequestContext;
+import io.lumeo.http.ApiRoute;
+import io.lumeo.http.BodyType;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.problem.Severity;
 import io.lumeo.rest.ResourceGroup;
@@ -40,25 +40,25 @@ record ForecastResources(
   private static final int MOST_POINTS = 2000;
 
   @Override
-  public List<Route> routes() {
+  public List<ApiRoute> routes() {
     return List.of(
-        Route.of(
+        ApiRoute.of(
                 "GET",
                 "/api/v1/overview",
                 "returns current problems and remaining capacity",
                 _ -> overview())
-            .giving(Shape.one(Overview.class)),
-        Route.of("GET", "/api/v1/forecasts", "lists the capacity forecasts", this::forecasts)
-            .asking("system", "string")
-            .giving(Shape.many(ForecastView.class)),
-        Route.of("GET", "/api/v1/series", "returns a time series and its forecast", this::series)
-            .asking("system", "string")
-            .asking("object", "string")
-            .asking("measure", "string")
-            .asking("from", "string")
-            .asking("to", "string")
-            .asking("points", "integer")
-            .giving(Shape.one(Series.class)));
+            .produces(BodyType.one(Overview.class)),
+        ApiRoute.of("GET", "/api/v1/forecasts", "lists the capacity forecasts", this::forecasts)
+            .queryParam("system", "string")
+            .produces(BodyType.many(ForecastView.class)),
+        ApiRoute.of("GET", "/api/v1/series", "returns a time series and its forecast", this::series)
+            .queryParam("system", "string")
+            .queryParam("object", "string")
+            .queryParam("measure", "string")
+            .queryParam("from", "string")
+            .queryParam("to", "string")
+            .queryParam("points", "integer")
+            .produces(BodyType.one(Series.class)));
   }
 
   // --- overview
@@ -121,7 +121,7 @@ record ForecastResources(
   /// @param reservedBytes space allocated to pools and volumes but still empty
   public record Capacity(long sizeBytes, long usedBytes, long reservedBytes, long freeBytes) {}
 
-  private Answer overview() {
+  private ApiResponse overview() {
     var now = managed.now();
     var needs = new ArrayList<Need>();
     var statuses = systems.statuses();
@@ -150,7 +150,7 @@ record ForecastResources(
             .thenComparing(Need::since)
             .thenComparing(Need::title));
 
-    return Answer.ok(
+    return ApiResponse.ok(
         new Overview(status, needs, capacity(inventories), earliest(inventories), version));
   }
 
@@ -199,37 +199,37 @@ record ForecastResources(
 
   // --- forecasts
 
-  private Answer forecasts(Call call) throws IOException {
-    return Answer.ok(monitoring.forecasts(managed.inventories(call.query("system"))));
+  private ApiResponse forecasts(RequestContext call) throws IOException {
+    return ApiResponse.ok(monitoring.forecasts(managed.inventories(call.query("system"))));
   }
 
-  private Answer series(Call call) throws IOException {
+  private ApiResponse series(RequestContext call) throws IOException {
     var system = wanted(call, "system");
     var uuid = monitoring.uuidOf(system, wanted(call, "object"));
-    var measure = call.word("measure", Measure.class, "invalid measure '%s': expected one of %s");
+    var measure = call.enumParam("measure", Measure.class, "invalid measure '%s': expected one of %s");
 
     var now = managed.now();
     var to = instant(call, "to").orElse(now);
     var from = instant(call, "from").orElse(to.minus(Duration.ofDays(7)));
-    return Answer.ok(
+    return ApiResponse.ok(
         monitoring.series(system, uuid, measure.orElse(Measure.DATA_USED), from, to, points(call)));
   }
 
-  private static String wanted(Call call, String name) throws StorageException {
+  private static String wanted(RequestContext call, String name) throws StorageException {
     return call.query(name)
         .orElseThrow(() ->
             new StorageException.InvalidArgument(
                 "query parameter '%s' is missing".formatted(name)));
   }
 
-  private static Optional<Instant> instant(Call call, String name) throws InvalidJsonException {
+  private static Optional<Instant> instant(RequestContext call, String name) throws InvalidJsonException {
     var text = call.query(name);
     return text.isEmpty()
         ? Optional.empty()
         : Optional.of(JsonRecordMapper.parseInstant("query parameter '%s'".formatted(name), text.get()));
   }
 
-  private static int points(Call call) throws StorageException {
+  private static int points(RequestContext call) throws StorageException {
     var text = call.query("points").orElse(Integer.toString(USUAL_POINTS));
     if (!text.matches("[1-9]\\d{0,3}") || Integer.parseInt(text) > MOST_POINTS) {
       throw new StorageException.InvalidArgument(

@@ -6,11 +6,11 @@ import io.lumeo.agent.migration.MigrationStatus;
 import io.lumeo.agent.migration.MigrationStatus.State;
 import io.lumeo.agent.migration.Migrator;
 import io.lumeo.agent.migration.MovedVolume;
-import io.lumeo.http.Answer;
-import io.lumeo.http.Call;
-import io.lumeo.http.Role;
-import io.lumeo.http.Route;
-import io.lumeo.http.Shape;
+import io.lumeo.http.ApiResponse;
+import io.lumeo.http.RequestContext;
+import io.lumeo.http.UserRole;
+import io.lumeo.http.ApiRoute;
+import io.lumeo.http.BodyType;
 import io.lumeo.rest.ResourceGroup;
 import io.lumeo.service.backup.MigrationService;
 import io.lumeo.service.backup.MigrationService.CancelledMigration;
@@ -83,46 +83,46 @@ final class MigrationResources implements ResourceGroup {
   }
 
   @Override
-  public List<Route> routes() {
-    var status = Shape.one(MigrationStatus.class);
+  public List<ApiRoute> routes() {
+    var status = BodyType.one(MigrationStatus.class);
     return List.of(
-        Route.of("GET", MIGRATIONS, "lists the migrations and their lag", this::list)
-            .giving(Shape.many(MigrationStatus.class)),
-        Route.of("GET", MIGRATION, "returns a migration", this::show).giving(status),
-        Route.of("POST", MIGRATIONS, "starts a migration", this::start)
-            .needs(Role.ADMINISTRATOR)
-            .taking(Shape.one(MigrationRequest.class))
-            .making(status)
-            .rehearsedAs(RunView.class),
-        Route.of("POST", MIGRATION + "/finish", "transfers the final changes and cuts over", this::finish)
-            .asking(WAIT, "integer")
-            .giving(Shape.one(MovedVolume.class))
-            .rehearsedAs(RunView.class)
-            .changingStorage(),
-        Route.of("POST", MIGRATION + "/cancel", "cancels a migration", this::cancel)
-            .giving(Shape.one(CancelledMigration.class))
-            .rehearsedAs(RunView.class)
-            .changingStorage());
+        ApiRoute.of("GET", MIGRATIONS, "lists the migrations and their lag", this::list)
+            .produces(BodyType.many(MigrationStatus.class)),
+        ApiRoute.of("GET", MIGRATION, "returns a migration", this::show).produces(status),
+        ApiRoute.of("POST", MIGRATIONS, "starts a migration", this::start)
+            .requireRole(UserRole.ADMINISTRATOR)
+            .consumes(BodyType.one(MigrationRequest.class))
+            .creates(status)
+            .withDryRun(RunView.class),
+        ApiRoute.of("POST", MIGRATION + "/finish", "transfers the final changes and cuts over", this::finish)
+            .queryParam(WAIT, "integer")
+            .produces(BodyType.one(MovedVolume.class))
+            .withDryRun(RunView.class)
+            .storageChange(),
+        ApiRoute.of("POST", MIGRATION + "/cancel", "cancels a migration", this::cancel)
+            .produces(BodyType.one(CancelledMigration.class))
+            .withDryRun(RunView.class)
+            .storageChange());
   }
 
-  private Answer list(Call call) throws IOException {
+  private ApiResponse list(RequestContext call) throws IOException {
     var all = new ArrayList<MigrationStatus>();
     for (var migration : Migration.allOf(managed.configuration())) {
       all.add(status(call, migration));
     }
     known.keySet().retainAll(managed.configuration().policyIds());
-    return Answer.ok(all);
+    return ApiResponse.ok(all);
   }
 
-  private Answer show(Call call) throws StorageFailure, IOException {
-    return Answer.ok(status(call, find(call)));
+  private ApiResponse show(RequestContext call) throws StorageFailure, IOException {
+    return ApiResponse.ok(status(call, find(call)));
   }
 
-  private Migration find(Call call) throws StorageFailure {
-    return Migration.withId(managed.configuration(), call.segment("migration"));
+  private Migration find(RequestContext call) throws StorageFailure {
+    return Migration.withId(managed.configuration(), call.pathParam("migration"));
   }
 
-  private MigrationStatus status(Call call, Migration migration) throws IOException {
+  private MigrationStatus status(RequestContext call, Migration migration) throws IOException {
     if (finishing.contains(migration.id())) {
       return MigrationStatus.of(migration, State.FINISHING);
     }
@@ -144,7 +144,7 @@ final class MigrationResources implements ResourceGroup {
     return last.status();
   }
 
-  private MigrationStatus look(Call call, Migration migration) throws IOException {
+  private MigrationStatus look(RequestContext call, Migration migration) throws IOException {
     try {
       return service(call).status(migration);
     } catch (StorageFailure _) {
@@ -152,7 +152,7 @@ final class MigrationResources implements ResourceGroup {
     }
   }
 
-  private Answer start(Call call) throws StorageFailure, IOException, InterruptedException {
+  private ApiResponse start(RequestContext call) throws StorageFailure, IOException, InterruptedException {
     var wanted = call.body(MigrationRequest.class);
     var volume = new Address(managed.member(wanted.system()).name(), wanted.volume());
     var target =
@@ -164,37 +164,37 @@ final class MigrationResources implements ResourceGroup {
     var schedule = Objects.requireNonNullElse(wanted.schedule(), MigrationService.DEFAULT_SCHEDULE);
     var started = service(call).start(volume, target, schedule);
     var migration = started.migration();
-    if (call.flag(Route.DRY_RUN)) {
+    if (call.flag(ApiRoute.DRY_RUN)) {
       return would("migration.start", migration, started.summary());
     }
-    return Answer.created(MIGRATIONS + "/" + migration.id(), status(call, migration));
+    return ApiResponse.created(MIGRATIONS + "/" + migration.id(), status(call, migration));
   }
 
-  private Answer finish(Call call) throws StorageFailure, IOException, InterruptedException {
+  private ApiResponse finish(RequestContext call) throws StorageFailure, IOException, InterruptedException {
     var timeout = Duration.ofSeconds(call.count(WAIT, LONGEST_WAIT_SECONDS).orElse(0));
     var migration = find(call);
-    if (call.flag(Route.DRY_RUN)) {
+    if (call.flag(ApiRoute.DRY_RUN)) {
       service(call).finish(migration, Optional.empty(), timeout);
       return would("migration.finish", migration, migration.policy().title());
     }
     finishing.add(migration.id());
     try {
-      return Answer.ok(service(call).finish(migration, Optional.empty(), timeout).orElseThrow());
+      return ApiResponse.ok(service(call).finish(migration, Optional.empty(), timeout).orElseThrow());
     } finally {
       finishing.remove(migration.id());
     }
   }
 
-  private Answer cancel(Call call) throws StorageFailure, IOException, InterruptedException {
+  private ApiResponse cancel(RequestContext call) throws StorageFailure, IOException, InterruptedException {
     var migration = find(call);
     var cancelled = service(call).cancel(migration, migration.id());
-    return call.flag(Route.DRY_RUN)
+    return call.flag(ApiRoute.DRY_RUN)
         ? would("migration.cancel", migration, migration.policy().title())
-        : Answer.ok(cancelled);
+        : ApiResponse.ok(cancelled);
   }
 
-  private static Answer would(String verb, Migration migration, String summary) {
-    return Answer.ok(
+  private static ApiResponse would(String verb, Migration migration, String summary) {
+    return ApiResponse.ok(
         new RunView(
             migration.source().host().text(),
             verb,
@@ -204,7 +204,7 @@ final class MigrationResources implements ResourceGroup {
             List.of()));
   }
 
-  private MigrationService service(Call call) throws IOException {
+  private MigrationService service(RequestContext call) throws IOException {
     return MigrationService.of(CallRequester.context(systems, call), "", "");
   }
 }

@@ -5,12 +5,12 @@ import static io.lumeo.rest.operations.SystemResources.SYSTEM;
 import io.lumeo.block.StorageException;
 import io.lumeo.cluster.protocol.files.FileQuery;
 import io.lumeo.cluster.protocol.files.FileVersion;
-import io.lumeo.http.Answer;
-import io.lumeo.http.Call;
-import io.lumeo.http.HttpProblem;
-import io.lumeo.http.Role;
-import io.lumeo.http.Route;
-import io.lumeo.http.Shape;
+import io.lumeo.http.ApiResponse;
+import io.lumeo.http.RequestContext;
+import io.lumeo.http.HttpProblemException;
+import io.lumeo.http.UserRole;
+import io.lumeo.http.ApiRoute;
+import io.lumeo.http.BodyType;
 import io.lumeo.rest.ResourceGroup;
 import io.lumeo.s3.auth.AccessKeyView;
 import io.lumeo.s3.auth.AccessKeys;
@@ -60,70 +60,70 @@ record ObjectStorageResources(ServedSystems systems) implements ResourceGroup {
   /// @param prefixes each `BUCKET` or `BUCKET/PREFIX`; null or empty for all buckets
   /// @param validForSeconds null until it is revoked
   public record AccessKeyRequest(
-      String name, Role role, @Nullable List<String> prefixes, @Nullable Long validForSeconds) {}
+      String name, UserRole role, @Nullable List<String> prefixes, @Nullable Long validForSeconds) {}
 
   @Override
-  public List<Route> routes() {
+  public List<ApiRoute> routes() {
     return List.of(
-        Route.of(
+        ApiRoute.of(
                 "GET",
                 BUCKETS,
                 "lists the S3 buckets of a cluster",
-                call -> Answer.ok(objects(call).buckets()))
-            .giving(Shape.many(BucketView.class)),
-        Route.of("POST", BUCKETS, "creates a bucket", this::createBucket)
-            .taking(Shape.one(BucketRequest.class)),
-        Route.of("DELETE", BUCKETS + "/{bucket}", "deletes an empty bucket", this::deleteBucket)
-            .needs(Role.ADMINISTRATOR),
-        Route.of("GET", FILES, "lists a directory of a cluster", this::listFiles)
-            .asking("prefix", "string")
+                call -> ApiResponse.ok(objects(call).buckets()))
+            .produces(BodyType.many(BucketView.class)),
+        ApiRoute.of("POST", BUCKETS, "creates a bucket", this::createBucket)
+            .consumes(BodyType.one(BucketRequest.class)),
+        ApiRoute.of("DELETE", BUCKETS + "/{bucket}", "deletes an empty bucket", this::deleteBucket)
+            .requireRole(UserRole.ADMINISTRATOR),
+        ApiRoute.of("GET", FILES, "lists a directory of a cluster", this::listFiles)
+            .queryParam("prefix", "string")
             .paged()
-            .giving(Shape.one(DirectoryPage.class)),
-        Route.of(
+            .produces(BodyType.one(DirectoryPage.class)),
+        ApiRoute.of(
                 "GET",
                 FILES + "/{file}",
                 "returns a file's metadata by ID",
-                call -> Answer.ok(FileView.of(objects(call).file(fileId(call)))))
-            .giving(Shape.one(FileView.class)),
-        Route.of("GET", FILES + "/{file}/download", "downloads a file", this::download)
+                call -> ApiResponse.ok(FileView.of(objects(call).file(fileId(call)))))
+            .produces(BodyType.one(FileView.class)),
+        ApiRoute.of("GET", FILES + "/{file}/download", "downloads a file", this::download)
             .audited()
-            .needs(Role.ADMINISTRATOR)
-            .within(Route.LONG_DEADLINE)
-            .giving(Shape.other("application/octet-stream")),
-        Route.of(
+            .requireRole(UserRole.ADMINISTRATOR)
+            .withDeadline(ApiRoute.LONG_DEADLINE)
+            .produces(BodyType.other("application/octet-stream")),
+        ApiRoute.of(
             "DELETE",
             FILES + "/{file}",
             "deletes a file according to its directory's rule",
             this::deleteFile),
-        Route.of("GET", KEYS, "lists the S3 access keys", call -> Answer.ok(keys(call).list()))
-            .needs(Role.ADMINISTRATOR)
-            .giving(Shape.many(AccessKeyView.class)),
-        Route.of(
+        ApiRoute.of("GET", KEYS, "lists the S3 access keys", call -> ApiResponse.ok(keys(call).list()))
+            .requireRole(UserRole.ADMINISTRATOR)
+            .produces(BodyType.many(AccessKeyView.class)),
+        ApiRoute.of(
                 "POST", KEYS, "creates an access key, and returns its secret once", this::createKey)
-            .needs(Role.ADMINISTRATOR)
-            .taking(Shape.one(AccessKeyRequest.class))
-            .giving(Shape.one(AccessKeys.Issued.class)),
-        Route.of(
+            .requireRole(UserRole.ADMINISTRATOR)
+            .consumes(BodyType.one(AccessKeyRequest.class))
+            .produces(BodyType.one(AccessKeys.Issued.class)),
+        ApiRoute.of(
                 "POST",
                 KEYS + "/{key}/confirm",
                 "enables a key that a restore has suspended",
                 this::confirmKey)
-            .needs(Role.ADMINISTRATOR),
-        Route.of("DELETE", KEYS + "/{key}", "revokes an access key", this::revokeKey)
-            .needs(Role.ADMINISTRATOR));
+            .requireRole(UserRole.ADMINISTRATOR),
+        ApiRoute.of("DELETE", KEYS + "/{key}", "revokes an access key", this::revokeKey)
+            .requireRole(UserRole.ADMINISTRATOR));
   }
 
-  private Answer createBucket(Call call) throws StorageFailure, IOException {
+  private ApiResponse createBucket(RequestContext call) throws StorageFailure, IOException {
     objects(call).createBucket(call.body(BucketRequest.class).name());
-    return Answer.nothing();
+    return ApiResponse.noContent();
   }
 
-  private Answer deleteBucket(Call call) throws StorageFailure, IOException {
-    objects(call).deleteBucket(call.segment("bucket"));
-    return Answer.nothing();
+  private ApiResponse deleteBucket(RequestContext call) throws StorageFailure, IOException {
+    objects(call).deleteBucket(call.pathParam("bucket"));
+    return ApiResponse.noContent();
   }
 
-  private Answer listFiles(Call call) throws IOException, StorageFailure {
+  private ApiResponse listFiles(RequestContext call) throws IOException, StorageFailure {
     var query =
         new FileQuery(
             FileQuery.Scope.CURRENT,
@@ -134,7 +134,7 @@ record ObjectStorageResources(ServedSystems systems) implements ResourceGroup {
             call.count("limit", FileQuery.MAX_LIMIT).orElse(FileQuery.MAX_LIMIT));
     var page = objects(call).list(query);
     var next = page.next();
-    return Answer.ok(
+    return ApiResponse.ok(
         new DirectoryPage(
             page.directories(),
             page.files().stream().map(FileView::of).toList(),
@@ -142,17 +142,17 @@ record ObjectStorageResources(ServedSystems systems) implements ResourceGroup {
   }
 
   /// Always an attachment: a browser must not run a stored page with the console's session.
-  private Answer download(Call call) throws IOException, StorageFailure {
+  private ApiResponse download(RequestContext call) throws IOException, StorageFailure {
     var objects = objects(call);
     var file = objects.file(fileId(call));
     var name = file.path().substring(file.path().lastIndexOf('/') + 1);
     var encoded =
         URLEncoder.encode(name, StandardCharsets.UTF_8).replace("+", "%20").replace("*", "%2A");
-    return Answer.flowing("application/octet-stream", out -> send(objects, file, out))
-        .keeping(FileView.of(file))
-        .with("Content-Security-Policy", "sandbox; default-src 'none'")
-        .with("Content-Length", Long.toString(file.sizeBytes()))
-        .with("Content-Disposition", "attachment; filename*=UTF-8''" + encoded);
+    return ApiResponse.streaming("application/octet-stream", out -> send(objects, file, out))
+        .withRecordable(FileView.of(file))
+        .withHeader("Content-Security-Policy", "sandbox; default-src 'none'")
+        .withHeader("Content-Length", Long.toString(file.sizeBytes()))
+        .withHeader("Content-Disposition", "attachment; filename*=UTF-8''" + encoded);
   }
 
   private static void send(ObjectService objects, FileVersion file, OutputStream out)
@@ -160,24 +160,24 @@ record ObjectStorageResources(ServedSystems systems) implements ResourceGroup {
     try {
       objects.download(file, out);
     } catch (StorageFailure failure) {
-      throw HttpProblem.of(failure);
+      throw HttpProblemException.of(failure);
     }
   }
 
-  private Answer deleteFile(Call call) throws StorageFailure, IOException {
+  private ApiResponse deleteFile(RequestContext call) throws StorageFailure, IOException {
     objects(call).delete(fileId(call));
-    return Answer.nothing();
+    return ApiResponse.noContent();
   }
 
-  private static long fileId(Call call) throws IOException {
-    var text = call.segment("file");
+  private static long fileId(RequestContext call) throws IOException {
+    var text = call.pathParam("file");
     if (!text.matches("\\d{1,18}")) {
       throw new StorageException.InvalidArgument("invalid file ID: expected a number from the directory listing");
     }
     return Long.parseLong(text);
   }
 
-  private Answer createKey(Call call) throws StorageFailure, IOException {
+  private ApiResponse createKey(RequestContext call) throws StorageFailure, IOException {
     var wanted = call.body(AccessKeyRequest.class);
     var seconds = wanted.validForSeconds();
     if (seconds != null && (seconds < 1 || seconds > MAX_KEY_LIFETIME.toSeconds())) {
@@ -191,28 +191,28 @@ record ObjectStorageResources(ServedSystems systems) implements ResourceGroup {
                 wanted.role(),
                 Objects.requireNonNullElse(wanted.prefixes(), List.of()),
                 seconds == null ? null : Duration.ofSeconds(seconds));
-    return Answer.ok(issued).keeping(issued.key());
+    return ApiResponse.ok(issued).withRecordable(issued.key());
   }
 
-  private Answer confirmKey(Call call) throws StorageFailure, IOException {
-    keys(call).confirm(call.segment("key"));
-    return Answer.nothing();
+  private ApiResponse confirmKey(RequestContext call) throws StorageFailure, IOException {
+    keys(call).confirm(call.pathParam("key"));
+    return ApiResponse.noContent();
   }
 
-  private Answer revokeKey(Call call) throws StorageFailure, IOException {
-    keys(call).revoke(call.segment("key"));
-    return Answer.nothing();
+  private ApiResponse revokeKey(RequestContext call) throws StorageFailure, IOException {
+    keys(call).revoke(call.pathParam("key"));
+    return ApiResponse.noContent();
   }
 
-  private ObjectService objects(Call call) throws StorageFailure, IOException {
+  private ObjectService objects(RequestContext call) throws StorageFailure, IOException {
     return new ObjectService(cluster(call));
   }
 
-  private AccessKeyService keys(Call call) throws StorageFailure, IOException {
+  private AccessKeyService keys(RequestContext call) throws StorageFailure, IOException {
     return new AccessKeyService(cluster(call));
   }
 
-  private ChosenCluster cluster(Call call) throws StorageFailure, IOException {
-    return ChosenCluster.of(CallRequester.context(systems, call), call.segment("system"));
+  private ChosenCluster cluster(RequestContext call) throws StorageFailure, IOException {
+    return ChosenCluster.of(CallRequester.context(systems, call), call.pathParam("system"));
   }
 }

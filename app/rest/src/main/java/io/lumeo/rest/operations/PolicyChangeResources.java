@@ -5,11 +5,11 @@ import static io.lumeo.rest.operations.PolicyResources.POLICY;
 import static io.lumeo.rest.operations.PolicyResources.SETTINGS;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.http.Answer;
-import io.lumeo.http.Call;
-import io.lumeo.http.Role;
-import io.lumeo.http.Route;
-import io.lumeo.http.Shape;
+import io.lumeo.http.ApiResponse;
+import io.lumeo.http.RequestContext;
+import io.lumeo.http.UserRole;
+import io.lumeo.http.ApiRoute;
+import io.lumeo.http.BodyType;
 import io.lumeo.rest.ResourceGroup;
 import io.lumeo.service.policy.PolicyService;
 import io.lumeo.service.server.ServedSystems;
@@ -24,19 +24,19 @@ import org.jspecify.annotations.Nullable;
 record PolicyChangeResources(ServedSystems systems, PolicyResources policies)
     implements ResourceGroup {
   @Override
-  public List<Route> routes() {
+  public List<ApiRoute> routes() {
     return List.of(
-        Route.of("POST", POLICIES, "adds a policy", this::add)
-            .taking(Shape.one(PolicyRequest.class))
-            .making(Shape.one(PolicyView.class)),
-        Route.of("PATCH", POLICY, "changes, pauses or resumes a policy", this::change)
+        ApiRoute.of("POST", POLICIES, "adds a policy", this::add)
+            .consumes(BodyType.one(PolicyRequest.class))
+            .creates(BodyType.one(PolicyView.class)),
+        ApiRoute.of("PATCH", POLICY, "changes, pauses or resumes a policy", this::change)
             .versionedBy(SETTINGS.toArray(String[]::new))
-            .taking(Shape.one(PolicyRequest.class))
-            .giving(Shape.one(PolicyView.class)),
-        Route.of("DELETE", POLICY, "removes a policy but keeps its snapshots", this::remove));
+            .consumes(BodyType.one(PolicyRequest.class))
+            .produces(BodyType.one(PolicyView.class)),
+        ApiRoute.of("DELETE", POLICY, "removes a policy but keeps its snapshots", this::remove));
   }
 
-  private Answer add(Call call) throws StorageFailure, IOException {
+  private ApiResponse add(RequestContext call) throws StorageFailure, IOException {
     var wanted = call.body(PolicyRequest.class);
     if (wanted.volumes().isEmpty() || wanted.schedule() == null) {
       throw new StorageException.InvalidArgument("a new policy needs 'volumes' and 'schedule'");
@@ -45,28 +45,28 @@ record PolicyChangeResources(ServedSystems systems, PolicyResources policies)
         service(call, wanted.system())
             .add(wanted.id(), volumes(wanted), wanted.change(), "")
             .policy();
-    return Answer.created(POLICIES + "/" + added, policies.view(call, added));
+    return ApiResponse.created(POLICIES + "/" + added, policies.view(call, added));
   }
 
-  private Answer change(Call call) throws StorageFailure, IOException {
+  private ApiResponse change(RequestContext call) throws StorageFailure, IOException {
     var wanted = call.body(PolicyRequest.class);
-    var id = call.segment("policy");
+    var id = call.pathParam("policy");
     if (wanted.id() != null && !wanted.id().equals(id)) {
       throw new StorageException.InvalidArgument(
           "a policy's id identifies its snapshots and cannot be changed; change its title instead");
     }
-    boolean isAdministrator = call.caller().role().includes(Role.ADMINISTRATOR);
+    boolean isAdministrator = call.caller().role().includes(UserRole.ADMINISTRATOR);
     service(call, wanted.system())
         .change(id, volumes(wanted), wanted.change(), isAdministrator, "");
-    return Answer.ok(policies.view(call, id));
+    return ApiResponse.ok(policies.view(call, id));
   }
 
-  private Answer remove(Call call) throws StorageFailure, IOException {
-    service(call, null).remove(call.segment("policy"), "");
-    return Answer.nothing();
+  private ApiResponse remove(RequestContext call) throws StorageFailure, IOException {
+    service(call, null).remove(call.pathParam("policy"), "");
+    return ApiResponse.noContent();
   }
 
-  private PolicyService service(Call call, @Nullable String system) throws IOException {
+  private PolicyService service(RequestContext call, @Nullable String system) throws IOException {
     return new PolicyService(CallRequester.context(systems, call).on(Optional.ofNullable(system)));
   }
 

@@ -8,10 +8,10 @@ import io.lumeo.agent.runs.RetentionExplanation;
 import io.lumeo.block.StorageException;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.configuration.settings.Selector;
-import io.lumeo.http.Answer;
-import io.lumeo.http.Call;
-import io.lumeo.http.Route;
-import io.lumeo.http.Shape;
+import io.lumeo.http.ApiResponse;
+import io.lumeo.http.RequestContext;
+import io.lumeo.http.ApiRoute;
+import io.lumeo.http.BodyType;
 import io.lumeo.policies.Bucket;
 import io.lumeo.policies.CronSchedule;
 import io.lumeo.policies.RetentionCalendar;
@@ -53,43 +53,43 @@ record PolicyResources(ManagedSystems managed, ServedSystems systems) implements
   private static final int MOST_DAYS = 400;
 
   @Override
-  public List<Route> routes() {
+  public List<ApiRoute> routes() {
     return List.of(
-        Route.of("GET", POLICIES, "lists the policies", this::policies)
-            .giving(Shape.many(PolicyView.class)),
-        Route.of(
+        ApiRoute.of("GET", POLICIES, "lists the policies", this::policies)
+            .produces(BodyType.many(PolicyView.class)),
+        ApiRoute.of(
                 "POST",
                 POLICIES + "/preview",
                 "previews a schedule and retention rules",
                 this::preview)
-            .harmless()
-            .taking(Shape.one(PreviewRequest.class))
-            .giving(Shape.one(PreviewView.class)),
-        Route.of("GET", POLICY, "returns a policy", call -> Answer.ok(view(call, call.segment("policy"))))
+            .readOnly()
+            .consumes(BodyType.one(PreviewRequest.class))
+            .produces(BodyType.one(PreviewView.class)),
+        ApiRoute.of("GET", POLICY, "returns a policy", call -> ApiResponse.ok(view(call, call.pathParam("policy"))))
             .versionedBy(SETTINGS.toArray(String[]::new))
-            .giving(Shape.one(PolicyView.class)),
-        Route.of(
+            .produces(BodyType.one(PolicyView.class)),
+        ApiRoute.of(
                 "POST", POLICY + "/run", "runs a policy now", this::run)
-            .asking(Route.DRY_RUN, "boolean")
-            .giving(Shape.many(RunView.class)),
-        Route.of("GET", "/api/v1/retention", "explains which snapshots are kept", this::retention)
-            .asking("policy", "string")
-            .asking("system", "string")
+            .queryParam(ApiRoute.DRY_RUN, "boolean")
+            .produces(BodyType.many(RunView.class)),
+        ApiRoute.of("GET", "/api/v1/retention", "explains which snapshots are kept", this::retention)
+            .queryParam("policy", "string")
+            .queryParam("system", "string")
             .paged()
-            .giving(Shape.many(RetentionLine.class)),
-        Route.of("GET", "/api/v1/growth", "explains the decisions of the growth rules", this::growth)
-            .giving(Shape.many(GrowthView.class)));
+            .produces(BodyType.many(RetentionLine.class)),
+        ApiRoute.of("GET", "/api/v1/growth", "explains the decisions of the growth rules", this::growth)
+            .produces(BodyType.many(GrowthView.class)));
   }
 
-  private Answer policies(Call call) throws StorageFailure, IOException {
+  private ApiResponse policies(RequestContext call) throws StorageFailure, IOException {
     var views = new ArrayList<PolicyView>();
     for (var policy : managed.configuration().policies()) {
       views.add(view(call, policy.id()));
     }
-    return Answer.ok(views);
+    return ApiResponse.ok(views);
   }
 
-  PolicyView view(Call call, String id) throws StorageFailure, IOException {
+  PolicyView view(RequestContext call, String id) throws StorageFailure, IOException {
     var terms = ResolvedPolicy.of(managed.configuration().policy(id));
     var status = new PolicyService(CallRequester.context(systems, call)).status(id);
     var settings = terms.settings();
@@ -157,7 +157,7 @@ record PolicyResources(ManagedSystems managed, ServedSystems systems) implements
 
   // --- preview
 
-  private Answer preview(Call call) throws IOException {
+  private ApiResponse preview(RequestContext call) throws IOException {
     var wanted = call.body(PreviewRequest.class);
     var days = wanted.days() == null ? USUAL_DAYS : wanted.days();
     if (days < 1 || days > MOST_DAYS) {
@@ -169,7 +169,7 @@ record PolicyResources(ManagedSystems managed, ServedSystems systems) implements
       var calendar =
           RetentionCalendar.of(
               timetable, retention(wanted.retention()).in(timetable.zone()), managed.now(), days);
-      return Answer.ok(
+      return ApiResponse.ok(
           new PreviewView(
               NextRun.of("preview", timetable, managed.now(), RUNS_SHOWN),
               calendar.days(),
@@ -233,9 +233,9 @@ record PolicyResources(ManagedSystems managed, ServedSystems systems) implements
 
   // --- manual runs
 
-  private Answer run(Call call) throws StorageFailure, IOException, InterruptedException {
+  private ApiResponse run(RequestContext call) throws StorageFailure, IOException, InterruptedException {
     var runs = new PolicyRunService(CallRequester.context(systems, call));
-    return Answer.ok(RunView.ofPolicy(runs.run(call.segment("policy")).results()));
+    return ApiResponse.ok(RunView.ofPolicy(runs.run(call.pathParam("policy")).results()));
   }
 
   // --- retention
@@ -271,7 +271,7 @@ record PolicyResources(ManagedSystems managed, ServedSystems systems) implements
     }
   }
 
-  private Answer retention(Call call) throws StorageFailure, IOException {
+  private ApiResponse retention(RequestContext call) throws StorageFailure, IOException {
 
     var wanted = call.query("policy");
     var runs = new PolicyRunService(CallRequester.context(systems, call).on(call.query("system")));
@@ -306,9 +306,9 @@ record PolicyResources(ManagedSystems managed, ServedSystems systems) implements
       String reason,
       List<String> hints) {}
 
-  private Answer growth(Call call) throws StorageFailure, IOException {
+  private ApiResponse growth(RequestContext call) throws StorageFailure, IOException {
     var runs = new PolicyRunService(CallRequester.context(systems, call));
-    return Answer.ok(runs.growth().rows().stream().map(PolicyResources::view).toList());
+    return ApiResponse.ok(runs.growth().rows().stream().map(PolicyResources::view).toList());
   }
 
   private static GrowthView view(PolicyRunService.Growth growth) {

@@ -7,10 +7,10 @@ import io.lumeo.audit.AuditRecord;
 import io.lumeo.audit.AuditResult;
 import io.lumeo.audit.Verification;
 import io.lumeo.block.StorageException;
-import io.lumeo.http.Answer;
-import io.lumeo.http.Call;
-import io.lumeo.http.Route;
-import io.lumeo.http.Shape;
+import io.lumeo.http.ApiResponse;
+import io.lumeo.http.RequestContext;
+import io.lumeo.http.ApiRoute;
+import io.lumeo.http.BodyType;
 import io.lumeo.rest.Page;
 import io.lumeo.rest.ResourceGroup;
 import io.lumeo.rest.Workers;
@@ -44,28 +44,28 @@ public final class RecordResources implements ResourceGroup {
   }
 
   @Override
-  public List<Route> routes() {
+  public List<ApiRoute> routes() {
     return List.of(
-        Route.of("GET", AUDIT, "searches the audit log, newest first", this::audit)
-            .asking("after", "integer")
-            .asking("limit", "integer")
-            .asking("actor", "string")
-            .asking("verb", "string")
-            .asking("result", "string")
-            .asking("text", "string")
-            .giving(Shape.many(AuditView.class)),
-        Route.of(
+        ApiRoute.of("GET", AUDIT, "searches the audit log, newest first", this::audit)
+            .queryParam("after", "integer")
+            .queryParam("limit", "integer")
+            .queryParam("actor", "string")
+            .queryParam("verb", "string")
+            .queryParam("result", "string")
+            .queryParam("text", "string")
+            .produces(BodyType.many(AuditView.class)),
+        ApiRoute.of(
                 "POST", AUDIT + "/verify", "verifies the audit log's hash chain", _ -> verify())
-            .harmless()
-            .within(Route.LONG_DEADLINE)
-            .giving(Shape.one(VerificationView.class)),
-        Route.of("GET", REPORTS, "lists the reports, newest first", _ -> reports())
-            .giving(Shape.many(ReportView.class)),
-        Route.of("POST", REPORTS, "creates a report", this::report)
-            .taking(Shape.one(ReportRequest.class))
-            .making(Shape.one(ReportView.class)),
-        Route.of("GET", REPORTS + "/{report}", "returns a report's content", this::page)
-            .giving(Shape.other("text/html")));
+            .readOnly()
+            .withDeadline(ApiRoute.LONG_DEADLINE)
+            .produces(BodyType.one(VerificationView.class)),
+        ApiRoute.of("GET", REPORTS, "lists the reports, newest first", _ -> reports())
+            .produces(BodyType.many(ReportView.class)),
+        ApiRoute.of("POST", REPORTS, "creates a report", this::report)
+            .consumes(BodyType.one(ReportRequest.class))
+            .creates(BodyType.one(ReportView.class)),
+        ApiRoute.of("GET", REPORTS + "/{report}", "returns a report's content", this::page)
+            .produces(BodyType.other("text/html")));
   }
 
   // --- audit log
@@ -121,7 +121,7 @@ public final class RecordResources implements ResourceGroup {
   }
 
   /// `after` is the sequence of the last line that the caller has: older ones follow.
-  private Answer audit(Call call) throws IOException {
+  private ApiResponse audit(RequestContext call) throws IOException {
     long limit = call.number("limit").orElse(USUAL_LIMIT);
     if (limit < 1 || limit > MOST) {
       throw new StorageException.InvalidArgument(
@@ -134,15 +134,15 @@ public final class RecordResources implements ResourceGroup {
             call.query("actor"),
             call.query("verb").stream().toList(),
             Optional.empty(),
-            call.word("result", AuditResult.class, "invalid result '%s': expected one of %s"),
+            call.enumParam("result", AuditResult.class, "invalid result '%s': expected one of %s"),
             call.number("after").map(OptionalLong::of).orElse(OptionalLong.empty()),
             call.query("text"),
             (int) limit);
     var page = monitoring.searchAudit(query).stream().map(AuditView::of).toList();
     return page.size() < limit
-        ? Answer.ok(page)
-        : Answer.ok(page)
-            .with("Link", Page.next(call, AUDIT, Long.toString(page.getLast().sequence())));
+        ? ApiResponse.ok(page)
+        : ApiResponse.ok(page)
+            .withHeader("Link", Page.next(call, AUDIT, Long.toString(page.getLast().sequence())));
   }
 
   /// The result of verifying the hash chain.
@@ -153,8 +153,8 @@ public final class RecordResources implements ResourceGroup {
   public record VerificationView(
       boolean valid, long entries, @Nullable String problem, List<AuditView> withoutOutcome) {}
 
-  private Answer verify() throws IOException {
-    return Answer.ok(
+  private ApiResponse verify() throws IOException {
+    return ApiResponse.ok(
         switch (monitoring.verifyAudit()) {
           case Verification.Intact intact ->
               new VerificationView(
@@ -184,11 +184,11 @@ public final class RecordResources implements ResourceGroup {
   /// @param days the length of the period; 7 by default
   public record ReportRequest(@Nullable String report, @Nullable Integer days) {}
 
-  private Answer reports() {
-    return Answer.ok(monitoring.reports().stream().map(ReportView::of).toList());
+  private ApiResponse reports() {
+    return ApiResponse.ok(monitoring.reports().stream().map(ReportView::of).toList());
   }
 
-  private Answer report(Call call) throws IOException {
+  private ApiResponse report(RequestContext call) throws IOException {
     var wanted = call.body(ReportRequest.class);
     var period = wanted.days() == null ? USUAL_PERIOD : Duration.ofDays(wanted.days());
     if (period.isNegative() || period.isZero() || period.toDays() > 731) {
@@ -197,7 +197,7 @@ public final class RecordResources implements ResourceGroup {
     }
     try {
       var made = make(Optional.ofNullable(wanted.report()), period);
-      return Answer.created(REPORTS + "/" + made.id(), ReportView.of(made));
+      return ApiResponse.created(REPORTS + "/" + made.id(), ReportView.of(made));
     } catch (IllegalArgumentException e) {
       throw new StorageException.NotFound(String.valueOf(e.getMessage()));
     }
@@ -208,8 +208,8 @@ public final class RecordResources implements ResourceGroup {
     return Workers.call(() -> monitoring.createReport(name, period));
   }
 
-  private Answer page(Call call) throws IOException {
-    var id = call.segment("report");
+  private ApiResponse page(RequestContext call) throws IOException {
+    var id = call.pathParam("report");
     var report =
         monitoring.reports().stream()
             .filter(any -> any.id().equals(id))
@@ -218,9 +218,9 @@ public final class RecordResources implements ResourceGroup {
                 () -> new StorageException.NotFound("report '%s' does not exist".formatted(id)));
     var isPage = report.file().toString().endsWith(".html");
     try {
-      return Answer.file(
+      return ApiResponse.file(
               isPage ? "text/html; charset=utf-8" : "text/markdown; charset=utf-8", report.file())
-          .with("Content-Security-Policy", REPORT_POLICY);
+          .withHeader("Content-Security-Policy", REPORT_POLICY);
     } catch (NoSuchFileException _) {
       throw new StorageException.NotFound(
           "the file of report '%s' is missing: %s".formatted(id, report.file()));

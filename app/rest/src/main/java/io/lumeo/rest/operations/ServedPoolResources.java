@@ -1,10 +1,10 @@
 package io.lumeo.rest.operations;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.http.Answer;
-import io.lumeo.http.Call;
-import io.lumeo.http.Route;
-import io.lumeo.http.Shape;
+import io.lumeo.http.ApiResponse;
+import io.lumeo.http.RequestContext;
+import io.lumeo.http.ApiRoute;
+import io.lumeo.http.BodyType;
 import io.lumeo.pools.AllocationView;
 import io.lumeo.pools.ExportView;
 import io.lumeo.pools.StatusView;
@@ -25,56 +25,56 @@ record ServedPoolResources(ServedPoolService served) implements ResourceGroup {
   private static final String USUAL_PARTS = "512";
 
   @Override
-  public List<Route> routes() {
+  public List<ApiRoute> routes() {
     return List.of(
-        Route.of(
+        ApiRoute.of(
                 "GET",
                 POOL + "/details",
                 "returns a pool's files, mode and counters",
-                call -> Answer.ok(served.pool(call.segment("system"), call.segment("pool"))))
-            .giving(Shape.one(io.lumeo.pools.PoolView.class)),
-        Route.of("GET", POOL + "/status", "returns a pool's dm-thin status line", this::status)
-            .giving(Shape.one(StatusView.class)),
-        Route.of("GET", POOL + "/allocation", "returns a pool's allocation map", this::allocation)
-            .asking("parts", "integer")
-            .giving(Shape.one(AllocationView.class)),
-        Route.of(
+                call -> ApiResponse.ok(served.pool(call.pathParam("system"), call.pathParam("pool"))))
+            .produces(BodyType.one(io.lumeo.pools.PoolView.class)),
+        ApiRoute.of("GET", POOL + "/status", "returns a pool's dm-thin status line", this::status)
+            .produces(BodyType.one(StatusView.class)),
+        ApiRoute.of("GET", POOL + "/allocation", "returns a pool's allocation map", this::allocation)
+            .queryParam("parts", "integer")
+            .produces(BodyType.one(AllocationView.class)),
+        ApiRoute.of(
                 "GET",
                 EXPORTS,
                 "lists the NBD exports",
                 call ->
                     Page.of(
                         call,
-                        served.exports(call.segment("system")),
+                        served.exports(call.pathParam("system")),
                         ExportView::name,
                         Comparator.naturalOrder()))
             .paged()
-            .giving(Shape.many(ExportView.class)),
-        Route.of("GET", EXPORTS + "/{export}", "returns an export and its clients", this::export)
-            .giving(Shape.one(ExportView.class)));
+            .produces(BodyType.many(ExportView.class)),
+        ApiRoute.of("GET", EXPORTS + "/{export}", "returns an export and its clients", this::export)
+            .produces(BodyType.one(ExportView.class)));
   }
 
-  private Answer status(Call call) throws IOException {
-    return Answer.ok(served.status(call.segment("system"), call.segment("pool")));
+  private ApiResponse status(RequestContext call) throws IOException {
+    return ApiResponse.ok(served.status(call.pathParam("system"), call.pathParam("pool")));
   }
 
-  private Answer allocation(Call call) throws IOException {
+  private ApiResponse allocation(RequestContext call) throws IOException {
     var parts = call.query("parts").orElse(USUAL_PARTS);
     try {
-      return Answer.ok(
-          served.allocation(call.segment("system"), call.segment("pool"), Integer.parseInt(parts)));
+      return ApiResponse.ok(
+          served.allocation(call.pathParam("system"), call.pathParam("pool"), Integer.parseInt(parts)));
     } catch (NumberFormatException e) {
       throw new StorageException.InvalidArgument(
           "invalid parts '%s': expected a number".formatted(parts));
     }
   }
 
-  private Answer export(Call call) throws IOException {
-    var name = call.segment("export");
-    var exports = served.exports(call.segment("system"));
+  private ApiResponse export(RequestContext call) throws IOException {
+    var name = call.pathParam("export");
+    var exports = served.exports(call.pathParam("system"));
     for (var export : exports) {
       if (export.name().equals(name)) {
-        return Answer.ok(export);
+        return ApiResponse.ok(export);
       }
     }
     var some = exports.stream().map(ExportView::name).limit(10).collect(Collectors.joining(", "));

@@ -4,11 +4,11 @@ import static io.lumeo.rest.operations.SystemResources.ref;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.http.Answer;
-import io.lumeo.http.Call;
-import io.lumeo.http.Role;
-import io.lumeo.http.Route;
-import io.lumeo.http.Shape;
+import io.lumeo.http.ApiResponse;
+import io.lumeo.http.RequestContext;
+import io.lumeo.http.UserRole;
+import io.lumeo.http.ApiRoute;
+import io.lumeo.http.BodyType;
 import io.lumeo.rest.ResourceGroup;
 import io.lumeo.service.OperationResult;
 import io.lumeo.service.ServiceContext;
@@ -64,58 +64,58 @@ final class SnapshotResources implements ResourceGroup {
   public record CopyRequest(String system, @Nullable String pool) {}
 
   @Override
-  public List<Route> routes() {
-    var run = Shape.one(RunView.class);
+  public List<ApiRoute> routes() {
+    var run = BodyType.one(RunView.class);
     return List.of(
-        Route.of("POST", SNAPSHOT + "/holds", "places a hold on a snapshot", this::hold)
-            .taking(Shape.one(HoldRequest.class))
-            .giving(run)
-            .changingStorage(),
-        Route.of("DELETE", SNAPSHOT + "/holds/{by}", "releases a hold", this::release)
-            .giving(run)
-            .changingStorage(),
-        Route.of("POST", SNAPSHOT + "/verify", "verifies that a snapshot is readable", this::verify)
-            .giving(run)
-            .changingStorage(),
-        Route.of("POST", SNAPSHOT + "/copy", "copies a snapshot to another system", this::copy)
-            .needs(Role.ADMINISTRATOR)
-            .asking(Route.DRY_RUN, "boolean")
-            .taking(Shape.one(CopyRequest.class))
-            .giving(run)
-            .changingStorage(),
-        Route.of(
+        ApiRoute.of("POST", SNAPSHOT + "/holds", "places a hold on a snapshot", this::hold)
+            .consumes(BodyType.one(HoldRequest.class))
+            .produces(run)
+            .storageChange(),
+        ApiRoute.of("DELETE", SNAPSHOT + "/holds/{by}", "releases a hold", this::release)
+            .produces(run)
+            .storageChange(),
+        ApiRoute.of("POST", SNAPSHOT + "/verify", "verifies that a snapshot is readable", this::verify)
+            .produces(run)
+            .storageChange(),
+        ApiRoute.of("POST", SNAPSHOT + "/copy", "copies a snapshot to another system", this::copy)
+            .requireRole(UserRole.ADMINISTRATOR)
+            .queryParam(ApiRoute.DRY_RUN, "boolean")
+            .consumes(BodyType.one(CopyRequest.class))
+            .produces(run)
+            .storageChange(),
+        ApiRoute.of(
                 "POST",
                 SNAPSHOT + "/compare",
                 "compares replicated snapshots with their sources",
                 this::compare)
-            .needs(Role.ADMINISTRATOR)
-            .taking(Shape.one(CopyRequest.class))
-            .giving(run)
-            .changingStorage(),
+            .requireRole(UserRole.ADMINISTRATOR)
+            .consumes(BodyType.one(CopyRequest.class))
+            .produces(run)
+            .storageChange(),
         // A POST, so that no link starts it. As a computation it is never a task or replayed, an
         // account has two at most, and the response ends when the caller loses access.
-        Route.of("POST", SNAPSHOT + "/download", "downloads a file from a snapshot", this::download)
-            .harmless()
-            .needs(Role.ADMINISTRATOR)
-            .within(Route.LONG_DEADLINE)
-            .taking(Shape.one(DownloadRequest.class))
-            .giving(Shape.other(BYTES)));
+        ApiRoute.of("POST", SNAPSHOT + "/download", "downloads a file from a snapshot", this::download)
+            .readOnly()
+            .requireRole(UserRole.ADMINISTRATOR)
+            .withDeadline(ApiRoute.LONG_DEADLINE)
+            .consumes(BodyType.one(DownloadRequest.class))
+            .produces(BodyType.other(BYTES)));
   }
 
-  private Answer hold(Call call) throws StorageFailure, IOException {
+  private ApiResponse hold(RequestContext call) throws StorageFailure, IOException {
     var by = call.body(HoldRequest.class).by();
     return answer(
         "snapshot.hold",
         new SnapshotService(context(call)).hold(ref(call).address(), by).results());
   }
 
-  private Answer release(Call call) throws StorageFailure, IOException {
+  private ApiResponse release(RequestContext call) throws StorageFailure, IOException {
     var report =
-        new SnapshotService(context(call)).release(ref(call).address(), call.segment("by"), false);
+        new SnapshotService(context(call)).release(ref(call).address(), call.pathParam("by"), false);
     return answer("snapshot.release", report.results());
   }
 
-  private Answer verify(Call call) throws StorageFailure, IOException, InterruptedException {
+  private ApiResponse verify(RequestContext call) throws StorageFailure, IOException, InterruptedException {
     var result =
         new SnapshotService(context(call))
             .verify(ref(call).address(), List.of(), Optional.empty())
@@ -127,19 +127,19 @@ final class SnapshotResources implements ResourceGroup {
     return answer("snapshot.verify", List.of(result));
   }
 
-  private Answer copy(Call call) throws StorageFailure, IOException {
+  private ApiResponse copy(RequestContext call) throws StorageFailure, IOException {
     var copies = new CopyService(context(call), copying);
     return answer("snapshot.copy", copies.copy(ref(call), destination(call), null).results());
   }
 
-  private Answer compare(Call call) throws StorageFailure, IOException {
+  private ApiResponse compare(RequestContext call) throws StorageFailure, IOException {
     var copies = new CopyService(context(call), copying);
     return answer("snapshot.compare", copies.compare(ref(call), destination(call)).results());
   }
 
   /// The file is copied to a private temporary file first, so that a failure has a status, a cut
   /// response shows by its length, and a slow client keeps nothing mounted.
-  private Answer download(Call call) throws StorageFailure, IOException {
+  private ApiResponse download(RequestContext call) throws StorageFailure, IOException {
     var path = call.body(DownloadRequest.class).path();
     if (path.isEmpty() || path.length() > LONGEST_PATH || !UTF_8.newEncoder().canEncode(path)) {
       throw new StorageException.InvalidArgument(
@@ -151,35 +151,35 @@ final class SnapshotResources implements ResourceGroup {
       new RestoreService(context(call)).download(ref(call).address(), path, file);
       var content = Files.newInputStream(file); // stays readable when the file is deleted
       var name = URLEncoder.encode(path.substring(path.lastIndexOf('/') + 1), UTF_8);
-      return Answer.flowing(
+      return ApiResponse.streaming(
               BYTES,
               out -> {
                 try (content) {
                   content.transferTo(out);
                 }
               })
-          .with("Content-Length", Long.toString(Files.size(file)))
-          .with(
+          .withHeader("Content-Length", Long.toString(Files.size(file)))
+          .withHeader(
               "Content-Disposition",
               "attachment; filename*=UTF-8''" + name.replace("+", "%20").replace("*", "%2A"))
-          .with("Content-Security-Policy", "sandbox; default-src 'none'");
+          .withHeader("Content-Security-Policy", "sandbox; default-src 'none'");
     } finally {
       Files.delete(file);
     }
   }
 
   /// Only a system of this server, never a directory or a host that the caller makes up.
-  private CopyDestination destination(Call call) throws IOException {
+  private CopyDestination destination(RequestContext call) throws IOException {
     var wanted = call.body(CopyRequest.class);
     return new CopyDestination(
         systems.member(wanted.system()).name(), Optional.ofNullable(wanted.pool()));
   }
 
-  private ServiceContext context(Call call) throws IOException {
+  private ServiceContext context(RequestContext call) throws IOException {
     return CallRequester.context(systems, call);
   }
 
-  private static Answer answer(String verb, List<OperationResult> results) {
-    return Answer.ok(RunView.of(verb, results.getFirst()));
+  private static ApiResponse answer(String verb, List<OperationResult> results) {
+    return ApiResponse.ok(RunView.of(verb, results.getFirst()));
   }
 }

@@ -1,10 +1,10 @@
 package io.lumeo.rest.operations;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.http.Answer;
-import io.lumeo.http.Call;
-import io.lumeo.http.Route;
-import io.lumeo.http.Shape;
+import io.lumeo.http.ApiResponse;
+import io.lumeo.http.RequestContext;
+import io.lumeo.http.ApiRoute;
+import io.lumeo.http.BodyType;
 import io.lumeo.rest.Page;
 import io.lumeo.rest.ResourceGroup;
 import io.lumeo.service.client.DriverBodies.UsageRequest;
@@ -43,92 +43,92 @@ record SystemResources(ServedSystems systems) implements ResourceGroup {
   };
 
   @Override
-  public List<Route> routes() {
+  public List<ApiRoute> routes() {
     return List.of(
-        Route.of(
+        ApiRoute.of(
                 "GET",
                 "/api/v1/systems",
                 "lists the systems",
-                _ -> Answer.ok(systems.members().stream().map(this::view).toList()))
-            .giving(Shape.many(SystemView.class)),
-        Route.of(
+                _ -> ApiResponse.ok(systems.members().stream().map(this::view).toList()))
+            .produces(BodyType.many(SystemView.class)),
+        ApiRoute.of(
                 "GET",
                 SYSTEM,
                 "returns a system",
-                call -> Answer.ok(view(systems.member(call.segment("system")))))
-            .giving(Shape.one(SystemView.class)),
-        Route.of("GET", SYSTEM + "/pools", "lists the pools and volume groups", this::pools)
-            .giving(Shape.many(PoolView.class)),
-        Route.of("GET", SYSTEM + "/pools/{pool}", "returns a pool or volume group", this::pool)
+                call -> ApiResponse.ok(view(systems.member(call.pathParam("system")))))
+            .produces(BodyType.one(SystemView.class)),
+        ApiRoute.of("GET", SYSTEM + "/pools", "lists the pools and volume groups", this::pools)
+            .produces(BodyType.many(PoolView.class)),
+        ApiRoute.of("GET", SYSTEM + "/pools/{pool}", "returns a pool or volume group", this::pool)
             .versionedBy("uuid", "name", "sizeBytes", "metadataSizeBytes", "tags", "options")
-            .giving(Shape.one(PoolView.class)),
+            .produces(BodyType.one(PoolView.class)),
         list(SYSTEM + "/volumes", "lists the volumes", false),
         one(SYSTEM + "/volumes/{volume}", "returns a volume"),
         explanation(SYSTEM + "/volumes/{volume}"),
         explanation(SNAPSHOT),
         list(SYSTEM + "/snapshots", "lists the snapshots", true),
         one(SNAPSHOT, "returns a snapshot"),
-        Route.of("GET", SNAPSHOT + "/changes", "lists the ranges that differ between two snapshots", this::changes)
-            .asking("since", "string")
-            .within(Route.LONG_DEADLINE)
+        ApiRoute.of("GET", SNAPSHOT + "/changes", "lists the ranges that differ between two snapshots", this::changes)
+            .queryParam("since", "string")
+            .withDeadline(ApiRoute.LONG_DEADLINE)
             .paged()
-            .giving(Shape.many(ChangedExtent.class)),
-        Route.of("GET", SYSTEM + "/trash", "lists the trash", this::trash)
+            .produces(BodyType.many(ChangedExtent.class)),
+        ApiRoute.of("GET", SYSTEM + "/trash", "lists the trash", this::trash)
             .paged()
-            .giving(Shape.many(TrashView.class)),
-        Route.of("POST", SYSTEM + "/usage", "computes the exclusive space of volumes", this::count)
-            .harmless()
-            .within(Route.LONG_DEADLINE)
-            .taking(Shape.one(UsageRequest.class))
-            .giving(Shape.one(UsageView.class)));
+            .produces(BodyType.many(TrashView.class)),
+        ApiRoute.of("POST", SYSTEM + "/usage", "computes the exclusive space of volumes", this::count)
+            .readOnly()
+            .withDeadline(ApiRoute.LONG_DEADLINE)
+            .consumes(BodyType.one(UsageRequest.class))
+            .produces(BodyType.one(UsageView.class)));
   }
 
-  private Route list(String template, String summary, boolean snapshots) {
-    return Route.of("GET", template, summary, call -> volumes(call, snapshots))
+  private ApiRoute list(String template, String summary, boolean snapshots) {
+    return ApiRoute.of("GET", template, summary, call -> volumes(call, snapshots))
         .paged()
-        .narrowedBy(NARROWED)
-        .giving(Shape.many(VolumeView.class));
+        .filterableBy(NARROWED)
+        .produces(BodyType.many(VolumeView.class));
   }
 
-  private Route one(String template, String summary) {
-    return Route.of("GET", template, summary, this::volume)
+  private ApiRoute one(String template, String summary) {
+    return ApiRoute.of("GET", template, summary, this::volume)
         .versionedBy(VERSION)
-        .asking(USAGE, "boolean")
-        .within(Route.LONG_DEADLINE)
-        .giving(Shape.one(VolumeView.class));
+        .queryParam(USAGE, "boolean")
+        .withDeadline(ApiRoute.LONG_DEADLINE)
+        .produces(BodyType.one(VolumeView.class));
   }
 
-  private Route explanation(String object) {
-    return Route.of(
+  private ApiRoute explanation(String object) {
+    return ApiRoute.of(
             "GET",
             object + "/explanation",
             "explains the space usage of a volume or snapshot",
             this::explain)
-        .giving(Shape.one(SpaceExplanation.class));
+        .produces(BodyType.one(SpaceExplanation.class));
   }
 
-  private Answer explain(Call call) throws StorageFailure, IOException {
-    return Answer.ok(new VolumeService(CallRequester.context(systems, call)).explain(ref(call)));
+  private ApiResponse explain(RequestContext call) throws StorageFailure, IOException {
+    return ApiResponse.ok(new VolumeService(CallRequester.context(systems, call)).explain(ref(call)));
   }
 
-  private Answer pools(Call call) throws IOException {
-    var member = systems.member(call.segment("system"));
-    return Answer.ok(
+  private ApiResponse pools(RequestContext call) throws IOException {
+    var member = systems.member(call.pathParam("system"));
+    return ApiResponse.ok(
         member
             .inventory()
             .map(seen -> PoolView.of(seen, systems.statuses(), member.commandTarget()))
             .orElse(List.of()));
   }
 
-  private Answer pool(Call call) throws StorageFailure, IOException {
-    var member = systems.member(call.segment("system"));
+  private ApiResponse pool(RequestContext call) throws StorageFailure, IOException {
+    var member = systems.member(call.pathParam("system"));
     var seen = member.seen();
-    var pool = new NameResolver(seen).pool(call.segment("pool"));
-    return Answer.ok(PoolView.of(seen, pool, systems.statuses(), member.commandTarget()));
+    var pool = new NameResolver(seen).pool(call.pathParam("pool"));
+    return ApiResponse.ok(PoolView.of(seen, pool, systems.statuses(), member.commandTarget()));
   }
 
-  private Answer volumes(Call call, boolean snapshots) throws IOException {
-    var member = systems.member(call.segment("system"));
+  private ApiResponse volumes(RequestContext call, boolean snapshots) throws IOException {
+    var member = systems.member(call.pathParam("system"));
     var views =
         member
             .inventory()
@@ -155,20 +155,20 @@ record SystemResources(ServedSystems systems) implements ResourceGroup {
         Comparator.naturalOrder());
   }
 
-  private Answer volume(Call call) throws StorageFailure, IOException {
-    var member = systems.member(call.segment("system"));
+  private ApiResponse volume(RequestContext call) throws StorageFailure, IOException {
+    var member = systems.member(call.pathParam("system"));
     var seen = member.seen();
     var volume = ref(call).resolve(new NameResolver(seen));
     var counts =
         call.flag(USAGE)
             ? systems.count(member, seen, Set.of(volume.uuid()), new CallProgress(call))
             : systems.counts(member, seen);
-    return Answer.ok(
+    return ApiResponse.ok(
         VolumeView.in(seen, systems.statuses(), member.commandTarget(), counts).apply(volume));
   }
 
-  private Answer trash(Call call) throws IOException {
-    var member = systems.member(call.segment("system"));
+  private ApiResponse trash(RequestContext call) throws IOException {
+    var member = systems.member(call.pathParam("system"));
     var views =
         member
             .inventory()
@@ -177,8 +177,8 @@ record SystemResources(ServedSystems systems) implements ResourceGroup {
     return Page.of(call, views, view -> view.was() + " " + view.uuid(), Comparator.naturalOrder());
   }
 
-  private Answer count(Call call) throws StorageFailure, IOException {
-    var member = systems.member(call.segment("system"));
+  private ApiResponse count(RequestContext call) throws StorageFailure, IOException {
+    var member = systems.member(call.pathParam("system"));
     var seen = member.seen();
     var wanted = call.body(UsageRequest.class).volumes();
     var uuids = wanted.isEmpty() ? seen.volumes().stream().map(Volume::uuid).toList() : wanted;
@@ -186,13 +186,13 @@ record SystemResources(ServedSystems systems) implements ResourceGroup {
     systems
         .count(member, seen, Set.copyOf(uuids), new CallProgress(call))
         .forEach((uuid, count) -> bytes.put(uuid, count.exclusiveBytes()));
-    return Answer.ok(new UsageView(bytes));
+    return ApiResponse.ok(new UsageView(bytes));
   }
 
   // --- snapshot differences
 
   /// Each page starts at the byte offset where the previous one ended.
-  private Answer changes(Call call) throws StorageFailure, IOException {
+  private ApiResponse changes(RequestContext call) throws StorageFailure, IOException {
     var snapshots = new SnapshotService(CallRequester.context(systems, call));
     var since = call.query("since").orElse(null);
     return Page.read(
@@ -216,14 +216,14 @@ record SystemResources(ServedSystems systems) implements ResourceGroup {
   }
 
   /// The volume or snapshot that the path names.
-  static VolumeLookup ref(Call call) {
+  static VolumeLookup ref(RequestContext call) {
     return call.path().containsKey("snapshot")
-        ? VolumeLookup.snapshot(address(call, call.segment("snapshot")))
-        : VolumeLookup.volume(address(call, call.segment("volume")));
+        ? VolumeLookup.snapshot(address(call, call.pathParam("snapshot")))
+        : VolumeLookup.volume(address(call, call.pathParam("volume")));
   }
 
   /// A name on the system of the path.
-  static Address address(Call call, String name) {
-    return new Address(call.segment("system"), name);
+  static Address address(RequestContext call, String name) {
+    return new Address(call.pathParam("system"), name);
   }
 }

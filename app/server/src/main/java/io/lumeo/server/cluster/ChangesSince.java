@@ -1,7 +1,7 @@
 package io.lumeo.server.cluster;
 
 import io.lumeo.block.ExtentState;
-import io.lumeo.nbd.MetadataContext;
+import io.lumeo.nbd.NbdMetadataContext;
 import io.lumeo.thin.volume.ThinVolumeManager;
 import java.io.IOException;
 
@@ -9,13 +9,13 @@ import java.io.IOException;
 /// Flag 1 means possibly changed, as in QEMU's dirty bitmaps; flag 2 beside it means reads as
 /// zeroes.
 public record ChangesSince(ThinVolumeManager volumes, String snapshot, String since)
-    implements MetadataContext {
+    implements NbdMetadataContext {
   public static final String NAMESPACE = "lumeo:since:";
   private static final int CHANGED = 1;
   private static final int ZERO = 2;
 
   @Override
-  public void tell(long offset, long lengthBytes, Visitor visitor) throws IOException {
+  public void query(long offset, long lengthBytes, Visitor visitor) throws IOException {
     long end = offset + lengthBytes;
     var gaps = new Gaps(visitor, offset);
     volumes.changes(
@@ -44,7 +44,7 @@ public record ChangesSince(ThinVolumeManager volumes, String snapshot, String si
 
     boolean fillTo(long position, int flags) throws IOException {
       if (wanted && position > told) {
-        wanted = visitor.take(position - told, flags);
+        wanted = visitor.visit(position - told, flags);
         told = position;
       }
       return wanted;

@@ -2,7 +2,7 @@ package io.lumeo.server.cluster;
 
 import io.lumeo.cluster.node.LocalCluster;
 import io.lumeo.common.text.UnitFormat;
-import io.lumeo.nbd.SocketAddresses;
+import io.lumeo.nbd.SocketAddressFormatter;
 import io.lumeo.server.Server;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -76,7 +76,7 @@ record ClusterBanner(
   }
 
   private String web() {
-    var origin = "http://" + SocketAddresses.toText(server.restAddress());
+    var origin = "http://" + SocketAddressFormatter.format(server.restAddress());
     return server
         .firstLink()
         .map(

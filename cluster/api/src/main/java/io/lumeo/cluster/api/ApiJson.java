@@ -2,10 +2,10 @@ package io.lumeo.cluster.api;
 
 import io.lumeo.common.json.Json;
 import io.lumeo.common.json.JsonRecordMapper;
-import io.lumeo.http.Answer;
-import io.lumeo.http.Call;
-import io.lumeo.http.Route;
-import io.lumeo.http.Shape;
+import io.lumeo.http.ApiResponse;
+import io.lumeo.http.RequestContext;
+import io.lumeo.http.ApiRoute;
+import io.lumeo.http.BodyType;
 import java.io.IOException;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.Type;
@@ -27,20 +27,20 @@ public final class ApiJson {
   /// A handler whose response is a record.
   @FunctionalInterface
   interface Handler<R extends Record> {
-    R answer(Call call) throws IOException;
+    R answer(RequestContext call) throws IOException;
   }
 
   /// A route that responds with a record.
-  static <R extends Record> Route route(
+  static <R extends Record> ApiRoute route(
       String method, String path, String summary, Class<R> type, Handler<R> handler) {
-    return Route.of(method, path, summary, call -> answer(handler.answer(call)))
-        .giving(Shape.one(type));
+    return ApiRoute.of(method, path, summary, call -> answer(handler.answer(call)))
+        .produces(BodyType.one(type));
   }
 
   /// A response with status 200 and the record on one line.
-  public static Answer answer(Record item) {
+  public static ApiResponse answer(Record item) {
     var line = Json.writeString(renamed(JsonRecordMapper.toTree(item), item.getClass())) + "\n";
-    return Answer.of(200, "application/json", line.getBytes(StandardCharsets.UTF_8));
+    return ApiResponse.of(200, "application/json", line.getBytes(StandardCharsets.UTF_8));
   }
 
   static String name(String component) {

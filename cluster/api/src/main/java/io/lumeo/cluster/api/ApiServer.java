@@ -5,18 +5,18 @@ import io.lumeo.cluster.protocol.Peer;
 import io.lumeo.cluster.protocol.RequestLog;
 import io.lumeo.cluster.protocol.Service;
 import io.lumeo.common.json.JsonRecordMapper;
-import io.lumeo.http.Answer;
-import io.lumeo.http.Caller;
+import io.lumeo.http.ApiResponse;
+import io.lumeo.http.CallerIdentity;
 import io.lumeo.http.HttpLimits;
-import io.lumeo.http.HttpProblem;
+import io.lumeo.http.HttpProblemException;
 import io.lumeo.http.HttpServer;
-import io.lumeo.http.OpenApi;
-import io.lumeo.http.Request;
-import io.lumeo.http.Role;
-import io.lumeo.http.Route;
-import io.lumeo.http.Router;
-import io.lumeo.http.Shape;
-import io.lumeo.http.SlowRequests;
+import io.lumeo.http.OpenApiGenerator;
+import io.lumeo.http.HttpServerRequest;
+import io.lumeo.http.UserRole;
+import io.lumeo.http.ApiRoute;
+import io.lumeo.http.RequestRouter;
+import io.lumeo.http.BodyType;
+import io.lumeo.http.SlowRequestLog;
 import io.lumeo.problem.ProblemCode;
 import java.io.IOException;
 import java.time.Duration;
@@ -31,7 +31,7 @@ import java.util.concurrent.Semaphore;
 /// Serves a node's REST API on the HTTP connections accepted by its cluster port. It adds the
 /// routes common to all nodes: slow requests, profiles and the OpenAPI description.
 ///
-/// Every route requires an administrator unless it is [public][Route#open]. A public route must be
+/// Every route requires an administrator unless it is [public][ApiRoute#permitAll]. A public route must be
 /// read-only and must not reveal volume or file names. Thread-safe.
 public final class ApiServer implements HttpConnection.Server, AutoCloseable {
   /// Concurrent requests of unauthenticated clients. Each holds a thread and gives the event loop
@@ -42,31 +42,31 @@ public final class ApiServer implements HttpConnection.Server, AutoCloseable {
   private static final Duration SLOW = Duration.ofMillis(50);
 
   private final Semaphore openRequests = new Semaphore(MAX_OPEN_REQUESTS);
-  private final SlowRequests slow = new SlowRequests(SLOW, 100);
+  private final SlowRequestLog slow = new SlowRequestLog(SLOW, 100);
   private final HttpServer http;
-  private final Router router;
+  private final RequestRouter router;
   private final List<String> trustedAddresses;
   private final RequestLog log;
 
   /// The slow requests, newest first. Cluster protocol requests have the method `RPC`.
-  record SlowListing(long thresholdMs, List<SlowRequests.SlowRequest> slowRequests) {}
+  record SlowListing(long thresholdMs, List<SlowRequestLog.SlowRequest> slowRequests) {}
 
   /// Creates a server.
   ///
   /// @param trustedAddresses IP addresses that are granted administrator access
   /// @param log records changes and all file requests
-  public ApiServer(Peer node, List<Route> routes, List<String> trustedAddresses, RequestLog log) {
+  public ApiServer(Peer node, List<ApiRoute> routes, List<String> trustedAddresses, RequestLog log) {
     this(node, routes, trustedAddresses, log, HttpLimits.DEFAULT);
   }
 
   ApiServer(
       Peer node,
-      List<Route> routes,
+      List<ApiRoute> routes,
       List<String> trustedAddresses,
       RequestLog log,
       HttpLimits limits) {
     var info =
-        new OpenApi.Info(
+        new OpenApiGenerator.Info(
             "LumeoFS " + JsonRecordMapper.enumName(node.role()),
             "1",
             "The API of one cluster node.",
@@ -82,17 +82,17 @@ public final class ApiServer implements HttpConnection.Server, AutoCloseable {
             SlowListing.class,
             _ -> new SlowListing(SLOW.toMillis(), slow.list())));
     all.add(
-        Route.of(
+        ApiRoute.of(
                 "GET",
                 "/api/v1/openapi.json",
                 "Get this OpenAPI description.",
-                _ -> Answer.ok(OpenApi.describe(all, info)))
-            .giving(Shape.other("application/json"))
-            .open());
+                _ -> ApiResponse.ok(OpenApiGenerator.generate(all, info)))
+            .produces(BodyType.other("application/json"))
+            .permitAll());
     all.stream()
         .filter(route -> route.role() != null)
-        .forEach(route -> route.needs(Role.ADMINISTRATOR));
-    this.router = new Router(all);
+        .forEach(route -> route.requireRole(UserRole.ADMINISTRATOR));
+    this.router = new RequestRouter(all);
     this.http = new HttpServer(HttpServer.Profile.FILES, limits, Set.of());
     this.trustedAddresses = List.copyOf(trustedAddresses);
     this.log = log;
@@ -104,7 +104,7 @@ public final class ApiServer implements HttpConnection.Server, AutoCloseable {
       long began = System.nanoTime();
       var reply = service.handle(from, request);
       var kind = request.getClass().getSimpleName();
-      var _ = reply.whenComplete((_, _) -> slow.record(Request::newId, "RPC", kind, began));
+      var _ = reply.whenComplete((_, _) -> slow.record(HttpServerRequest::newId, "RPC", kind, began));
       return reply;
     };
   }
@@ -123,19 +123,19 @@ public final class ApiServer implements HttpConnection.Server, AutoCloseable {
     http.close();
   }
 
-  private Answer answer(Peer peer, Request request) {
+  private ApiResponse answer(Peer peer, HttpServerRequest request) {
     long began = System.nanoTime();
     HttpServer.Handler dispatch = _ -> dispatch(peer, request);
-    var answer = dispatch.answerOrError(request);
+    var answer = dispatch.handleOrError(request);
     slow.record(request::id, request.method(), request.rawPath(), began);
     // A stored file must not run in a browser with an administrator's rights.
     return answer
         .withSecurityHeaders()
-        .with("Content-Security-Policy", "sandbox")
-        .with("X-Request-Id", request.id());
+        .withHeader("Content-Security-Policy", "sandbox")
+        .withHeader("X-Request-Id", request.id());
   }
 
-  private Answer dispatch(Peer peer, Request request) throws IOException {
+  private ApiResponse dispatch(Peer peer, HttpServerRequest request) throws IOException {
     var match = router.resolve(request);
     var query = new TreeMap<>(request.query());
     var authenticator = new PeerCredentials(peer, trustedAddresses).authenticator();
@@ -143,9 +143,9 @@ public final class ApiServer implements HttpConnection.Server, AutoCloseable {
     HttpServer.Handler handler =
         _ ->
             isKnown || match.route().role() != null
-                ? run(match, request, authenticator.identify(request))
+                ? run(match, request, authenticator.authenticate(request))
                 : runAnonymously(match, request);
-    var answer = handler.answerOrError(request);
+    var answer = handler.handleOrError(request);
 
     // A refused client is logged as anonymous, since a browser may have lent its certificate.
     var name =
@@ -170,29 +170,29 @@ public final class ApiServer implements HttpConnection.Server, AutoCloseable {
     return answer;
   }
 
-  private Answer runAnonymously(Router.Match match, Request request) throws IOException {
+  private ApiResponse runAnonymously(RequestRouter.RouteMatch match, HttpServerRequest request) throws IOException {
     if (!openRequests.tryAcquire()) {
-      throw new HttpProblem(
+      throw new HttpProblemException(
           ProblemCode.FAILED, "too many anonymous requests; try again or authenticate as an administrator");
     }
     try {
-      return run(match, request, Caller.nobody(request.address()));
+      return run(match, request, CallerIdentity.anonymous(request.address()));
     } finally {
       openRequests.release();
     }
   }
 
-  private static Answer run(Router.Match match, Request request, Caller caller) throws IOException {
-    match.route().admit(caller, request.rawPath());
-    return match.route().answer(match.call(request, caller));
+  private static ApiResponse run(RequestRouter.RouteMatch match, HttpServerRequest request, CallerIdentity caller) throws IOException {
+    match.route().authorize(caller, request.rawPath());
+    return match.route().handle(match.call(request, caller));
   }
 
   /// The log for a route's requests; none for a read that is not about files.
-  private static Optional<RequestLog.Kind> logOf(Route route) {
+  private static Optional<RequestLog.Kind> logOf(ApiRoute route) {
     if (route.template().startsWith("/api/v1/files")
         || route.template().startsWith("/api/v1/uploads")) {
       return Optional.of(RequestLog.Kind.ACCESS);
     }
-    return route.isChange() ? Optional.of(RequestLog.Kind.AUDIT) : Optional.empty();
+    return route.isMutating() ? Optional.of(RequestLog.Kind.AUDIT) : Optional.empty();
   }
 }

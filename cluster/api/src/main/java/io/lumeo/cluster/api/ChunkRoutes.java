@@ -4,8 +4,8 @@ import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.DatanodeRequest;
-import io.lumeo.http.Call;
-import io.lumeo.http.Route;
+import io.lumeo.http.RequestContext;
+import io.lumeo.http.ApiRoute;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -31,7 +31,7 @@ public record ChunkRoutes(ClusterCalls calls) {
   /// @param failure why it could not be checked, or null
   record Checked(String nodeId, long checkedBytes, long damagedBlocks, @Nullable String failure) {}
 
-  public List<Route> routes() {
+  public List<ApiRoute> routes() {
     return List.of(
         ApiJson.route(
                 "GET",
@@ -47,10 +47,10 @@ public record ChunkRoutes(ClusterCalls calls) {
             "/api/v1/chunks/{id}/repair",
             "Verify all replicas of a chunk and repair damaged ones.",
             Repair.class,
-            request -> repair(Call.parseNumber("id", request.segment("id"), 1, Long.MAX_VALUE))));
+            request -> repair(RequestContext.parseNumber("id", request.pathParam("id"), 1, Long.MAX_VALUE))));
   }
 
-  private Page list(Call request) throws IOException {
+  private Page list(RequestContext request) throws IOException {
     var node =
         request
             .query("node")

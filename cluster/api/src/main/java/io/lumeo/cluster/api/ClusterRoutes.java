@@ -3,9 +3,9 @@ package io.lumeo.cluster.api;
 import io.lumeo.cluster.protocol.AdminRequest;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
 import io.lumeo.cluster.protocol.status.Vitals;
-import io.lumeo.http.Answer;
-import io.lumeo.http.Route;
-import io.lumeo.http.Shape;
+import io.lumeo.http.ApiResponse;
+import io.lumeo.http.ApiRoute;
+import io.lumeo.http.BodyType;
 import io.lumeo.problem.ProblemView;
 import java.io.IOException;
 import java.util.List;
@@ -54,29 +54,29 @@ public record ClusterRoutes(ClusterCalls calls) {
       List<ClusterStatus.Copy> copies,
       List<ClusterStatus.Wait> waiting) {}
 
-  public List<Route> routes() {
+  public List<ApiRoute> routes() {
     return List.of(
-        Route.of(
+        ApiRoute.of(
                 "GET",
                 "/api/v1/cluster/health",
                 "Get cluster health; returns 503 if the cluster is unavailable.",
                 _ -> health())
-            .giving(Shape.one(Health.class))
-            .open(),
+            .produces(BodyType.one(Health.class))
+            .permitAll(),
         ApiJson.route(
                 "GET",
                 "/api/v1/cluster/status",
                 "Get cluster health, space, recovery progress and nodes.",
                 Status.class,
                 _ -> status())
-            .open(),
+            .permitAll(),
         ApiJson.route(
                 "GET",
                 "/api/v1/recovery/status",
                 "Get the progress of repair and rebalancing.",
                 Recovery.class,
                 _ -> recovery(calls.status()))
-            .open(),
+            .permitAll(),
         ApiJson.route(
             "POST",
             "/api/v1/recovery/start",
@@ -102,7 +102,7 @@ public record ClusterRoutes(ClusterCalls calls) {
     return calls.status();
   }
 
-  private Answer health() throws IOException {
+  private ApiResponse health() throws IOException {
     var health = health(calls.status());
     return ApiJson.answer(health).withStatus(health.status() == Condition.UNAVAILABLE ? 503 : 200);
   }

@@ -7,9 +7,9 @@ import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.Peer;
 import io.lumeo.cluster.protocol.Service;
 import io.lumeo.cluster.protocol.status.DatanodeStatus;
-import io.lumeo.http.Call;
-import io.lumeo.http.Caller;
-import io.lumeo.http.Route;
+import io.lumeo.http.RequestContext;
+import io.lumeo.http.CallerIdentity;
+import io.lumeo.http.ApiRoute;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -46,7 +46,7 @@ public record DatanodeRoutes(
     AddedDisks add() throws IOException;
   }
 
-  public List<Route> routes() {
+  public List<ApiRoute> routes() {
     return List.of(
         ApiJson.route(
             "POST",
@@ -72,7 +72,7 @@ public record DatanodeRoutes(
                 "Get the progress or result of the scrub.",
                 ScrubProgress.class,
                 request -> scrub(request, ScrubAction.NONE))
-            .open(),
+            .permitAll(),
         ApiJson.route(
             "POST",
             "/api/v1/wal/cleanup",
@@ -81,10 +81,10 @@ public record DatanodeRoutes(
             _ -> new Disks(ClusterCalls.await(loop, PATIENCE, checkpoint).disks())));
   }
 
-  private ScrubProgress scrub(Call request, ScrubAction action) throws IOException {
+  private ScrubProgress scrub(RequestContext request, ScrubAction action) throws IOException {
     var caller = request.caller();
     var peer =
-        caller.via() == Caller.Via.CERTIFICATE
+        caller.via() == CallerIdentity.AuthMethod.CERTIFICATE
             ? new Peer(Peer.Role.ADMIN, caller.name())
             : new Peer(Peer.Role.ANONYMOUS, caller.from());
     return ClusterCalls.await(

@@ -3,8 +3,8 @@ package io.lumeo.cluster.api;
 import io.lumeo.cluster.protocol.FileRequest;
 import io.lumeo.cluster.protocol.files.FileHealth;
 import io.lumeo.cluster.protocol.status.CodingStatus;
-import io.lumeo.http.Call;
-import io.lumeo.http.Route;
+import io.lumeo.http.RequestContext;
+import io.lumeo.http.ApiRoute;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,7 +20,7 @@ public record ErasureRoutes(ClusterCalls calls) {
   /// @param next the `after` value for the next page; 0 on the last page
   record Recoverable(List<FileHealth> rebuildable, List<FileHealth> unavailable, long next) {}
 
-  public List<Route> routes() {
+  public List<ApiRoute> routes() {
     return List.of(
         ApiJson.route(
             "GET",
@@ -39,7 +39,7 @@ public record ErasureRoutes(ClusterCalls calls) {
             "/api/v1/chunks/{id}/ec-repair",
             "Verify a fragment and rebuild its damaged blocks from the others.",
             FileRequest.Mended.class,
-            request -> mend(Call.parseNumber("id", request.segment("id"), 1, Long.MAX_VALUE))),
+            request -> mend(RequestContext.parseNumber("id", request.pathParam("id"), 1, Long.MAX_VALUE))),
         ApiJson.route(
                 "POST",
                 "/api/v1/recovery/erasure-code",

@@ -10,11 +10,11 @@ import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.cluster.protocol.files.Precondition;
 import io.lumeo.cluster.protocol.files.Upload;
 import io.lumeo.common.json.Json;
-import io.lumeo.http.Answer;
-import io.lumeo.http.Call;
+import io.lumeo.http.ApiResponse;
+import io.lumeo.http.RequestContext;
 import io.lumeo.http.ErrorResponse;
-import io.lumeo.http.Route;
-import io.lumeo.http.Shape;
+import io.lumeo.http.ApiRoute;
+import io.lumeo.http.BodyType;
 import io.lumeo.problem.ProblemCode;
 import java.io.IOException;
 import java.io.InputStream;
@@ -36,7 +36,7 @@ public final class FileBodyRoutes {
 
   /// Handles a request using a file store.
   interface Operation {
-    Answer answer(FileStore files, Call request) throws IOException;
+    ApiResponse answer(FileStore files, RequestContext request) throws IOException;
   }
 
   /// An upload, and the parts that have arrived.
@@ -44,80 +44,80 @@ public final class FileBodyRoutes {
 
   private FileBodyRoutes() {}
 
-  public static List<Route> of(FileStore files) {
+  public static List<ApiRoute> of(FileStore files) {
     return routes(operation -> request -> operation.answer(files, request));
   }
 
-  static List<Route> routes(Function<Operation, Route.Action> by) {
+  static List<ApiRoute> routes(Function<Operation, ApiRoute.RouteHandler> by) {
     return List.of(
-        Route.of(
+        ApiRoute.of(
                 "POST",
                 "/api/v1/files",
                 "Store the request body as a file, atomically.",
                 by.apply(FileBodyRoutes::put))
-            .giving(Shape.one(FileVersion.class))
-            .taking(Shape.other(BYTES))
+            .produces(BodyType.one(FileVersion.class))
+            .consumes(BodyType.other(BYTES))
             .withQuery("path", PATH)
             .withQuery("md5", MD5)
             .withQuery("metadata", METADATA)
             .withQuery("replace", REPLACE),
-        Route.of(
+        ApiRoute.of(
                 "GET",
                 "/api/v1/files/{id}/content",
                 "Download a file version, or one Range of it.",
                 by.apply(FileBodyRoutes::content))
-            .giving(Shape.other(BYTES)),
-        Route.of(
+            .produces(BodyType.other(BYTES)),
+        ApiRoute.of(
                 "POST",
                 "/api/v1/uploads",
                 "Start a multipart upload.",
                 by.apply((files, it) -> ApiJson.answer(files.beginUpload(path(it), metadata(it)))))
-            .giving(Shape.one(Upload.class))
+            .produces(BodyType.one(Upload.class))
             .withQuery("path", PATH)
             .withQuery("metadata", METADATA),
-        Route.of(
+        ApiRoute.of(
                 "GET",
                 "/api/v1/uploads/{id}",
                 "Get a multipart upload and its uploaded parts.",
                 by.apply((files, it) -> ApiJson.answer(progress(files, id(it)))))
-            .giving(Shape.one(Progress.class)),
-        Route.of(
+            .produces(BodyType.one(Progress.class)),
+        ApiRoute.of(
                 "PUT",
                 "/api/v1/uploads/{id}/parts/{number}",
                 "Upload a part, numbered 1 to 10000.",
                 by.apply(FileBodyRoutes::putPart))
-            .giving(Shape.one(Upload.Part.class))
-            .taking(Shape.other(BYTES))
+            .produces(BodyType.one(Upload.Part.class))
+            .consumes(BodyType.other(BYTES))
             .withQuery("md5", MD5),
-        Route.of(
+        ApiRoute.of(
                 "POST",
                 "/api/v1/uploads/{id}/complete",
                 "Complete a multipart upload.",
                 by.apply(FileBodyRoutes::complete))
-            .giving(Shape.one(FileVersion.class))
+            .produces(BodyType.one(FileVersion.class))
             .withQuery("parts", "The number of parts; all must be uploaded. Required.")
             .withQuery("replace", REPLACE),
-        Route.of(
+        ApiRoute.of(
                 "DELETE",
                 "/api/v1/uploads/{id}",
                 "Abort a multipart upload and delete its parts.",
                 by.apply(FileBodyRoutes::abort))
-            .giving(Shape.one(Progress.class)));
+            .produces(BodyType.one(Progress.class)));
   }
 
-  static long id(Call request) throws IOException {
-    return Call.parseNumber("id", request.segment("id"), 1, Long.MAX_VALUE);
+  static long id(RequestContext request) throws IOException {
+    return RequestContext.parseNumber("id", request.pathParam("id"), 1, Long.MAX_VALUE);
   }
 
-  private static Answer put(FileStore files, Call request) throws IOException {
+  private static ApiResponse put(FileStore files, RequestContext request) throws IOException {
     var length = request.headers().find("content-length").orElse("0");
-    long expectedBytes = Call.parseNumber("Content-Length", length, 0, Long.MAX_VALUE);
+    long expectedBytes = RequestContext.parseNumber("Content-Length", length, 0, Long.MAX_VALUE);
     return ApiJson.answer(
         files.put(
             path(request), body(request), expectedBytes, metadata(request), precondition(request)));
   }
 
-  private static Answer content(FileStore files, Call request) throws IOException {
+  private static ApiResponse content(FileStore files, RequestContext request) throws IOException {
     long id = id(request);
     var file =
         files
@@ -142,15 +142,15 @@ public final class FileBodyRoutes {
           ErrorResponse.of(
               ProblemCode.OUT_OF_RANGE,
               "the range exceeds the file size of %d bytes".formatted(size));
-      return Answer.of(error.withStatus(416)).with("Content-Range", "bytes */" + size);
+      return ApiResponse.of(error.withStatus(416)).withHeader("Content-Range", "bytes */" + size);
     }
     return bytes(files, file, first, end - first)
         .withStatus(206)
-        .with("Content-Range", "bytes %d-%d/%d".formatted(first, end - 1, size));
+        .withHeader("Content-Range", "bytes %d-%d/%d".formatted(first, end - 1, size));
   }
 
-  private static Answer bytes(FileStore files, FileVersion file, long offset, long lengthBytes) {
-    return Answer.flowing(
+  private static ApiResponse bytes(FileStore files, FileVersion file, long offset, long lengthBytes) {
+    return ApiResponse.streaming(
             BYTES,
             lengthBytes,
             out -> {
@@ -158,17 +158,17 @@ public final class FileBodyRoutes {
                 in.transferTo(out);
               }
             })
-        .with("ETag", '"' + file.etag() + '"')
-        .with("Accept-Ranges", "bytes");
+        .withHeader("ETag", '"' + file.etag() + '"')
+        .withHeader("Accept-Ranges", "bytes");
   }
 
-  private static Answer putPart(FileStore files, Call request) throws IOException {
-    int number = (int) Call.parseNumber("number", request.segment("number"), 1, Upload.MAX_PARTS);
+  private static ApiResponse putPart(FileStore files, RequestContext request) throws IOException {
+    int number = (int) RequestContext.parseNumber("number", request.pathParam("number"), 1, Upload.MAX_PARTS);
     return ApiJson.answer(files.putPart(id(request), number, body(request), () -> ""));
   }
 
-  private static Answer complete(FileStore files, Call request) throws IOException {
-    long count = Call.parseNumber("parts", request.query("parts").orElse(""), 1, Upload.MAX_PARTS);
+  private static ApiResponse complete(FileStore files, RequestContext request) throws IOException {
+    long count = RequestContext.parseNumber("parts", request.query("parts").orElse(""), 1, Upload.MAX_PARTS);
     var parts = files.parts(id(request)).stream().filter(part -> part.number() <= count).toList();
     if (parts.size() < count) {
       throw new ClusterException(
@@ -179,7 +179,7 @@ public final class FileBodyRoutes {
         files.completeUpload(id(request), parts, Map.of(), precondition(request)));
   }
 
-  private static Answer abort(FileStore files, Call request) throws IOException {
+  private static ApiResponse abort(FileStore files, RequestContext request) throws IOException {
     var progress = progress(files, id(request));
     files.abortUpload(id(request));
     return ApiJson.answer(progress);
@@ -189,23 +189,23 @@ public final class FileBodyRoutes {
     return new Progress(files.upload(id).orElseThrow(() -> Upload.notFound(id)), files.parts(id));
   }
 
-  private static String path(Call request) throws ClusterException {
+  private static String path(RequestContext request) throws ClusterException {
     return request
         .query("path")
         .orElseThrow(
             () -> new ClusterException(Code.INVALID, "the 'path' parameter is required"));
   }
 
-  private static InputStream body(Call request) throws IOException {
+  private static InputStream body(RequestContext request) throws IOException {
     var body = request.body().stream();
     return request.query("md5").map(md5 -> Etags.expecting(md5, body)).orElse(body);
   }
 
-  private static Precondition precondition(Call request) throws IOException {
+  private static Precondition precondition(RequestContext request) throws IOException {
     return request.number("replace", 0, 1, 0) == 1 ? Precondition.NONE : new Precondition.Absent();
   }
 
-  private static Map<String, String> metadata(Call request) throws IOException {
+  private static Map<String, String> metadata(RequestContext request) throws IOException {
     var tree = Json.read(request.query("metadata").orElse("{}").getBytes(UTF_8));
     if (!(tree instanceof Map<?, ?> fields
         && fields.values().stream().allMatch(String.class::isInstance))) {

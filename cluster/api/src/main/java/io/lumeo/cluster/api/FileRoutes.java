@@ -12,10 +12,10 @@ import io.lumeo.cluster.protocol.files.FileVersion;
 import io.lumeo.cluster.protocol.files.Precondition;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
 import io.lumeo.common.json.JsonRecordMapper;
-import io.lumeo.http.Answer;
-import io.lumeo.http.Call;
-import io.lumeo.http.Caller;
-import io.lumeo.http.Route;
+import io.lumeo.http.ApiResponse;
+import io.lumeo.http.RequestContext;
+import io.lumeo.http.CallerIdentity;
+import io.lumeo.http.ApiRoute;
 import io.lumeo.problem.RemedyAction;
 import java.io.IOException;
 import java.time.Instant;
@@ -62,7 +62,7 @@ public final class FileRoutes {
     this.calls = calls;
   }
 
-  public List<Route> routes() {
+  public List<ApiRoute> routes() {
     var routes = new ArrayList<>(FileBodyRoutes.routes(_ -> this::redirect));
     routes.add(
         ApiJson.route(
@@ -113,7 +113,7 @@ public final class FileRoutes {
     return routes;
   }
 
-  private Listing list(Call request) throws IOException {
+  private Listing list(RequestContext request) throws IOException {
     var word = request.query("scope").orElse("current");
     var scope =
         Stream.of(FileQuery.Scope.values())
@@ -137,7 +137,7 @@ public final class FileRoutes {
             page.files(), page.directories(), next.after(), next.afterVersion(), page.stale());
   }
 
-  private Description describe(Call request) throws IOException {
+  private Description describe(RequestContext request) throws IOException {
     long id = FileBodyRoutes.id(request);
     var found = calls.leaderElseSelf(stale -> new FileRequest.GetVersion(id, stale));
     var file = found.version();
@@ -163,7 +163,7 @@ public final class FileRoutes {
         found.stale());
   }
 
-  private FileVersion version(Call request) throws IOException {
+  private FileVersion version(RequestContext request) throws IOException {
     return version(FileBodyRoutes.id(request));
   }
 
@@ -175,7 +175,7 @@ public final class FileRoutes {
     return found;
   }
 
-  private FileVersion delete(Call request) throws IOException {
+  private FileVersion delete(RequestContext request) throws IOException {
     var file = version(request);
     if (request.number("purge", 0, 1, 0) == 1) {
       calls.change(new FileChange.Purge(file.id()));
@@ -190,7 +190,7 @@ public final class FileRoutes {
     return file;
   }
 
-  private FileVersion restore(Call request) throws IOException {
+  private FileVersion restore(RequestContext request) throws IOException {
     return version(calls.change(new FileChange.Restore(version(request).path())));
   }
 
@@ -202,7 +202,7 @@ public final class FileRoutes {
   }
 
   /// 307 keeps the method and the body.
-  private Answer redirect(Call request) throws IOException {
+  private ApiResponse redirect(RequestContext request) throws IOException {
     var gateways = calls.status().gateways().stream().filter(ClusterStatus.Gateway::up).toList();
     if (gateways.isEmpty()) {
       throw new ClusterException(
@@ -211,9 +211,9 @@ public final class FileRoutes {
           RemedyAction.UPLOAD_FILE.of().withInstruction("start one, or use '{command}'"));
     }
     var gateway = gateways.get(ThreadLocalRandom.current().nextInt(gateways.size()));
-    var scheme = request.caller().via() == Caller.Via.CERTIFICATE ? "https://" : "http://";
-    return Answer.nothing()
+    var scheme = request.caller().via() == CallerIdentity.AuthMethod.CERTIFICATE ? "https://" : "http://";
+    return ApiResponse.noContent()
         .withStatus(307)
-        .with("Location", scheme + gateway.address() + request.target());
+        .withHeader("Location", scheme + gateway.address() + request.target());
   }
 }

@@ -6,7 +6,7 @@ import io.lumeo.cluster.protocol.ClusterException.Code;
 import io.lumeo.cluster.protocol.NodeMode;
 import io.lumeo.cluster.protocol.Peer;
 import io.lumeo.cluster.protocol.status.ClusterStatus;
-import io.lumeo.http.Route;
+import io.lumeo.http.ApiRoute;
 import java.io.IOException;
 import java.util.List;
 
@@ -31,7 +31,7 @@ public record NodeRoutes(ClusterCalls calls) {
       int remainingChunks,
       List<ClusterStatus.Wait> waiting) {}
 
-  public List<Route> routes() {
+  public List<ApiRoute> routes() {
     return List.of(
         ApiJson.route(
                 "GET",
@@ -39,52 +39,52 @@ public record NodeRoutes(ClusterCalls calls) {
                 "List all masters, datanodes and gateways.",
                 Nodes.class,
                 _ -> nodes())
-            .open(),
+            .permitAll(),
         ApiJson.route(
                 "GET",
                 NODE + "/status",
                 "Get the status of a node.",
                 NodeBody.class,
-                request -> NodeBody.named(calls.status(), request.segment("id")))
-            .open(),
+                request -> NodeBody.named(calls.status(), request.pathParam("id")))
+            .permitAll(),
         ApiJson.route(
             "POST",
             NODE + "/maintenance",
             "Put a datanode into maintenance; stop it once safe_to_stop is true.",
             NodeBody.class,
-            request -> setMode(request.segment("id"), NodeMode.MAINTENANCE)),
+            request -> setMode(request.pathParam("id"), NodeMode.MAINTENANCE)),
         ApiJson.route(
             "DELETE",
             NODE + "/maintenance",
             "Take a datanode out of maintenance.",
             NodeBody.class,
-            request -> endMode(request.segment("id"), NodeMode.MAINTENANCE)),
+            request -> endMode(request.pathParam("id"), NodeMode.MAINTENANCE)),
         ApiJson.route(
             "POST",
             NODE + "/decommission",
             "Start moving all replicas off a datanode.",
             NodeBody.class,
-            request -> setMode(request.segment("id"), NodeMode.DECOMMISSIONING)),
+            request -> setMode(request.pathParam("id"), NodeMode.DECOMMISSIONING)),
         ApiJson.route(
             "DELETE",
             NODE + "/decommission",
             "Cancel a decommission; completed moves are kept.",
             NodeBody.class,
-            request -> endMode(request.segment("id"), NodeMode.DECOMMISSIONING)),
+            request -> endMode(request.pathParam("id"), NodeMode.DECOMMISSIONING)),
         ApiJson.route(
                 "GET",
                 NODE + "/decommission-status",
                 "Get the progress of a decommission.",
                 Decommission.class,
-                request -> decommission(request.segment("id")))
-            .open(),
+                request -> decommission(request.pathParam("id")))
+            .permitAll(),
         ApiJson.route(
             "DELETE",
             NODE,
             "Remove a node. Fails for a datanode that is running or holds the only replica"
                 + " of a chunk, and for a master while another master is down.",
             NodeBody.class,
-            request -> remove(request.segment("id"))));
+            request -> remove(request.pathParam("id"))));
   }
 
   private Nodes nodes() throws IOException {

@@ -1,11 +1,11 @@
 package io.lumeo.cluster.api;
 
 import io.lumeo.cluster.protocol.Peer;
-import io.lumeo.http.Authenticator;
-import io.lumeo.http.Caller;
-import io.lumeo.http.HttpProblem;
-import io.lumeo.http.Request;
-import io.lumeo.http.Role;
+import io.lumeo.http.RequestAuthenticator;
+import io.lumeo.http.CallerIdentity;
+import io.lumeo.http.HttpProblemException;
+import io.lumeo.http.HttpServerRequest;
+import io.lumeo.http.UserRole;
 import io.lumeo.problem.ProblemCode;
 import java.util.List;
 import java.util.Optional;
@@ -15,40 +15,40 @@ import java.util.Set;
 ///
 /// @param peer the client identity from the TLS handshake
 record PeerCredentials(Peer peer, List<String> trustedAddresses) {
-  Authenticator authenticator() {
-    return new Authenticator(
+  RequestAuthenticator authenticator() {
+    return new RequestAuthenticator(
         List.of(this::byCertificate, this::byAddress), PeerCredentials::refusal);
   }
 
-  private Optional<Caller> byCertificate(Request request) {
+  private Optional<CallerIdentity> byCertificate(HttpServerRequest request) {
     return peer.role() == Peer.Role.ADMIN
-        ? administrator(Caller.Via.CERTIFICATE, request)
+        ? administrator(CallerIdentity.AuthMethod.CERTIFICATE, request)
         : Optional.empty();
   }
 
-  private Optional<Caller> byAddress(Request request) {
+  private Optional<CallerIdentity> byAddress(HttpServerRequest request) {
     boolean isTrusted =
         peer.role() == Peer.Role.ANONYMOUS
             && trustedAddresses.contains(peer.id())
-            && Authenticator.hasKnownHost(request, Set.of());
-    return isTrusted ? administrator(Caller.Via.ADDRESS, request) : Optional.empty();
+            && RequestAuthenticator.hasKnownHost(request, Set.of());
+    return isTrusted ? administrator(CallerIdentity.AuthMethod.ADDRESS, request) : Optional.empty();
   }
 
   /// Rejects requests from web pages, which inherit the browser's address and certificate. `Origin`
   /// identifies their writes and `Sec-Fetch-Site` their reads, which matter too: a heap profile
   /// pauses the node.
-  private Optional<Caller> administrator(Caller.Via via, Request request) {
+  private Optional<CallerIdentity> administrator(CallerIdentity.AuthMethod via, HttpServerRequest request) {
     var headers = request.headers();
     boolean isFromPage =
         headers.find("Origin").isPresent()
             || !headers.find("Sec-Fetch-Site").orElse("none").equals("none");
     return isFromPage
         ? Optional.empty()
-        : Optional.of(new Caller(peer.id(), Role.ADMINISTRATOR, via, request.address()));
+        : Optional.of(new CallerIdentity(peer.id(), UserRole.ADMINISTRATOR, via, request.address()));
   }
 
-  private static HttpProblem refusal() {
-    return new HttpProblem(
+  private static HttpProblemException refusal() {
+    return new HttpProblemException(
         ProblemCode.DENIED,
         "administrator access required; use HTTPS with an administrator's certificate, or"
             + " an address in 'api_trusted_addresses'");

@@ -1,9 +1,9 @@
 package io.lumeo.cluster.api;
 
 import io.lumeo.cluster.protocol.ClusterException;
-import io.lumeo.http.Answer;
-import io.lumeo.http.Route;
-import io.lumeo.http.Shape;
+import io.lumeo.http.ApiResponse;
+import io.lumeo.http.ApiRoute;
+import io.lumeo.http.BodyType;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.time.Duration;
@@ -28,25 +28,25 @@ final class Profiles {
 
   private Profiles() {}
 
-  static List<Route> routes() {
+  static List<ApiRoute> routes() {
     return List.of(
-        Route.of(
+        ApiRoute.of(
                 "GET",
                 "/debug/pprof/profile",
                 "Record a CPU profile of Java code in pprof format.",
                 request ->
                     processor(Duration.ofSeconds(request.number("seconds", 1, MAX_SECONDS, 30))))
-            .giving(Shape.other(MEDIA_TYPE))
+            .produces(BodyType.other(MEDIA_TYPE))
             .withQuery("seconds", "Sampling time in seconds, 1 to 300 (default: 30)."),
-        Route.of(
+        ApiRoute.of(
                 "GET",
                 "/debug/pprof/heap",
                 "Get a heap profile in pprof format; triggers a full garbage collection.",
                 _ -> heap())
-            .giving(Shape.other(MEDIA_TYPE)));
+            .produces(BodyType.other(MEDIA_TYPE)));
   }
 
-  private static Answer processor(Duration duration) throws IOException {
+  private static ApiResponse processor(Duration duration) throws IOException {
     var profile = new Pprof("samples", "count", "cpu", "nanoseconds");
     record(
         SAMPLE,
@@ -59,11 +59,11 @@ final class Profiles {
                 stack.getFrames().stream().map(Profiles::frame).toList(), 1, PERIOD.toNanos());
           }
         });
-    return Answer.of(200, MEDIA_TYPE, profile.gzipped(duration));
+    return ApiResponse.of(200, MEDIA_TYPE, profile.gzipped(duration));
   }
 
   /// The recorder leaves out classes with less than half a percent of the heap.
-  private static Answer heap() throws IOException {
+  private static ApiResponse heap() throws IOException {
     var profile = new Pprof("inuse_objects", "count", "inuse_space", "bytes");
     record(
         CENSUS,
@@ -74,7 +74,7 @@ final class Profiles {
                 List.of(new Pprof.Frame(event.getClass("objectClass").getName(), 0)),
                 event.getLong("count"),
                 event.getLong("totalSize")));
-    return Answer.of(200, MEDIA_TYPE, profile.gzipped(Duration.ZERO));
+    return ApiResponse.of(200, MEDIA_TYPE, profile.gzipped(Duration.ZERO));
   }
 
   private static Pprof.Frame frame(RecordedFrame frame) {

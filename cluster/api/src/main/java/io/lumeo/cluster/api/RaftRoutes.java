@@ -3,7 +3,7 @@ package io.lumeo.cluster.api;
 import io.lumeo.cluster.network.Consensus;
 import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.ReplicatedLog;
-import io.lumeo.http.Route;
+import io.lumeo.http.ApiRoute;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -31,7 +31,7 @@ public record RaftRoutes(EventLoop loop, Consensus.Log log) {
   /// @param snapshotIndex the last entry that the snapshot covers
   record Compacted(long snapshotIndex) {}
 
-  public List<Route> routes() {
+  public List<ApiRoute> routes() {
     return List.of(
         ApiJson.route(
                 "GET",
@@ -39,7 +39,7 @@ public record RaftRoutes(EventLoop loop, Consensus.Log log) {
                 "Get this master's view of the Raft group.",
                 Status.class,
                 _ -> status())
-            .open(),
+            .permitAll(),
         ApiJson.route(
             "POST",
             "/api/v1/raft/compact",

@@ -7,8 +7,8 @@ import io.lumeo.cluster.protocol.files.DirectoryRule;
 import io.lumeo.cluster.protocol.files.FileChange;
 import io.lumeo.cluster.protocol.files.RuleEdit;
 import io.lumeo.common.text.UnitFormat;
-import io.lumeo.http.Call;
-import io.lumeo.http.Route;
+import io.lumeo.http.RequestContext;
+import io.lumeo.http.ApiRoute;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -45,7 +45,7 @@ public record RuleRoutes(ClusterCalls calls) {
 
   record Rules(List<Rule> rules) {}
 
-  public List<Route> routes() {
+  public List<ApiRoute> routes() {
     return List.of(
         ApiJson.route(
             "GET",
@@ -77,7 +77,7 @@ public record RuleRoutes(ClusterCalls calls) {
             .withQuery("confirm", CONFIRM));
   }
 
-  private Rule set(Call request) throws IOException {
+  private Rule set(RequestContext request) throws IOException {
     var prefix = prefix(request);
     long replicas = request.number("replicas", 1, 3, -1);
     long minBytes = request.number("erasure_coding_min_bytes", 0, Long.MAX_VALUE, -1);
@@ -97,7 +97,7 @@ public record RuleRoutes(ClusterCalls calls) {
     return Rule.of(rule);
   }
 
-  private Rule remove(Call request) throws IOException {
+  private Rule remove(RequestContext request) throws IOException {
     var prefix = prefix(request);
     var rules = rules();
     var rule = DirectoryRule.inherited(prefix, rules);
@@ -110,7 +110,7 @@ public record RuleRoutes(ClusterCalls calls) {
     return calls.leader(new FileRequest.ListRules()).rules();
   }
 
-  private static void requireConsent(Call request, DirectoryRule old, DirectoryRule rule)
+  private static void requireConsent(RequestContext request, DirectoryRule old, DirectoryRule rule)
       throws IOException {
     if (request.number("confirm", 0, 1, 0) == 0 && rule.keepsLessThan(old)) {
       throw new ClusterException(
@@ -120,7 +120,7 @@ public record RuleRoutes(ClusterCalls calls) {
     }
   }
 
-  private static String prefix(Call request) throws ClusterException {
+  private static String prefix(RequestContext request) throws ClusterException {
     return request
         .query("prefix")
         .map(it -> it.replaceFirst("^/+", ""))
@@ -129,7 +129,7 @@ public record RuleRoutes(ClusterCalls calls) {
                 Code.INVALID, "the 'prefix' parameter is required; leave it empty for all files"));
   }
 
-  private static @Nullable Duration time(Call request, String name) throws ClusterException {
+  private static @Nullable Duration time(RequestContext request, String name) throws ClusterException {
     var text = request.query(name).orElse(null);
     if (text == null) {
       return null;

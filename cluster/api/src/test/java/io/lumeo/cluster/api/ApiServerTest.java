@@ -8,12 +8,12 @@ import io.lumeo.cluster.network.HttpConnection;
 import io.lumeo.cluster.protocol.ClusterException;
 import io.lumeo.cluster.protocol.Peer;
 import io.lumeo.cluster.protocol.RequestLog;
-import io.lumeo.http.Answer;
-import io.lumeo.http.Caller;
+import io.lumeo.http.ApiResponse;
+import io.lumeo.http.CallerIdentity;
 import io.lumeo.http.ErrorResponse;
 import io.lumeo.http.HttpLimits;
-import io.lumeo.http.Route;
-import io.lumeo.http.Shape;
+import io.lumeo.http.ApiRoute;
+import io.lumeo.http.BodyType;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -38,7 +38,7 @@ class ApiServerTest {
 
   private record Echo(String fileName, Map<String, String> userData) {}
 
-  private static final List<Route> ROUTES =
+  private static final List<ApiRoute> ROUTES =
       List.of(
           ApiJson.route(
                   "PUT",
@@ -47,33 +47,33 @@ class ApiServerTest {
                   Echo.class,
                   request ->
                       new Echo(
-                          request.segment("name"),
+                          request.pathParam("name"),
                           Map.of(
                               "theBody",
                               new String(request.body().stream().readAllBytes(), UTF_8))))
               .withQuery("mode", "Unused."),
-          Route.of(
+          ApiRoute.of(
                   "GET",
                   "/bytes/{count}",
                   "Fails after so many.",
                   request ->
-                      Answer.flowing(
+                      ApiResponse.streaming(
                           "text/plain",
                           out -> {
-                            for (long i = 0; i < Long.parseLong(request.segment("count")); i++) {
+                            for (long i = 0; i < Long.parseLong(request.pathParam("count")); i++) {
                               out.write(new byte[1024]);
                             }
                             throw new ClusterException(
                                 ClusterException.Code.NOT_FOUND, "it is gone");
                           }))
-              .giving(Shape.other("text/plain")),
-          Route.of(
+              .produces(BodyType.other("text/plain")),
+          ApiRoute.of(
                   "GET",
                   "/bytes/open",
                   "For all.",
-                  _ -> Answer.flowing("text/plain", out -> out.write('x')))
-              .giving(Shape.other("text/plain"))
-              .open());
+                  _ -> ApiResponse.streaming("text/plain", out -> out.write('x')))
+              .produces(BodyType.other("text/plain"))
+              .permitAll());
 
   private final List<RequestLog.Entry> logged = new ArrayList<>();
   private final ApiServer server = new ApiServer(NODE, ROUTES, List.of(TRUSTED.id()), logged::add);
@@ -188,9 +188,9 @@ class ApiServerTest {
     var busy = new AtomicReference<>(server);
     var underWay = new AtomicInteger();
     var beyond = new ArrayList<String>();
-    Route.Action nested =
+    ApiRoute.RouteHandler nested =
         request -> {
-          if (request.caller().via() == Caller.Via.NOBODY) {
+          if (request.caller().via() == CallerIdentity.AuthMethod.ANONYMOUS) {
             if (underWay.incrementAndGet() < ApiServer.MAX_OPEN_REQUESTS) {
               ask(busy.get(), STRANGER, get);
             } else if (beyond.isEmpty()) {
@@ -198,10 +198,10 @@ class ApiServerTest {
               beyond.add(ask(busy.get(), ADMIN, get));
             }
           }
-          return Answer.of(200, "text/plain", "".getBytes(StandardCharsets.UTF_8));
+          return ApiResponse.of(200, "text/plain", "".getBytes(StandardCharsets.UTF_8));
         };
     var route =
-        Route.of("GET", "/busy", "Asks again.", nested).giving(Shape.other("text/plain")).open();
+        ApiRoute.of("GET", "/busy", "Asks again.", nested).produces(BodyType.other("text/plain")).permitAll();
     busy.set(new ApiServer(NODE, List.of(route), List.of(), _ -> {}));
 
     ask(busy.get(), STRANGER, get);

@@ -3,9 +3,9 @@ package io.lumeo.cluster.gateway;
 import io.lumeo.block.StorageException;
 import io.lumeo.cluster.protocol.files.Segment;
 import io.lumeo.cluster.protocol.status.VolumeInfo;
-import io.lumeo.nbd.Export;
-import io.lumeo.nbd.ExportInfo;
-import io.lumeo.nbd.Exports;
+import io.lumeo.nbd.NbdExport;
+import io.lumeo.nbd.NbdExportInfo;
+import io.lumeo.nbd.NbdExportProvider;
 import io.lumeo.storage.naming.ExportNames;
 import io.lumeo.storage.naming.VolumeRef;
 import java.io.IOException;
@@ -17,7 +17,7 @@ import java.util.List;
 /// All connections to a volume share one attachment, so a flush on any covers them all. A client of
 /// a volume that another gateway serves waits for the takeover, and is refused with that gateway's
 /// name if there is none. Thread-safe.
-public final class GatewayExports implements Exports {
+public final class GatewayExports implements NbdExportProvider {
   private final Gateway gateway;
 
   public GatewayExports(Gateway gateway) {
@@ -25,16 +25,16 @@ public final class GatewayExports implements Exports {
   }
 
   @Override
-  public List<ExportInfo> list() throws IOException {
+  public List<NbdExportInfo> list() throws IOException {
     return Blocking.await(gateway.list()).stream()
         .filter(volume -> !volume.snapshot()) // as in a pool, snapshots are available by name only
         .sorted(Comparator.comparing(VolumeInfo::name))
-        .map(volume -> new ExportInfo(volume.name(), describe(false)))
+        .map(volume -> new NbdExportInfo(volume.name(), describe(false)))
         .toList();
   }
 
   @Override
-  public Export open(String name) throws IOException {
+  public NbdExport open(String name) throws IOException {
     if (name.isEmpty()) {
       throw new StorageException.NotFound("a cluster has no default export; specify a volume");
     }
@@ -66,7 +66,7 @@ public final class GatewayExports implements Exports {
     return snapshot ? "snapshot" : "volume";
   }
 
-  private record VolumeExport(ReplicatedVolume device) implements Export {
+  private record VolumeExport(ReplicatedVolume device) implements NbdExport {
     @Override
     public String name() {
       return device.name();

@@ -23,7 +23,7 @@ import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.MasterClient;
 import io.lumeo.cluster.protocol.ReplicatedLog;
 import io.lumeo.cluster.protocol.status.ClusterProblems;
-import io.lumeo.http.Route;
+import io.lumeo.http.ApiRoute;
 import io.lumeo.problem.Problem;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
@@ -107,8 +107,8 @@ final class MasterWiring implements NodeReport {
         routes(calls, new RaftRoutes(loop, log)));
   }
 
-  private static List<Route> routes(ClusterCalls calls, RaftRoutes raft) {
-    var routes = new ArrayList<Route>();
+  private static List<ApiRoute> routes(ClusterCalls calls, RaftRoutes raft) {
+    var routes = new ArrayList<ApiRoute>();
     routes.addAll(raft.routes());
     routes.addAll(new ClusterRoutes(calls).routes());
     routes.addAll(new ChunkRoutes(calls).routes());

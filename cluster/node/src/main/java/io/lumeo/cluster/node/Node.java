@@ -14,7 +14,7 @@ import io.lumeo.cluster.protocol.RequestLog;
 import io.lumeo.cluster.protocol.Service;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.common.text.UnitFormat;
-import io.lumeo.http.Route;
+import io.lumeo.http.ApiRoute;
 import io.lumeo.problem.RemedyAction;
 import java.io.Closeable;
 import java.io.IOException;
@@ -232,7 +232,7 @@ public final class Node implements Closeable {
       Credentials credentials,
       Service service,
       NodeReport report,
-      List<Route> ofRole)
+      List<ApiRoute> ofRole)
       throws IOException {
     var routes =
         new ArrayList<>(

@@ -1,7 +1,7 @@
 package io.lumeo.cluster.node;
 
 import io.lumeo.block.StorageException;
-import io.lumeo.http.Certificates;
+import io.lumeo.http.TlsCertificateFiles;
 import java.net.InetSocketAddress;
 import java.util.Locale;
 import java.util.Optional;
@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 /// @param domain the lowercase base domain for virtual-hosted buckets; null for path style only
 /// @param certificates null for plain HTTP, which is allowed only on loopback
 public record S3Endpoint(
-    InetSocketAddress address, @Nullable String domain, @Nullable Certificates certificates) {
+    InetSocketAddress address, @Nullable String domain, @Nullable TlsCertificateFiles certificates) {
   static Optional<S3Endpoint> read(Keys keys) throws StorageException {
     var address = keys.socketAddress("s3_address");
     var chain = keys.path("s3_certificate");
@@ -33,7 +33,7 @@ public record S3Endpoint(
           "s3_domain",
           "must be a DNS name without scheme or port, such as s3.example.com, and needs 's3_address'");
     }
-    var certificates = chain.map(it -> new Certificates(it, key.orElseThrow())).orElse(null);
+    var certificates = chain.map(it -> new TlsCertificateFiles(it, key.orElseThrow())).orElse(null);
     return address.map(it -> new S3Endpoint(it, domain, certificates));
   }
 

@@ -3,9 +3,9 @@ package io.lumeo.cluster.node;
 import io.lumeo.cluster.api.ApiJson;
 import io.lumeo.cluster.protocol.EventLoop;
 import io.lumeo.cluster.protocol.Peer;
-import io.lumeo.http.Answer;
-import io.lumeo.http.Route;
-import io.lumeo.http.Shape;
+import io.lumeo.http.ApiResponse;
+import io.lumeo.http.ApiRoute;
+import io.lumeo.http.BodyType;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
@@ -35,32 +35,32 @@ final class StatusPages {
     this.report = report;
   }
 
-  List<Route> routes() {
+  List<ApiRoute> routes() {
     return List.of(
-        Route.of("GET", "/metrics", "Get this node's Prometheus metrics.", _ -> onLoop(this::metrics))
-            .giving(Shape.other(PROMETHEUS))
-            .open(),
-        Route.of(
+        ApiRoute.of("GET", "/metrics", "Get this node's Prometheus metrics.", _ -> onLoop(this::metrics))
+            .produces(BodyType.other(PROMETHEUS))
+            .permitAll(),
+        ApiRoute.of(
                 "GET",
                 "/api/v1/health",
                 "Get this node's health; returns 503 if it is unhealthy.",
                 _ -> onLoop(() -> health(report.problems())))
-            .giving(Shape.one(Health.class))
-            .open());
+            .produces(BodyType.one(Health.class))
+            .permitAll());
   }
 
-  private Answer metrics() {
+  private ApiResponse metrics() {
     var metrics = new Metrics(cluster, node.id());
     report.measure(metrics);
-    return Answer.of(200, PROMETHEUS, metrics.text().getBytes(StandardCharsets.UTF_8));
+    return ApiResponse.of(200, PROMETHEUS, metrics.text().getBytes(StandardCharsets.UTF_8));
   }
 
-  private Answer health(List<String> problems) {
+  private ApiResponse health(List<String> problems) {
     return ApiJson.answer(new Health(node.id(), node.role(), cluster, problems.isEmpty(), problems))
         .withStatus(problems.isEmpty() ? 200 : 503);
   }
 
-  private Answer onLoop(Supplier<Answer> page) {
+  private ApiResponse onLoop(Supplier<ApiResponse> page) {
     return CompletableFuture.supplyAsync(page, loop)
         .completeOnTimeout(
             health(List.of("the event loop is not responding")),

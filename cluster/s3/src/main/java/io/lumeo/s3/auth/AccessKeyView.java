@@ -1,6 +1,6 @@
 package io.lumeo.s3.auth;
 
-import io.lumeo.http.Role;
+import io.lumeo.http.UserRole;
 import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 public record AccessKeyView(
     String name,
     String id,
-    Role role,
+    UserRole role,
     List<String> prefixes,
     Instant createdAt,
     @Nullable Instant expiresAt,

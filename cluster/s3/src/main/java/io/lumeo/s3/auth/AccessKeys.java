@@ -8,8 +8,8 @@ import io.lumeo.cluster.protocol.files.S3Properties;
 import io.lumeo.common.json.InvalidJsonException;
 import io.lumeo.common.json.Json;
 import io.lumeo.common.json.JsonRecordMapper;
-import io.lumeo.http.Role;
-import io.lumeo.http.Secrets;
+import io.lumeo.http.UserRole;
+import io.lumeo.http.SecretGenerator;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.s3.Buckets;
 import java.io.IOException;
@@ -63,7 +63,7 @@ public final class AccessKeys {
   /// @param validFor null for no expiry
   /// @throws StorageException.AlreadyExists if the name is in use
   /// @throws StorageException.InvalidArgument if the name or a limit is invalid
-  public Issued create(String name, Role role, List<String> limits, @Nullable Duration validFor)
+  public Issued create(String name, UserRole role, List<String> limits, @Nullable Duration validFor)
       throws IOException {
     if (!NAME.matcher(name).matches()) {
       throw new StorageException.InvalidArgument(
@@ -78,7 +78,7 @@ public final class AccessKeys {
       throw new StorageException.AlreadyExists(
           "key '%s' already exists; choose another name or revoke the existing key".formatted(name));
     }
-    var id = MARK + Secrets.next().substring(0, ID_DIGITS).toUpperCase(Locale.ROOT);
+    var id = MARK + SecretGenerator.next().substring(0, ID_DIGITS).toUpperCase(Locale.ROOT);
     var now = clock.instant().truncatedTo(ChronoUnit.SECONDS);
     var key =
         new AccessKey(
@@ -88,7 +88,7 @@ public final class AccessKeys {
             List.copyOf(prefixes),
             now,
             validFor == null ? null : now.plus(validFor));
-    var issued = new Issued(key, Secrets.next().substring(0, SECRET_DIGITS));
+    var issued = new Issued(key, SecretGenerator.next().substring(0, SECRET_DIGITS));
     files.setProperty(S3Properties.KEY + id, null, Json.writeString(JsonRecordMapper.toTree(issued)));
     return issued;
   }

@@ -3,7 +3,7 @@ package io.lumeo.s3.auth;
 import static io.lumeo.s3.auth.SigningKey.ALGORITHM;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.lumeo.http.PercentCoding;
+import io.lumeo.http.PercentEncoding;
 import io.lumeo.s3.HttpDate;
 import io.lumeo.s3.Request;
 import io.lumeo.s3.S3Exception;
@@ -161,7 +161,7 @@ public final class Signature {
     request
         .query()
         .forEach(
-            (name, text) -> parameters.put(PercentCoding.encode(name), PercentCoding.encode(text)));
+            (name, text) -> parameters.put(PercentEncoding.encode(name), PercentEncoding.encode(text)));
     if (presigned) {
       parameters.remove("X-Amz-Signature");
     }
@@ -173,7 +173,7 @@ public final class Signature {
     return String.join(
         "\n",
         request.method(),
-        PercentCoding.encodePath(request.path()),
+        PercentEncoding.encodePath(request.path()),
         parameters.entrySet().stream()
             .map(each -> each.getKey() + "=" + each.getValue())
             .collect(Collectors.joining("&")),

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
-import io.lumeo.http.PercentCoding;
+import io.lumeo.http.PercentEncoding;
 import io.lumeo.s3.Payload;
 import io.lumeo.s3.Request;
 import io.lumeo.s3.S3Exception;
@@ -74,7 +74,7 @@ public class SignatureTest {
     var query =
         "X-Amz-Algorithm=AWS4-HMAC-SHA256&X-Amz-Credential=AKIA"
             + "IOSFODNN7"
-            + PercentCoding.encode(CREDENTIAL)
+            + PercentEncoding.encode(CREDENTIAL)
             + "&X-Amz-Date=20130524T000000Z&X-Amz-Expires=86400&X-Amz-SignedHeaders=host"
             + "&X-Amz-Signature=aeeed9bbccd4d02ee5c0109b86d86835f995330da4c265957d157751f604d404";
     var headers = new HashMap<>(Map.of("host", "examplebucket.s3.amazonaws.com"));

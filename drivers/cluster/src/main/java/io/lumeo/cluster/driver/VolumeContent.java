@@ -5,7 +5,7 @@ import io.lumeo.block.ExtentState;
 import io.lumeo.block.ZeroMode;
 import io.lumeo.cluster.protocol.status.VolumeInfo;
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.nbd.server.PrivateServer;
+import io.lumeo.nbd.server.TemporaryNbdServer;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.Volume;
 import io.lumeo.storage.content.BlockDeviceParts;
@@ -76,7 +76,7 @@ record VolumeContent(Masters masters) {
   <T> T serve(Volume volume, Client<T> client) throws StorageFailure {
     try (var gateway = PrivateGateway.start(masters);
         var device = gateway.open(volume.uuid());
-        var server = PrivateServer.start(device)) {
+        var server = TemporaryNbdServer.start(device)) {
       return client.at(server.address());
     } catch (IOException e) {
       throw ClusterFailures.of("open '%s'".formatted(volume.name()), e);

@@ -5,11 +5,11 @@ import io.lumeo.block.ExtentState;
 import io.lumeo.block.ExtentVisitor;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.ZeroMode;
-import io.lumeo.nbd.ExportInfo;
-import io.lumeo.nbd.protocol.Command;
-import io.lumeo.nbd.protocol.Protocol;
-import io.lumeo.nbd.protocol.RequestLayout;
-import io.lumeo.nbd.server.Buffer;
+import io.lumeo.nbd.NbdExportInfo;
+import io.lumeo.nbd.protocol.NbdCommand;
+import io.lumeo.nbd.protocol.NbdProtocol;
+import io.lumeo.nbd.protocol.NbdRequestLayout;
+import io.lumeo.nbd.server.NativeBuffer;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
 import java.lang.foreign.Arena;
@@ -46,25 +46,25 @@ public final class NbdClient implements BlockDevice {
   private static final long MAX_RANGE_BYTES = 0xffff_f000L;
 
   private static final int ZEROES_BYTES = 1 << 20;
-  private static final MemorySegment NOTHING = MemorySegment.NULL; // zero-length
+  private static final MemorySegment EMPTY = MemorySegment.NULL; // zero-length
 
   private final SocketChannel channel;
   private final SocketAddress address;
   private final String exportName;
-  private final Agreement agreed;
-  private final Map<Long, Call> calls = new ConcurrentHashMap<>();
+  private final NegotiatedParameters negotiated;
+  private final Map<Long, PendingNbdRequest> pending = new ConcurrentHashMap<>();
   private final AtomicLong cookies = new AtomicLong();
-  private final ReentrantLock sending = new ReentrantLock();
-  private final Buffer header = new Buffer(RequestLayout.BYTES); // guarded by sendLock
+  private final ReentrantLock sendLock = new ReentrantLock();
+  private final NativeBuffer header = new NativeBuffer(NbdRequestLayout.BYTES); // guarded by sendLock
   private final Thread receiver;
-  private volatile @Nullable IOException lost;
+  private volatile @Nullable IOException connectionFailure;
 
   private NbdClient(
-      SocketChannel channel, SocketAddress address, String exportName, Agreement agreed) {
+      SocketChannel channel, SocketAddress address, String exportName, NegotiatedParameters negotiated) {
     this.channel = channel;
     this.address = address;
     this.exportName = exportName;
-    this.agreed = agreed;
+    this.negotiated = negotiated;
     this.receiver = Thread.ofPlatform().daemon().name("nbd-client").unstarted(this::receive);
   }
 
@@ -74,8 +74,8 @@ public final class NbdClient implements BlockDevice {
   public static NbdClient connect(SocketAddress address, String exportName) throws IOException {
     var channel = open(address);
     try {
-      var agreed = ClientHandshake.choose(channel, exportName);
-      var client = new NbdClient(channel, address, exportName, agreed);
+      var negotiated = NbdClientHandshake.negotiate(channel, exportName);
+      var client = new NbdClient(channel, address, exportName, negotiated);
       client.receiver.start();
       return client;
     } catch (IOException | RuntimeException e) {
@@ -87,9 +87,9 @@ public final class NbdClient implements BlockDevice {
   /// Lists a server's exports.
   ///
   /// @throws IOException if the connection or the handshake fails
-  public static List<ExportInfo> list(SocketAddress address) throws IOException {
+  public static List<NbdExportInfo> list(SocketAddress address) throws IOException {
     try (var channel = open(address)) {
-      return ClientHandshake.list(channel);
+      return NbdClientHandshake.list(channel);
     }
   }
 
@@ -117,38 +117,38 @@ public final class NbdClient implements BlockDevice {
   /// The size at connection time.
   @Override
   public long sizeBytes() {
-    return agreed.sizeBytes();
+    return negotiated.sizeBytes();
   }
 
   @Override
   public boolean isReadOnly() {
-    return agreed.has(Protocol.FLAG_READ_ONLY);
+    return negotiated.has(NbdProtocol.FLAG_READ_ONLY);
   }
 
   @Override
   public long preferredBlockBytes() {
-    return agreed.preferredBytes();
+    return negotiated.preferredBytes();
   }
 
   @Override
   public void read(long offset, MemorySegment target) throws IOException {
     checkRange(offset, target.byteSize());
-    inPieces(
+    forEachChunk(
         target.byteSize(),
-        agreed.maxPayloadBytes(),
+        negotiated.maxPayloadBytes(),
         (done, bytes) -> readPiece(offset + done, target.asSlice(done, bytes)));
   }
 
   /// The receiver thread fills the target directly, unless the target is thread-confined.
   private void readPiece(long offset, MemorySegment target) throws IOException {
     if (target.isAccessibleBy(receiver)) {
-      send(Command.READ, 0, offset, target.byteSize(), target, NOTHING).await();
+      send(NbdCommand.READ, 0, offset, target.byteSize(), target, EMPTY).await();
       return;
     }
     try (var arena = Arena.ofShared()) {
-      var between = arena.allocate(target.byteSize());
-      send(Command.READ, 0, offset, target.byteSize(), between, NOTHING).await();
-      target.copyFrom(between);
+      var bounce = arena.allocate(target.byteSize());
+      send(NbdCommand.READ, 0, offset, target.byteSize(), bounce, EMPTY).await();
+      target.copyFrom(bounce);
     }
   }
 
@@ -159,8 +159,8 @@ public final class NbdClient implements BlockDevice {
 
   @Override
   public void writeThrough(long offset, MemorySegment source) throws IOException {
-    if (agreed.has(Protocol.FLAG_SEND_FUA)) {
-      write(offset, source, Protocol.CMD_FLAG_FUA);
+    if (negotiated.has(NbdProtocol.FLAG_SEND_FUA)) {
+      write(offset, source, NbdProtocol.CMD_FLAG_FUA);
     } else {
       write(offset, source);
       flush();
@@ -169,40 +169,40 @@ public final class NbdClient implements BlockDevice {
 
   private void write(long offset, MemorySegment source, int flags) throws IOException {
     checkWritable(offset, source.byteSize());
-    inPieces(
+    forEachChunk(
         source.byteSize(),
-        agreed.maxPayloadBytes(),
+        negotiated.maxPayloadBytes(),
         (done, bytes) ->
-            send(Command.WRITE, flags, offset + done, bytes, NOTHING, source.asSlice(done, bytes))
+            send(NbdCommand.WRITE, flags, offset + done, bytes, EMPTY, source.asSlice(done, bytes))
                 .await());
   }
 
   @Override
   public void flush() throws IOException {
-    if (agreed.has(Protocol.FLAG_SEND_FLUSH)) {
-      send(Command.FLUSH, 0, 0, 0, NOTHING, NOTHING).await();
+    if (negotiated.has(NbdProtocol.FLAG_SEND_FLUSH)) {
+      send(NbdCommand.FLUSH, 0, 0, 0, EMPTY, EMPTY).await();
     }
   }
 
   @Override
   public void discard(long offset, long lengthBytes) throws IOException {
     checkWritable(offset, lengthBytes);
-    if (agreed.has(Protocol.FLAG_SEND_TRIM)) {
-      ask(Command.TRIM, 0, offset, lengthBytes);
+    if (negotiated.has(NbdProtocol.FLAG_SEND_TRIM)) {
+      sendRange(NbdCommand.TRIM, 0, offset, lengthBytes);
     }
   }
 
   @Override
   public void writeZeroes(long offset, long lengthBytes, ZeroMode mode) throws IOException {
     checkWritable(offset, lengthBytes);
-    if (agreed.has(Protocol.FLAG_SEND_WRITE_ZEROES)) {
-      int flags = mode == ZeroMode.KEEP_ALLOCATED ? Protocol.CMD_FLAG_NO_HOLE : 0;
-      ask(Command.WRITE_ZEROES, flags, offset, lengthBytes);
+    if (negotiated.has(NbdProtocol.FLAG_SEND_WRITE_ZEROES)) {
+      int flags = mode == ZeroMode.KEEP_ALLOCATED ? NbdProtocol.CMD_FLAG_NO_HOLE : 0;
+      sendRange(NbdCommand.WRITE_ZEROES, flags, offset, lengthBytes);
       return;
     }
     try (var arena = Arena.ofConfined()) {
       var zeroes = arena.allocate(Math.min(lengthBytes, ZEROES_BYTES));
-      inPieces(
+      forEachChunk(
           lengthBytes,
           ZEROES_BYTES,
           (done, bytes) -> write(offset + done, zeroes.asSlice(0, bytes)));
@@ -212,7 +212,7 @@ public final class NbdClient implements BlockDevice {
   @Override
   public void extents(long offset, long lengthBytes, ExtentVisitor visitor) throws IOException {
     checkRange(offset, lengthBytes);
-    if (!agreed.allocation()) {
+    if (!negotiated.allocation()) {
       if (lengthBytes > 0) {
         visitor.extent(offset, lengthBytes, ExtentState.DATA);
       }
@@ -221,13 +221,13 @@ public final class NbdClient implements BlockDevice {
     long end = offset + lengthBytes;
     long at = offset;
     while (at < end) {
-      long asked = Math.min(end - at, MAX_RANGE_BYTES);
-      var call = send(Command.BLOCK_STATUS, 0, at, asked, NOTHING, NOTHING);
+      long requested = Math.min(end - at, MAX_RANGE_BYTES);
+      var call = send(NbdCommand.BLOCK_STATUS, 0, at, requested, EMPTY, EMPTY);
       call.await();
       long from = at;
-      for (var told : call.extents()) {
-        long bytes = Math.min(told.lengthBytes(), end - at); // the last may overshoot
-        if (bytes > 0 && !visitor.extent(at, bytes, told.state())) {
+      for (var extent : call.extents()) {
+        long bytes = Math.min(extent.lengthBytes(), end - at); // the last may overshoot
+        if (bytes > 0 && !visitor.extent(at, bytes, extent.state())) {
           return;
         }
         at += bytes;
@@ -242,18 +242,18 @@ public final class NbdClient implements BlockDevice {
   @Override
   public void close() throws IOException {
     var closed =
-        note(new StorageException.Failed("the connection to %s is closed".formatted(this)));
+        recordFailure(new StorageException.Failed("the connection to %s is closed".formatted(this)));
     // Do not wait for the lock: a sender may be blocked on a server that does not read.
-    if (channel.isOpen() && sending.tryLock()) {
+    if (channel.isOpen() && sendLock.tryLock()) {
       try {
-        transmit(Command.DISCONNECT, 0, 0, 0, 0, NOTHING);
+        transmit(NbdCommand.DISCONNECT, 0, 0, 0, 0, EMPTY);
       } catch (IOException e) {
         LOG.log(Level.DEBUG, "Cannot send DISCONNECT to the server", e);
       } finally {
-        sending.unlock();
+        sendLock.unlock();
       }
     }
-    lose(closed);
+    abort(closed);
   }
 
   @Override
@@ -268,25 +268,25 @@ public final class NbdClient implements BlockDevice {
     }
   }
 
-  private void ask(Command command, int flags, long offset, long lengthBytes) throws IOException {
-    inPieces(
+  private void sendRange(NbdCommand command, int flags, long offset, long lengthBytes) throws IOException {
+    forEachChunk(
         lengthBytes,
         MAX_RANGE_BYTES,
-        (done, bytes) -> send(command, flags, offset + done, bytes, NOTHING, NOTHING).await());
+        (done, bytes) -> send(command, flags, offset + done, bytes, EMPTY, EMPTY).await());
   }
 
-  private interface Piece {
-    void take(long done, long bytes) throws IOException;
+  private interface ChunkAction {
+    void apply(long done, long bytes) throws IOException;
   }
 
-  private static void inPieces(long lengthBytes, long pieceBytes, Piece action) throws IOException {
+  private static void forEachChunk(long lengthBytes, long pieceBytes, ChunkAction action) throws IOException {
     for (long done = 0; done < lengthBytes; done += pieceBytes) {
-      action.take(done, Math.min(pieceBytes, lengthBytes - done));
+      action.apply(done, Math.min(pieceBytes, lengthBytes - done));
     }
   }
 
-  private Call send(
-      Command command,
+  private PendingNbdRequest send(
+      NbdCommand command,
       int flags,
       long offset,
       long lengthBytes,
@@ -294,35 +294,35 @@ public final class NbdClient implements BlockDevice {
       MemorySegment payload)
       throws IOException {
     long cookie = cookies.incrementAndGet();
-    var call = new Call(command, offset, lengthBytes, target);
-    calls.put(cookie, call);
+    var call = new PendingNbdRequest(command, offset, lengthBytes, target);
+    pending.put(cookie, call);
     try {
       transmit(command, flags, cookie, offset, lengthBytes, payload);
     } catch (IOException e) {
-      throw lose(e);
+      throw abort(e);
     }
-    var failure = lost;
+    var failure = connectionFailure;
     if (failure != null) {
-      throw lose(failure); // the abort may have missed this request
+      throw abort(failure); // the abort may have missed this request
     }
     return call;
   }
 
   private void transmit(
-      Command command, int flags, long cookie, long offset, long lengthBytes, MemorySegment payload)
+      NbdCommand command, int flags, long cookie, long offset, long lengthBytes, MemorySegment payload)
       throws IOException {
     boolean interrupted = Thread.interrupted(); // it would close the channel for everyone
-    sending.lock();
+    sendLock.lock();
     try {
-      RequestLayout.write(header.segment(), 0, flags, command.type(), cookie, offset, lengthBytes);
-      var request = header.bytes(0, RequestLayout.BYTES);
+      NbdRequestLayout.write(header.segment(), 0, flags, command.type(), cookie, offset, lengthBytes);
+      var request = header.bytes(0, NbdRequestLayout.BYTES);
       if (payload.byteSize() == 0) {
         writeFully(request);
       } else {
         writeFully(request, payload.asByteBuffer());
       }
     } finally {
-      sending.unlock();
+      sendLock.unlock();
       if (interrupted) {
         Thread.currentThread().interrupt();
       }
@@ -338,38 +338,38 @@ public final class NbdClient implements BlockDevice {
 
   private void receive() {
     var replies =
-        new ReplyReader(
+        new NbdReplyReader(
             channel,
-            new ReplyReader.Calls() {
+            new NbdReplyReader.PendingRequests() {
               @Override
-              public @Nullable Call get(long cookie) {
-                return calls.get(cookie);
+              public @Nullable PendingNbdRequest get(long cookie) {
+                return pending.get(cookie);
               }
 
               @Override
               public void remove(long cookie) {
-                calls.remove(cookie);
+                pending.remove(cookie);
               }
             });
     try {
-      while (lost == null) {
+      while (connectionFailure == null) {
         replies.readReply();
       }
     } catch (IOException | RuntimeException e) {
-      lose(e);
+      abort(e);
     }
   }
 
   /// Closes the connection and fails all pending requests with the first recorded error.
-  private IOException lose(Exception cause) {
-    var failure = note(cause);
+  private IOException abort(Exception cause) {
+    var failure = recordFailure(cause);
     try {
       channel.close();
     } catch (IOException e) {
       LOG.log(Level.DEBUG, "Closing the connection to " + this + " failed", e);
     }
-    calls.forEach((cookie, call) -> {
-      if (calls.remove(cookie, call)) {
+    pending.forEach((cookie, call) -> {
+      if (pending.remove(cookie, call)) {
         call.fail(failure);
         call.complete();
       }
@@ -377,10 +377,10 @@ public final class NbdClient implements BlockDevice {
     return failure;
   }
 
-  private synchronized IOException note(Exception cause) {
-    var known = lost;
+  private synchronized IOException recordFailure(Exception cause) {
+    var known = connectionFailure;
     var failure = known == null ? failure(cause) : known;
-    lost = failure;
+    connectionFailure = failure;
     return failure;
   }
 

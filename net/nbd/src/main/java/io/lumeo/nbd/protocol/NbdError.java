@@ -26,11 +26,11 @@ public enum NbdError {
   }
 
   /// Maps a command's failure to the error sent to the client.
-  public static NbdError of(Command command, IOException failure) {
+  public static NbdError of(NbdCommand command, IOException failure) {
     return failure instanceof StorageException known ? of(command, known) : EIO;
   }
 
-  private static NbdError of(Command command, StorageException failure) {
+  private static NbdError of(NbdCommand command, StorageException failure) {
     return switch (failure) {
       case StorageException.OutOfRange _ -> outOfRange(command);
       case StorageException.OutOfSpace _ -> ENOSPC;
@@ -47,21 +47,21 @@ public enum NbdError {
   }
 
   /// Returns the error for an out-of-range request: ENOSPC for writes, otherwise EINVAL.
-  public static NbdError outOfRange(Command command) {
-    return command == Command.WRITE || command == Command.WRITE_ZEROES ? ENOSPC : EINVAL;
+  public static NbdError outOfRange(NbdCommand command) {
+    return command == NbdCommand.WRITE || command == NbdCommand.WRITE_ZEROES ? ENOSPC : EINVAL;
   }
 
   /// Maps a server's error code to the exception that the client throws.
-  public static IOException toFailure(int code, String what) {
+  public static IOException toException(int code, String request) {
     for (var error : values()) {
       if (error.code == code) {
-        return error.toFailure("The NBD server returned %s for %s".formatted(error, what));
+        return error.toException("The NBD server returned %s for %s".formatted(error, request));
       }
     }
-    return new IOException("The NBD server returned error %d for %s".formatted(code, what));
+    return new IOException("The NBD server returned error %d for %s".formatted(code, request));
   }
 
-  private IOException toFailure(String message) {
+  private IOException toException(String message) {
     return switch (this) {
       case EPERM -> new StorageException.ReadOnly(message);
       case EINVAL, EOVERFLOW -> new StorageException.InvalidArgument(message);

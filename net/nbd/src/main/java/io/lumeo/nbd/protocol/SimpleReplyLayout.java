@@ -1,7 +1,7 @@
 package io.lumeo.nbd.protocol;
 
-import static io.lumeo.nbd.protocol.Protocol.U32;
-import static io.lumeo.nbd.protocol.Protocol.U64;
+import static io.lumeo.nbd.protocol.NbdProtocol.U32;
+import static io.lumeo.nbd.protocol.NbdProtocol.U64;
 import static java.lang.foreign.MemoryLayout.PathElement.groupElement;
 
 import java.lang.foreign.MemoryLayout;

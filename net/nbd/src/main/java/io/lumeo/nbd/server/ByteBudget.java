@@ -12,24 +12,24 @@ public final class ByteBudget {
     this.free = total;
   }
 
-  synchronized boolean tryTake(long lengthBytes) {
-    if (!has(lengthBytes)) {
+  synchronized boolean tryAcquire(long lengthBytes) {
+    if (!isAvailable(lengthBytes)) {
       return false;
     }
     free -= lengthBytes;
     return true;
   }
 
-  synchronized void give(long lengthBytes) {
+  synchronized void release(long lengthBytes) {
     free += lengthBytes;
   }
 
   /// Returns whether `lengthBytes` are available now; always true for zero.
-  boolean has(long lengthBytes) {
+  boolean isAvailable(long lengthBytes) {
     return lengthBytes <= free;
   }
 
-  long taken() {
+  long usedBytes() {
     return total - free;
   }
 }

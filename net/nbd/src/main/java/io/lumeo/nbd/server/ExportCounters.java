@@ -1,56 +1,56 @@
 package io.lumeo.nbd.server;
 
-import io.lumeo.nbd.CommandStatistics;
-import io.lumeo.nbd.ExportStatistics;
-import io.lumeo.nbd.protocol.Command;
+import io.lumeo.nbd.NbdCommandStatistics;
+import io.lumeo.nbd.NbdExportStatistics;
+import io.lumeo.nbd.protocol.NbdCommand;
 import java.util.EnumMap;
 import java.util.concurrent.atomic.LongAdder;
 
 /// The request and connection counters of one export. Thread-safe.
 final class ExportCounters {
-  private static final Command[] COMMANDS = Command.values();
+  private static final NbdCommand[] COMMANDS = NbdCommand.values();
 
   private final LongAdder[] requests = adders();
   private final LongAdder[] errors = adders();
   private final LongAdder[] bytes = adders();
   private final LongAdder opened = new LongAdder();
   private final LongAdder closed = new LongAdder();
-  private final FailureLog failureLog = new FailureLog();
+  private final FailureLogThrottle logThrottle = new FailureLogThrottle();
 
-  FailureLog failureLog() {
-    return failureLog;
+  FailureLogThrottle logThrottle() {
+    return logThrottle;
   }
 
-  void opened() {
+  void recordOpen() {
     opened.increment();
   }
 
-  void closed() {
+  void recordClose() {
     closed.increment();
   }
 
-  void succeeded(Command command, long lengthBytes) {
+  void recordSuccess(NbdCommand command, long lengthBytes) {
     requests[command.type()].increment();
     bytes[command.type()].add(lengthBytes);
   }
 
-  void failed(Command command) {
+  void recordFailure(NbdCommand command) {
     requests[command.type()].increment();
     errors[command.type()].increment();
   }
 
-  ExportStatistics statistics() {
-    var commands = new EnumMap<Command, CommandStatistics>(Command.class);
+  NbdExportStatistics statistics() {
+    var commands = new EnumMap<NbdCommand, NbdCommandStatistics>(NbdCommand.class);
     for (var command : COMMANDS) {
-      if (command != Command.DISCONNECT) {
+      if (command != NbdCommand.DISCONNECT) {
         int i = command.type();
         commands.put(
-            command, new CommandStatistics(requests[i].sum(), errors[i].sum(), bytes[i].sum()));
+            command, new NbdCommandStatistics(requests[i].sum(), errors[i].sum(), bytes[i].sum()));
       }
     }
     long closedBefore = closed.sum();
     long openedBefore = opened.sum();
-    return new ExportStatistics((int) (openedBefore - closedBefore), openedBefore, commands);
+    return new NbdExportStatistics((int) (openedBefore - closedBefore), openedBefore, commands);
   }
 
   private static LongAdder[] adders() {

@@ -1,10 +1,10 @@
 package io.lumeo.nbd.server;
 
-import io.lumeo.nbd.Export;
-import io.lumeo.nbd.ExportStatistics;
-import io.lumeo.nbd.Exports;
-import io.lumeo.nbd.Limits;
-import io.lumeo.nbd.Statistics;
+import io.lumeo.nbd.NbdExport;
+import io.lumeo.nbd.NbdExportStatistics;
+import io.lumeo.nbd.NbdExportProvider;
+import io.lumeo.nbd.NbdLimits;
+import io.lumeo.nbd.NbdServerStatistics;
 import java.io.Closeable;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
@@ -40,11 +40,11 @@ public final class NbdServer implements Closeable {
 
   private static final System.Logger LOG = System.getLogger(NbdServer.class.getName());
 
-  private final Exports exports;
-  private final Resources resources;
-  private final List<Listener> listeners = new ArrayList<>();
+  private final NbdExportProvider exports;
+  private final NbdServerResources resources;
+  private final List<NbdListener> listeners = new ArrayList<>();
   private final Map<String, ExportCounters> counters = new ConcurrentHashMap<>();
-  private final Set<Connection> connections = ConcurrentHashMap.newKeySet();
+  private final Set<NbdConnection> connections = ConcurrentHashMap.newKeySet();
   private final LongAdder accepted = new LongAdder();
   private final LongAdder refused = new LongAdder();
   private final LongAdder evicted = new LongAdder();
@@ -52,26 +52,26 @@ public final class NbdServer implements Closeable {
   private final LongAdder stalled = new LongAdder();
   private boolean closed; // guarded by connections
 
-  private NbdServer(Exports exports, Resources resources) {
+  private NbdServer(NbdExportProvider exports, NbdServerResources resources) {
     this.exports = exports;
     this.resources = resources;
   }
 
   /// Returns a builder for a server of `exports`.
-  public static Builder builder(Exports exports) {
+  public static Builder builder(NbdExportProvider exports) {
     return new Builder(exports);
   }
 
   /// Configures a server's addresses and limits.
   public static final class Builder {
-    private final Exports exports;
+    private final NbdExportProvider exports;
     private final List<SocketAddress> addresses = new ArrayList<>();
-    private Limits limits = Limits.DEFAULT;
-    private IntFunction<Buffer> memory = Buffer::new;
-    private Workers readers = Resources.unlimitedReaders();
+    private NbdLimits limits = NbdLimits.DEFAULT;
+    private IntFunction<NativeBuffer> allocator = NativeBuffer::new;
+    private ElasticThreadPool readers = NbdServerResources.unlimitedReaders();
     private LongSupplier clock = System::nanoTime;
 
-    private Builder(Exports exports) {
+    private Builder(NbdExportProvider exports) {
       this.exports = exports;
     }
 
@@ -88,20 +88,20 @@ public final class NbdServer implements Closeable {
       return this;
     }
 
-    /// Sets the limits; the default is [Limits#DEFAULT].
-    public Builder limits(Limits granted) {
-      limits = granted;
+    /// Sets the limits; the default is [NbdLimits#DEFAULT].
+    public Builder limits(NbdLimits newLimits) {
+      limits = newLimits;
       return this;
     }
 
     /// Sets the buffer allocator.
-    Builder memory(IntFunction<Buffer> source) {
-      memory = source;
+    Builder allocator(IntFunction<NativeBuffer> source) {
+      allocator = source;
       return this;
     }
 
     /// Sets the pool of connection reader threads.
-    Builder readers(Workers source) {
+    Builder readers(ElasticThreadPool source) {
       readers = source;
       return this;
     }
@@ -116,10 +116,10 @@ public final class NbdServer implements Closeable {
     ///
     /// @throws IOException if it cannot listen on one of the addresses
     public NbdServer start() throws IOException {
-      var server = new NbdServer(exports, Resources.within(limits, memory, readers, clock));
+      var server = new NbdServer(exports, NbdServerResources.create(limits, allocator, readers, clock));
       try {
         for (var address : addresses) {
-          server.listeners.add(Listener.open(address));
+          server.listeners.add(NbdListener.open(address));
         }
       } catch (IOException | RuntimeException e) {
         server.close();
@@ -132,48 +132,48 @@ public final class NbdServer implements Closeable {
 
   /// Returns the bound addresses with their actual ports, in the configured order.
   public List<SocketAddress> addresses() {
-    return listeners.stream().map(Listener::address).toList();
+    return listeners.stream().map(NbdListener::address).toList();
   }
 
   /// Returns the counters since the start.
-  public Statistics statistics() {
-    var byName = new TreeMap<String, ExportStatistics>();
+  public NbdServerStatistics statistics() {
+    var byName = new TreeMap<String, NbdExportStatistics>();
     counters.forEach((name, counts) -> byName.put(name, counts.statistics()));
-    return new Statistics(
+    return new NbdServerStatistics(
         connections.size(),
         accepted.sum(),
         refused.sum(),
         evicted.sum(),
         failedHandshakes.sum(),
         stalled.sum(),
-        resources.budget().taken(),
+        resources.budget().usedBytes(),
         resources.pool().heldBytes(),
         byName);
   }
 
   /// Drops the counters of a removed export, whose name may be reused.
-  public void forget(String exportName) {
+  public void removeStatistics(String exportName) {
     counters.remove(exportName);
   }
 
   /// Returns the clients that have an export open, sorted by address. Clients in the handshake are
   /// excluded.
-  public List<Client> clients() {
+  public List<ConnectedClient> clients() {
     return connections.stream()
-        .map(Connection::client)
+        .map(NbdConnection::client)
         .flatMap(Optional::stream)
-        .sorted(Comparator.comparing(Client::address))
+        .sorted(Comparator.comparing(ConnectedClient::address))
         .toList();
   }
 
   /// One client connection.
   ///
-  /// @param export the result of [Exports#open] for it
+  /// @param export the result of [NbdExportProvider#open] for it
   /// @param address a display string: `127.0.0.1:40312`, or `root over the Unix socket`
-  public record Client(Export export, String address) {}
+  public record ConnectedClient(NbdExport export, String address) {}
 
   /// Stops gracefully: accepts no new connections, completes in-flight requests, fails new ones
-  /// with ESHUTDOWN and then closes the connections. Connections still busy after [Limits#shutdown]
+  /// with ESHUTDOWN and then closes the connections. Connections still busy after [NbdLimits#shutdown]
   /// are closed forcibly. Returns when all are closed.
   @Override
   public void close() {
@@ -186,24 +186,24 @@ public final class NbdServer implements Closeable {
     stop(true);
   }
 
-  private void stop(boolean unanswered) {
+  private void stop(boolean dropRequests) {
     synchronized (connections) {
       closed = true;
     }
-    listeners.forEach(Listener::close);
-    connections.forEach(connection -> connection.refuseMore(unanswered));
+    listeners.forEach(NbdListener::close);
+    connections.forEach(connection -> connection.rejectNewRequests(dropRequests));
     var timeout = resources.limits().shutdown();
     for (var connection : connections) {
       Thread.ofVirtual().start(() -> connection.drain(timeout));
     }
     if (!awaitNoConnections(timeout)) {
       LOG.log(Level.WARNING, "Forcibly closing {0} connections", connections.size());
-      connections.forEach(Connection::closeChannel);
+      connections.forEach(NbdConnection::closeChannel);
     }
     resources.close();
   }
 
-  Exports exports() {
+  NbdExportProvider exports() {
     return exports;
   }
 
@@ -211,46 +211,46 @@ public final class NbdServer implements Closeable {
     return counters.computeIfAbsent(exportName, _ -> new ExportCounters());
   }
 
-  private void serve(Listener listener) {
-    var door = new Door<Connection>(resources.limits(), this::evict);
-    listener.start((channel, from) -> accept(door, channel, from));
+  private void serve(NbdListener listener) {
+    var limiter = new NbdConnectionLimiter<NbdConnection>(resources.limits(), this::evict);
+    listener.start((channel, from) -> accept(limiter, channel, from));
   }
 
-  private void accept(Door<Connection> door, SocketChannel channel, SocketAddress from) {
+  private void accept(NbdConnectionLimiter<NbdConnection> limiter, SocketChannel channel, SocketAddress from) {
     accepted.increment();
-    var connection = new Connection(channel, door, this, resources);
+    var connection = new NbdConnection(channel, limiter, this, resources);
     synchronized (connections) {
-      if (closed || !door.admit(connection, from)) {
+      if (closed || !limiter.admit(connection, from)) {
         refused.increment();
         connection.closeChannel();
         return;
       }
       connections.add(connection);
     }
-    resources.watch().add(connection);
+    resources.watchdog().add(connection);
     try {
       connection.start();
     } catch (RuntimeException | Error e) { // no memory for a thread
       connection.closeChannel();
-      ended(connection, Connection.Outcome.FAILED_HANDSHAKE);
+      onConnectionClosed(connection, NbdConnection.Outcome.FAILED_HANDSHAKE);
       throw e;
     }
   }
 
-  private void evict(Connection connection) {
+  private void evict(NbdConnection connection) {
     evicted.increment();
     connection.closeChannel();
   }
 
   /// Called by a connection when it is closed.
-  void ended(Connection connection, Connection.Outcome outcome) {
+  void onConnectionClosed(NbdConnection connection, NbdConnection.Outcome outcome) {
     switch (outcome) {
       case ENDED -> {}
       case FAILED_HANDSHAKE -> failedHandshakes.increment();
       case STALLED -> stalled.increment();
     }
-    resources.watch().remove(connection);
-    connection.door().leave(connection);
+    resources.watchdog().remove(connection);
+    connection.limiter().remove(connection);
     synchronized (connections) {
       connections.remove(connection);
       connections.notifyAll();

@@ -9,13 +9,13 @@ import io.lumeo.block.MemoryDevice;
 import io.lumeo.block.ReadOnlyDevice;
 import io.lumeo.block.StorageException;
 import io.lumeo.block.ZeroMode;
-import io.lumeo.nbd.ExportInfo;
+import io.lumeo.nbd.NbdExportInfo;
 import io.lumeo.nbd.ForwardingDevice;
 import io.lumeo.nbd.GatedDevice;
-import io.lumeo.nbd.Limits;
+import io.lumeo.nbd.NbdLimits;
 import io.lumeo.nbd.TestExports;
 import io.lumeo.nbd.server.NbdServer;
-import io.lumeo.nbd.server.ServerFixture;
+import io.lumeo.nbd.server.NbdServerFixture;
 import io.lumeo.testing.Timeouts;
 import java.io.IOException;
 import java.lang.foreign.Arena;
@@ -37,14 +37,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class NbdClientTest {
-  private static final int SIZE = ServerFixture.SIZE;
+  private static final int SIZE = NbdServerFixture.SIZE;
 
-  private ServerFixture server;
+  private NbdServerFixture server;
   private NbdClient client;
 
   @BeforeEach
   void start() throws IOException {
-    server = ServerFixture.ofMemory();
+    server = NbdServerFixture.ofMemory();
     client = NbdClient.connect(server.address(), "disk");
   }
 
@@ -106,8 +106,8 @@ class NbdClientTest {
 
   @Test
   void rangesLongerThanAPayloadGoInPieces() throws IOException {
-    var limits = Limits.DEFAULT.withPayloadBytes(1 << 20);
-    try (var small = ServerFixture.of(new MemoryDevice(SIZE), limits);
+    var limits = NbdLimits.DEFAULT.withPayloadBytes(1 << 20);
+    try (var small = NbdServerFixture.of(new MemoryDevice(SIZE), limits);
         var narrow = NbdClient.connect(small.address(), "disk")) {
       byte[] bytes = random(3_000_000);
       narrow.write(17, MemorySegment.ofArray(bytes));
@@ -118,7 +118,7 @@ class NbdClientTest {
   }
 
   @Test
-  void aSegmentOfOneThreadCanBeReadInto() throws IOException {
+  void readsIntoAThreadConfinedSegment() throws IOException {
     byte[] bytes = random(5000);
     client.write(0, MemorySegment.ofArray(bytes));
     try (var arena = Arena.ofConfined()) {
@@ -152,11 +152,11 @@ class NbdClientTest {
   }
 
   @Test
-  void theListTellsNamesAndDescriptions() throws IOException {
+  void listReturnsNamesAndDescriptions() throws IOException {
     server.exports.with("another", new MemoryDevice(1));
     assertThat(NbdClient.list(server.address()))
         .containsExactly(
-            new ExportInfo("another", "about another"), new ExportInfo("disk", "about disk"));
+            new NbdExportInfo("another", "about another"), new NbdExportInfo("disk", "about disk"));
   }
 
   @Test
@@ -224,10 +224,10 @@ class NbdClientTest {
 
   /// A sender that the server does not read from holds the send lock.
   @Test
-  void aClientClosesWhileItsServerTakesNothing() throws Exception {
+  void closeSucceedsWhileTheServerDoesNotRead() throws Exception {
     var gated = new GatedDevice(new MemoryDevice(64 << 20));
-    var limits = Limits.DEFAULT.withInFlight(1, 32 << 20, 64 << 20);
-    try (var slow = ServerFixture.of(gated, limits);
+    var limits = NbdLimits.DEFAULT.withInFlight(1, 32 << 20, 64 << 20);
+    try (var slow = NbdServerFixture.of(gated, limits);
         var threads = Executors.newVirtualThreadPerTaskExecutor()) {
       var stuck = NbdClient.connect(slow.address(), "disk");
       for (int i = 1; i <= 2; i++) {
@@ -259,7 +259,7 @@ class NbdClientTest {
   }
 
   @Test
-  void anInterruptedThreadStillGetsItsAnswer() throws IOException {
+  void interruptedThreadStillGetsItsReply() throws IOException {
     Thread.currentThread().interrupt();
     boolean interrupted;
     try {

@@ -6,15 +6,15 @@ import org.junit.jupiter.api.Test;
 
 class ByteBudgetTest {
   @Test
-  void whatIsNotThereIsNotTakenAndNothingAlwaysIs() {
+  void excessIsRejectedAndZeroAlwaysSucceeds() {
     var budget = new ByteBudget(10);
-    assertThat(budget.tryTake(6)).isTrue();
-    assertThat(budget.tryTake(5)).isFalse();
-    assertThat(budget.tryTake(4)).isTrue();
-    assertThat(budget.taken()).isEqualTo(10);
-    assertThat(budget.tryTake(0)).isTrue();
-    budget.give(6);
-    assertThat(budget.has(6)).isTrue();
-    assertThat(budget.has(7)).isFalse();
+    assertThat(budget.tryAcquire(6)).isTrue();
+    assertThat(budget.tryAcquire(5)).isFalse();
+    assertThat(budget.tryAcquire(4)).isTrue();
+    assertThat(budget.usedBytes()).isEqualTo(10);
+    assertThat(budget.tryAcquire(0)).isTrue();
+    budget.release(6);
+    assertThat(budget.isAvailable(6)).isTrue();
+    assertThat(budget.isAvailable(7)).isFalse();
   }
 }

@@ -21,9 +21,9 @@ class NbdModelTest {
   private static final int OPERATIONS = 150;
 
   @SeededTest
-  void aDeviceBehindTheWireBehavesAsAnArray(Random random) throws IOException {
+  void remoteDeviceMatchesAnArrayModel(Random random) throws IOException {
     byte[] model = new byte[SIZE];
-    try (var server = ServerFixture.of(new MoodyDevice(new MemoryDevice(SIZE), random.nextLong()));
+    try (var server = NbdServerFixture.of(new RandomlyBlockingDevice(new MemoryDevice(SIZE), random.nextLong()));
         var client = NbdClient.connect(server.address(), "disk");
         var second = NbdClient.connect(server.address(), "disk")) {
       for (int i = 0; i < OPERATIONS; i++) {
@@ -91,10 +91,10 @@ class NbdModelTest {
   }
 
   /// Randomly serves, declines or partly serves non-blocking requests, and occasionally delays.
-  private static final class MoodyDevice extends ForwardingDevice {
+  private static final class RandomlyBlockingDevice extends ForwardingDevice {
     private final Random moods;
 
-    MoodyDevice(BlockDevice target, long seed) {
+    RandomlyBlockingDevice(BlockDevice target, long seed) {
       super(target);
       this.moods = new Random(seed);
     }
@@ -107,7 +107,7 @@ class NbdModelTest {
     @Override
     public void write(long offset, MemorySegment source) throws IOException {
       if (moods.nextInt(8) == 0) {
-        LockSupport.parkNanos(2 * Transmission.PATIENCE_NANOS); // as a slow disk would
+        LockSupport.parkNanos(2 * NbdRequestProcessor.HANDOFF_DELAY_NANOS); // as a slow disk would
       }
       super.write(offset, source);
     }

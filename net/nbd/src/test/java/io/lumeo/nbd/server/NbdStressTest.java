@@ -27,8 +27,8 @@ class NbdStressTest {
   private static final int SIZE = CONNECTIONS * THREADS * REGION_BYTES;
 
   @SeededTest(seeds = 6)
-  void everyThreadFindsWhatItWrote(Random random) throws Exception {
-    try (var server = ServerFixture.of(new HesitantDevice(new MemoryDevice(SIZE)));
+  void everyThreadReadsBackItsWrites(Random random) throws Exception {
+    try (var server = NbdServerFixture.of(new SlowDevice(new MemoryDevice(SIZE)));
         var threads = Executors.newVirtualThreadPerTaskExecutor()) {
       List<NbdClient> clients = new ArrayList<>();
       List<Callable<Void>> all = new ArrayList<>();
@@ -74,8 +74,8 @@ class NbdStressTest {
     return null;
   }
 
-  private static final class HesitantDevice extends ForwardingDevice {
-    HesitantDevice(BlockDevice target) {
+  private static final class SlowDevice extends ForwardingDevice {
+    SlowDevice(BlockDevice target) {
       super(target);
     }
 
@@ -86,19 +86,19 @@ class NbdStressTest {
 
     @Override
     public void write(long offset, MemorySegment source) throws IOException {
-      hesitate(offset);
+      delay(offset);
       super.write(offset, source);
     }
 
     @Override
     public void read(long offset, MemorySegment into) throws IOException {
-      hesitate(offset);
+      delay(offset);
       super.read(offset, into);
     }
 
     /// Sleeps like a slow disk, for up to three times the handoff delay.
-    private static void hesitate(long offset) {
-      LockSupport.parkNanos(offset % 7 * Transmission.PATIENCE_NANOS / 2);
+    private static void delay(long offset) {
+      LockSupport.parkNanos(offset % 7 * NbdRequestProcessor.HANDOFF_DELAY_NANOS / 2);
     }
   }
 }

@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.block.MemoryDevice;
 import io.lumeo.nbd.GatedDevice;
-import io.lumeo.nbd.RawClient;
-import io.lumeo.nbd.RawClient.SimpleReply;
-import io.lumeo.nbd.protocol.Command;
+import io.lumeo.nbd.RawNbdClient;
+import io.lumeo.nbd.RawNbdClient.SimpleReply;
+import io.lumeo.nbd.protocol.NbdCommand;
 import io.lumeo.nbd.protocol.NbdError;
-import io.lumeo.nbd.protocol.Protocol;
+import io.lumeo.nbd.protocol.NbdProtocol;
 import java.io.IOException;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -25,28 +25,28 @@ class NoMemoryTest {
 
   private final ScarceMemory memory = new ScarceMemory();
   private final ScarceThreads threads = new ScarceThreads();
-  private final GatedDevice device = new GatedDevice(new MemoryDevice(ServerFixture.SIZE));
-  private ServerFixture fixture;
+  private final GatedDevice device = new GatedDevice(new MemoryDevice(NbdServerFixture.SIZE));
+  private NbdServerFixture fixture;
 
   /// Memory that can run out.
-  private static final class ScarceMemory implements IntFunction<Buffer> {
+  private static final class ScarceMemory implements IntFunction<NativeBuffer> {
     final AtomicInteger refusals = new AtomicInteger();
     final Queue<Integer> grants = new ConcurrentLinkedQueue<>();
     volatile boolean isOut;
 
     @Override
-    public Buffer apply(int sizeBytes) {
+    public NativeBuffer apply(int sizeBytes) {
       if (isOut) {
         refusals.incrementAndGet();
         throw new OutOfMemoryError("none left for the test");
       }
       grants.add(sizeBytes);
-      return new Buffer(sizeBytes);
+      return new NativeBuffer(sizeBytes);
     }
   }
 
   /// Threads that can run out, virtual ones too.
-  private static final class ScarceThreads extends Workers {
+  private static final class ScarceThreads extends ElasticThreadPool {
     final AtomicInteger refusals = new AtomicInteger();
     volatile boolean isOut;
 
@@ -66,7 +66,7 @@ class NoMemoryTest {
 
   @BeforeEach
   void start() throws IOException {
-    fixture = ServerFixture.of(device, memory, threads);
+    fixture = NbdServerFixture.of(device, memory, threads);
   }
 
   @AfterEach
@@ -75,9 +75,9 @@ class NoMemoryTest {
   }
 
   /// A client whose connection has its buffers, as its first reply shows.
-  private RawClient served() throws IOException {
+  private RawNbdClient served() throws IOException {
     var client = fixture.simple();
-    client.request(Command.READ, 0, 0, MIB, 1);
+    client.request(NbdCommand.READ, 0, 0, MIB, 1);
     assertThat(client.simpleReply()).isEqualTo(new SimpleReply(0, 0));
     client.receive(1);
     return client;
@@ -88,7 +88,7 @@ class NoMemoryTest {
   }
 
   @Test
-  void aLargeWriteFailsAloneAndItsPayloadIsPassedOver() throws IOException {
+  void largeWriteFailsAloneAndItsPayloadIsSkipped() throws IOException {
     try (var client = served()) {
       memory.isOut = true;
       client.write(0, 1, MIB, new byte[2 * MIB]);
@@ -106,19 +106,19 @@ class NoMemoryTest {
   void aWriteThroughFailsAlone() throws IOException {
     try (var client = served()) {
       memory.isOut = true;
-      client.write(Protocol.CMD_FLAG_FUA, 1, MIB, new byte[4096]);
+      client.write(NbdProtocol.CMD_FLAG_FUA, 1, MIB, new byte[4096]);
       assertThat(client.simpleReply()).isEqualTo(new SimpleReply(NbdError.ENOMEM.code(), 1));
       assertNothingIsInFlight();
 
       memory.isOut = false;
-      client.write(Protocol.CMD_FLAG_FUA, 2, MIB, new byte[4096]);
+      client.write(NbdProtocol.CMD_FLAG_FUA, 2, MIB, new byte[4096]);
       assertThat(client.simpleReply()).isEqualTo(new SimpleReply(0, 2));
     }
     fixture.await(statistics -> statistics.connections() == 0);
   }
 
   @Test
-  void aReaderThatCannotBeRelievedGoesOnItself() throws Exception {
+  void readerContinuesWithoutAHandoffBuffer() throws Exception {
     try (var client = served()) {
       memory.isOut = true;
       client.write(0, 1, 0, new byte[4096]);
@@ -132,7 +132,7 @@ class NoMemoryTest {
   }
 
   @Test
-  void aReaderForWhomNoThreadComesGoesOnItself() throws Exception {
+  void readerContinuesWithoutAHandoffThread() throws Exception {
     try (var client = served()) {
       threads.isOut = true;
       client.write(0, 1, 0, new byte[4096]);
@@ -149,7 +149,7 @@ class NoMemoryTest {
   }
 
   @Test
-  void aReaderIsRelievedAsSoonAsThereIsAThread() throws Exception {
+  void readerHandsOffOnceAThreadIsAvailable() throws Exception {
     try (var client = served()) {
       threads.isOut = true;
       client.write(0, 1, 0, new byte[4096]);
@@ -170,27 +170,27 @@ class NoMemoryTest {
   @Test
   void connectionsThatFoundNoMemoryTakeNoneFromLaterOnes() throws IOException {
     memory.isOut = true;
-    for (long i = 0; i < Resources.LARGE_STREAMS_BYTES / Resources.LARGE_STREAM_BYTES; i++) {
-      try (var client = RawClient.greeted(fixture.address())) {
+    for (long i = 0; i < NbdServerResources.LARGE_STREAMS_BYTES / NbdServerResources.LARGE_STREAM_BYTES; i++) {
+      try (var client = RawNbdClient.negotiating(fixture.address())) {
         client.go("disk");
-        client.assertHungUp();
+        client.assertDisconnected();
       }
     }
     memory.isOut = false;
     try (var client = fixture.simple()) {
       client.write(0, 1, MIB, new byte[4096]);
       assertThat(client.simpleReply().error()).isZero();
-      assertThat(memory.grants).contains(BufferPool.sizeBytes(Resources.LARGE_STREAM_BYTES));
+      assertThat(memory.grants).contains(NativeBufferPool.sizeBytes(NbdServerResources.LARGE_STREAM_BYTES));
       // The server hangs up first and closes the export afterwards.
       fixture.await(_ -> fixture.exports.openCount() == 1);
     }
   }
 
   @Test
-  void aClientForWhomNoThreadComesIsTurnedAway() throws IOException {
+  void clientIsRejectedIfNoThreadIsAvailable() throws IOException {
     threads.isOut = true;
-    try (var client = new RawClient(fixture.address())) {
-      client.assertHungUp();
+    try (var client = new RawNbdClient(fixture.address())) {
+      client.assertDisconnected();
     }
     fixture.await(statistics -> statistics.connections() == 0);
     threads.isOut = false;

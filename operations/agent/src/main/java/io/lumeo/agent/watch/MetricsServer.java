@@ -1,16 +1,16 @@
 package io.lumeo.agent.watch;
 
 import io.lumeo.alerts.metrics.MetricsPage;
-import io.lumeo.http.Answer;
-import io.lumeo.http.Call;
-import io.lumeo.http.Caller;
-import io.lumeo.http.Exchange;
+import io.lumeo.http.ApiResponse;
+import io.lumeo.http.RequestContext;
+import io.lumeo.http.CallerIdentity;
+import io.lumeo.http.ServerExchange;
 import io.lumeo.http.HttpLimits;
-import io.lumeo.http.HttpProblem;
+import io.lumeo.http.HttpProblemException;
 import io.lumeo.http.HttpServer;
-import io.lumeo.http.Request;
-import io.lumeo.http.Route;
-import io.lumeo.http.Router;
+import io.lumeo.http.HttpServerRequest;
+import io.lumeo.http.ApiRoute;
+import io.lumeo.http.RequestRouter;
 import io.lumeo.problem.ProblemCode;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -32,15 +32,15 @@ final class MetricsServer implements AutoCloseable {
 
   private final HttpServer server =
       new HttpServer(HttpServer.Profile.API, HttpLimits.DEFAULT, Set.of());
-  private final Deque<Exchange> scrapes = new ConcurrentLinkedDeque<>();
-  private final Route metrics;
-  private final Router router;
+  private final Deque<ServerExchange> scrapes = new ConcurrentLinkedDeque<>();
+  private final ApiRoute metrics;
+  private final RequestRouter router;
   private int port;
 
   private MetricsServer(MetricsPage page, InstantSource clock) {
-    metrics = Route.of("GET", "/metrics", "the metrics", _ -> render(page, clock)).open();
-    var health = Route.of("GET", "/health", "liveness", _ -> Answer.ok(Map.of("status", "ok")));
-    router = new Router(List.of(metrics, health.open()));
+    metrics = ApiRoute.of("GET", "/metrics", "the metrics", _ -> render(page, clock)).permitAll();
+    var health = ApiRoute.of("GET", "/health", "liveness", _ -> ApiResponse.ok(Map.of("status", "ok")));
+    router = new RequestRouter(List.of(metrics, health.permitAll()));
   }
 
   /// Begins to serve.
@@ -61,34 +61,34 @@ final class MetricsServer implements AutoCloseable {
     }
   }
 
-  private Answer answer(Request request) throws IOException {
+  private ApiResponse answer(HttpServerRequest request) throws IOException {
     var match = router.resolve(request);
-    var call = match.call(request, Caller.nobody(request.address()));
+    var call = match.call(request, CallerIdentity.anonymous(request.address()));
     return match.route().equals(metrics)
         ? scrape(call, request.exchange())
-        : match.route().answer(call);
+        : match.route().handle(call);
   }
 
-  private Answer scrape(Call call, Exchange exchange) throws IOException {
+  private ApiResponse scrape(RequestContext call, ServerExchange exchange) throws IOException {
     scrapes.add(exchange);
     exchange.onClose(() -> scrapes.remove(exchange));
     if (scrapes.size() > MOST_SCRAPES) {
-      Optional.ofNullable(scrapes.poll()).ifPresent(Exchange::disconnect);
+      Optional.ofNullable(scrapes.poll()).ifPresent(ServerExchange::disconnect);
     }
     synchronized (this) { // one page is rendered at a time
       if (!scrapes.contains(exchange)) {
-        throw new HttpProblem(ProblemCode.TOO_MANY, "a newer scrape has replaced this one");
+        throw new HttpProblemException(ProblemCode.TOO_MANY, "a newer scrape has replaced this one");
       }
-      return metrics.answer(call);
+      return metrics.handle(call);
     }
   }
 
   /// On a platform thread: the agent's own work needs the virtual ones.
-  private static Answer render(MetricsPage page, InstantSource clock) {
+  private static ApiResponse render(MetricsPage page, InstantSource clock) {
     var text =
         CompletableFuture.supplyAsync(
             () -> page.text(clock.instant()), Thread.ofPlatform().daemon().name("metrics")::start);
-    return Answer.of(200, MetricsPage.CONTENT_TYPE, text.join());
+    return ApiResponse.of(200, MetricsPage.CONTENT_TYPE, text.join());
   }
 
   int port() {
@@ -97,7 +97,7 @@ final class MetricsServer implements AutoCloseable {
 
   @Override
   public void close() {
-    scrapes.forEach(Exchange::disconnect);
+    scrapes.forEach(ServerExchange::disconnect);
     server.close();
   }
 }

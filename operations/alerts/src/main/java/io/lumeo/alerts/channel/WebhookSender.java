@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 /// @param deadline for one request, from the name lookup to the status
 /// @param tls null for the JVM's trust store
 public record WebhookSender(
-    AddressRule rule, Duration deadline, @Nullable SSLContext tls, HttpClient.Resolver resolver) {
+    AddressRule rule, Duration deadline, @Nullable SSLContext tls, HttpClient.HostResolver resolver) {
   /// A sender that resolves and trusts as this machine does.
   public static WebhookSender within(Duration deadline, AddressRule rule) {
     return new WebhookSender(rule, deadline, null, InetAddress::getAllByName);

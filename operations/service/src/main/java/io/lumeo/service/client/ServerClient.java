@@ -6,7 +6,7 @@ import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.json.InvalidJsonException;
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.http.ErrorResponse;
-import io.lumeo.nbd.SocketAddresses;
+import io.lumeo.nbd.SocketAddressFormatter;
 import io.lumeo.nbd.client.NbdClient;
 import io.lumeo.pools.ExportView;
 import io.lumeo.pools.StatusView;
@@ -89,7 +89,7 @@ public final class ServerClient {
   /// @throws StorageFailure if the server is unreachable or returns an error
   public String signInLink() throws StorageFailure {
     var path = ask("/api/v1/links", null, LinkView.class).path();
-    return "http://" + SocketAddresses.toText(server.rest()) + path;
+    return "http://" + SocketAddressFormatter.format(server.rest()) + path;
   }
 
   /// The kernel's status line of the pool.

@@ -4,9 +4,9 @@ import io.lumeo.block.StorageException;
 import io.lumeo.common.ProgressMonitor;
 import io.lumeo.common.json.Json;
 import io.lumeo.http.HttpClient;
-import io.lumeo.http.ProgressLines;
-import io.lumeo.http.Secrets;
-import io.lumeo.nbd.SocketAddresses;
+import io.lumeo.http.JsonProgressStream;
+import io.lumeo.http.SecretGenerator;
+import io.lumeo.nbd.SocketAddressFormatter;
 import java.io.BufferedInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.EOFException;
@@ -51,8 +51,8 @@ record ServerRequests(InetSocketAddress address, @Nullable Token token) {
       String path, @Nullable Object body, String what, ProgressMonitor progress, ReadTimeout timeout)
       throws IOException {
     try (var socket = connect(timeout)) {
-      var response = ask(socket, "POST", path, body, ProgressLines.MEDIA_TYPE);
-      return response.header("Content-Type").startsWith(ProgressLines.MEDIA_TYPE)
+      var response = ask(socket, "POST", path, body, JsonProgressStream.MEDIA_TYPE);
+      return response.header("Content-Type").startsWith(JsonProgressStream.MEDIA_TYPE)
           ? lastLine(new BufferedInputStream(response.body()), what, progress)
           : whole(response);
     }
@@ -93,7 +93,7 @@ record ServerRequests(InetSocketAddress address, @Nullable Token token) {
 
   /// Runs on every connection: any process can bind the port of a server that has just exited.
   private void requireProof(Token secret, Socket socket) throws IOException {
-    var challenge = Secrets.next();
+    var challenge = SecretGenerator.next();
     var response =
         HttpClient.send(
             socket, "HEAD", "/health/live", Map.of(Token.CHALLENGE, challenge), new byte[0]);
@@ -104,7 +104,7 @@ record ServerRequests(InetSocketAddress address, @Nullable Token token) {
       throw new StorageException.Denied(
           ("the server at %s failed authentication, so the token was not sent; check which"
               + " process is listening, and restart it if it is your server")
-              .formatted(SocketAddresses.toText(address)));
+              .formatted(SocketAddressFormatter.format(address)));
     }
   }
 

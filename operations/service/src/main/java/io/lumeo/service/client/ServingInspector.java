@@ -4,7 +4,7 @@ import io.lumeo.block.BlockDevice;
 import io.lumeo.block.FileDevice;
 import io.lumeo.block.OverlayDevice;
 import io.lumeo.common.ProgressMonitor;
-import io.lumeo.nbd.server.PrivateServer;
+import io.lumeo.nbd.server.TemporaryNbdServer;
 import io.lumeo.pools.FileSystemInspector;
 import io.lumeo.storage.StorageFailure;
 import io.lumeo.storage.content.Inspection;
@@ -31,7 +31,7 @@ public record ServingInspector(VolumeInspector host, long scratchBytes)
       throws StorageFailure, IOException {
     try (var scratch = temporary(this::scratchFile);
         var overlay = new OverlayDevice(device, scratch);
-        var server = temporary(() -> PrivateServer.start(overlay))) {
+        var server = temporary(() -> TemporaryNbdServer.start(overlay))) {
       var result = host.inspect(inspection, server.address(), request, progress);
       // In either case the host saw an I/O error and would report a healthy volume as damaged.
       if (overlay.baseFailure().isPresent()) {

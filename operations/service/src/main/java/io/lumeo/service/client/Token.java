@@ -2,7 +2,7 @@ package io.lumeo.service.client;
 
 import io.lumeo.block.StorageException;
 import io.lumeo.block.TrustedDirectory;
-import io.lumeo.http.Secrets;
+import io.lumeo.http.SecretGenerator;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
@@ -55,7 +55,7 @@ public final class Token {
       } else {
         dir.write(
             FILE,
-            (Secrets.next() + "\n").getBytes(StandardCharsets.US_ASCII),
+            (SecretGenerator.next() + "\n").getBytes(StandardCharsets.US_ASCII),
             TrustedDirectory.PRIVATE);
       }
       return read(dir, directory);
@@ -67,7 +67,7 @@ public final class Token {
   ///
   /// @throws IOException if the directory's owner cannot be read
   public static Token unwritten(Path directory) throws IOException {
-    return new Token(Secrets.next(), Files.getOwner(directory));
+    return new Token(SecretGenerator.next(), Files.getOwner(directory));
   }
 
   private static void refuseUnlessPrivate(Path file, Set<PosixFilePermission> permissions)

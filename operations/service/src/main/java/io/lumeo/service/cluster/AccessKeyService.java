@@ -2,7 +2,7 @@ package io.lumeo.service.cluster;
 
 import io.lumeo.cluster.driver.ClusterAdministration;
 import io.lumeo.common.json.JsonRecordMapper;
-import io.lumeo.http.Role;
+import io.lumeo.http.UserRole;
 import io.lumeo.s3.auth.AccessKey;
 import io.lumeo.s3.auth.AccessKeyView;
 import io.lumeo.s3.auth.AccessKeys;
@@ -29,7 +29,7 @@ public record AccessKeyService(ChosenCluster cluster) {
   /// @throws StorageFailure if the cluster is unreachable or rejects the request
   /// @throws IOException if the audit log cannot be written
   public AccessKeys.Issued create(
-      String name, Role role, List<String> limits, @Nullable Duration validFor)
+      String name, UserRole role, List<String> limits, @Nullable Duration validFor)
       throws StorageFailure, IOException {
     return cluster.change(
         "key.create",

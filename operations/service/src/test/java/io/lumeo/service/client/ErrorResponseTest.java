@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lumeo.common.json.JsonRecordMapper;
 import io.lumeo.http.ErrorResponse;
-import io.lumeo.http.HttpProblem;
+import io.lumeo.http.HttpProblemException;
 import io.lumeo.problem.RemedyAction;
 import io.lumeo.storage.StorageFailure;
 import java.io.IOException;
@@ -37,7 +37,7 @@ class ErrorResponseTest {
   @ParameterizedTest
   @MethodSource("failures")
   void aFailureIsTheSameAtTheOtherEnd(StorageFailure failure, int status) {
-    var problem = ErrorResponse.of(HttpProblem.of(failure));
+    var problem = ErrorResponse.of(HttpProblemException.of(failure));
 
     assertThat(problem.status()).isEqualTo(status);
     assertThat(problem.code()).isEqualTo(failure.problem().code());

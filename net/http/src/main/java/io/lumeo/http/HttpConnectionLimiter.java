@@ -1,0 +1,178 @@
+package io.lumeo.http;
+
+import io.helidon.common.socket.SocketOptions;
+import java.io.IOException;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.net.SocketAddress;
+import java.net.SocketOption;
+import java.nio.channels.SocketChannel;
+import java.time.Duration;
+import java.util.HexFormat;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SequencedMap;
+import java.util.Set;
+import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+
+/// Limits open HTTP connections: per address until a client authenticates, then per account. It
+/// also enforces transfer timeouts.
+///
+/// Each connection uses memory in the process that also serves the volumes. A client over its limit
+/// loses its own oldest connection, so idle clients cannot lock others out.
+///
+/// Helidon has no such feature, so this class hooks into the socket options that it applies to each
+/// accepted connection. Thread-safe.
+public final class HttpConnectionLimiter implements SocketOptions {
+  /// Supplies all other socket options.
+  private static final SocketOptions DEFAULTS = SocketOptions.create();
+
+  /// One IPv6 host can use every address of its /64.
+  private static final int NETWORK_BYTES = 8;
+
+  private static final Logger LOG = System.getLogger(HttpConnectionLimiter.class.getName());
+
+  private final HttpLimits limits;
+  private final Set<InetAddress> proxies;
+  private final SequencedMap<Endpoints, Connection> connections = new LinkedHashMap<>();
+
+  private final ScheduledThreadPoolExecutor timer =
+      new ScheduledThreadPoolExecutor(
+          1, Thread.ofPlatform().daemon().name("transfer-deadline").factory());
+
+  /// The identity of a connection.
+  public record Endpoints(SocketAddress local, SocketAddress remote) {}
+
+  /// An open connection, and the address or account that it counts against.
+  private record Connection(Socket socket, String holder, boolean isAnonymous) {}
+
+  /// @param proxies exempt from the per-address limit, because each represents many clients
+  public HttpConnectionLimiter(HttpLimits limits, Set<InetAddress> proxies) {
+    this.limits = limits;
+    this.proxies = proxies;
+    timer.setRemoveOnCancelPolicy(true);
+    // Once the server has stopped, no connection is left to close.
+    timer.setRejectedExecutionHandler(new ThreadPoolExecutor.DiscardPolicy());
+  }
+
+  /// Called for each accepted connection.
+  @Override
+  public void configureSocket(SocketChannel channel) {
+    DEFAULTS.configureSocket(channel);
+    register(channel.socket());
+  }
+
+  /// Counts a new connection against its address.
+  synchronized Endpoints register(Socket socket) {
+    var remote = (InetSocketAddress) socket.getRemoteSocketAddress();
+    var endpoints = new Endpoints(socket.getLocalSocketAddress(), remote);
+    var holder = network(remote.getAddress());
+    connections.values().removeIf(known -> known.socket().isClosed());
+    connections.putLast(endpoints, new Connection(socket, holder, true));
+    if (!proxies.contains(remote.getAddress())) {
+      closeExcess(limits.perAddress(), known -> known.holder().equals(holder));
+    }
+    closeExcess(limits.anonymous(), Connection::isAnonymous);
+    return endpoints;
+  }
+
+  private static String network(InetAddress address) {
+    var bytes = address.getAddress();
+    return HexFormat.of().formatHex(bytes, 0, Math.min(bytes.length, NETWORK_BYTES));
+  }
+
+  /// Counts a connection as the newest of an account.
+  synchronized void onAuthenticated(Endpoints endpoints, String holder) {
+    var before = connections.get(endpoints);
+    if (before == null) {
+      return; // closed meanwhile
+    }
+    connections.putLast(endpoints, new Connection(before.socket(), holder, false));
+    if (!before.holder().equals(holder)) {
+      closeExcess(limits.perAccount(), known -> known.holder().equals(holder));
+    }
+  }
+
+  /// Closes all but the newest `limit` connections of a group.
+  private void closeExcess(int limit, Predicate<Connection> group) {
+    connections.reversed().entrySet().stream()
+        .filter(entry -> group.test(entry.getValue()))
+        .skip(limit)
+        .map(Map.Entry::getKey)
+        .toList()
+        .forEach(this::close);
+  }
+
+  /// Closes a connection after the transfer timeout, unless the result is canceled first. Socket
+  /// timeouts do not cover a client that stops reading, or a body that trickles in.
+  Future<?> closeAfterTimeout(Endpoints endpoints) {
+    return timer.schedule(
+        () -> close(endpoints), limits.transferTimeout().toNanos(), TimeUnit.NANOSECONDS);
+  }
+
+  /// Closes a connection, which fails its pending reads and writes.
+  synchronized void close(Endpoints endpoints) {
+    var connection = connections.remove(endpoints);
+    if (connection != null) {
+      try {
+        connection.socket().close();
+      } catch (IOException e) {
+        LOG.log(Level.DEBUG, "cannot close a connection", e);
+      }
+    }
+  }
+
+  /// Closes all remaining connections.
+  public synchronized void closeAll() {
+    closeExcess(0, _ -> true);
+    timer.shutdownNow();
+  }
+
+  @Override
+  public Map<SocketOption<?>, Object> socketOptions() {
+    return DEFAULTS.socketOptions();
+  }
+
+  @Override
+  public Duration connectTimeout() {
+    return DEFAULTS.connectTimeout();
+  }
+
+  @Override
+  public Duration readTimeout() {
+    return DEFAULTS.readTimeout();
+  }
+
+  @Override
+  public Optional<Integer> socketReceiveBufferSize() {
+    return DEFAULTS.socketReceiveBufferSize();
+  }
+
+  @Override
+  public Optional<Integer> socketSendBufferSize() {
+    return DEFAULTS.socketSendBufferSize();
+  }
+
+  @Override
+  public boolean socketReuseAddress() {
+    return DEFAULTS.socketReuseAddress();
+  }
+
+  @Override
+  public boolean socketKeepAlive() {
+    return DEFAULTS.socketKeepAlive();
+  }
+
+  @Override
+  public boolean tcpNoDelay() {
+    return DEFAULTS.tcpNoDelay();
+  }
+}

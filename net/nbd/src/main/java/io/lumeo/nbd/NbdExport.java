@@ -1,0 +1,43 @@
+package io.lumeo.nbd;
+
+import io.lumeo.block.BlockDevice;
+import java.io.Closeable;
+import java.io.IOException;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// One connection's handle to an exported block device.
+public interface NbdExport extends Closeable {
+  /// The export's real name, even if the client requested the default export.
+  String name();
+
+  /// The exported device.
+  BlockDevice device();
+
+  /// Whether writes are rejected. A read-only device rejects them regardless.
+  default boolean readOnly() {
+    return device().isReadOnly();
+  }
+
+  /// A one-line description; may be empty.
+  default String description() {
+    return "";
+  }
+
+  /// Returns a metadata context other than `base:allocation` and `lumeo:space`, such as
+  /// `lumeo:since:monday`; null if the name is unknown.
+  ///
+  /// @throws IOException if the context cannot be opened
+  default @Nullable NbdMetadataContext context(String name) throws IOException {
+    return null;
+  }
+
+  /// Returns the name prefixes of the additional contexts, each ending in a colon.
+  default List<String> contexts() {
+    return List.of();
+  }
+
+  /// Releases this connection's hold. The device is closed only if nothing else needs it.
+  @Override
+  void close() throws IOException;
+}

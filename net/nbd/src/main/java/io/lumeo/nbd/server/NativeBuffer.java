@@ -1,0 +1,37 @@
+package io.lumeo.nbd.server;
+
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
+import java.nio.ByteBuffer;
+
+/// A native memory buffer with a segment view for devices and a byte buffer view for sockets.
+///
+/// It uses an automatic arena, so passing the segment to native code needs no reference counting,
+/// and the garbage collector frees a leaked buffer.
+public final class NativeBuffer {
+  private final MemorySegment segment;
+  private final ByteBuffer bytes;
+
+  public NativeBuffer(int sizeBytes) {
+    this.segment = Arena.ofAuto().allocate(sizeBytes, 4096);
+    this.bytes = segment.asByteBuffer();
+  }
+
+  public MemorySegment segment() {
+    return segment;
+  }
+
+  MemorySegment slice(long from, long lengthBytes) {
+    return segment.asSlice(from, lengthBytes);
+  }
+
+  int sizeBytes() {
+    return bytes.capacity();
+  }
+
+  /// Returns a view of `[from, to)` for channel I/O. The view is reused, so it is valid only until
+  /// the next call.
+  public ByteBuffer bytes(int from, int to) {
+    return bytes.limit(to).position(from);
+  }
+}

@@ -1,0 +1,194 @@
+package io.lumeo.nbd.server;
+
+import io.lumeo.nbd.SocketAddressFormatter;
+import java.io.IOException;
+import java.lang.System.Logger.Level;
+import java.net.InetSocketAddress;
+import java.net.StandardSocketOptions;
+import java.nio.channels.SocketChannel;
+import java.time.Duration;
+import java.util.Optional;
+import jdk.net.ExtendedSocketOptions;
+import org.jspecify.annotations.Nullable;
+
+/// One client's connection to the server, from accept to close.
+final class NbdConnection implements ConnectionWatchdog.MonitoredConnection {
+  /// How a connection ended.
+  enum Outcome {
+    ENDED,
+    FAILED_HANDSHAKE,
+    STALLED
+  }
+
+  private static final int SOCKET_BUFFER_BYTES = 1 << 20;
+  private static final System.Logger LOG = System.getLogger(NbdConnection.class.getName());
+
+  private final SocketChannel channel;
+  private final NbdConnectionLimiter<NbdConnection> limiter;
+  private final NbdServer server;
+  private final NbdServerResources resources;
+  private final long handshakeDeadlineNanos;
+  private volatile @Nullable NbdRequestProcessor processor;
+  private volatile NbdServer.@Nullable ConnectedClient client;
+  private volatile boolean draining;
+  private volatile boolean dropRequests;
+  private volatile boolean stalled;
+
+  NbdConnection(SocketChannel channel, NbdConnectionLimiter<NbdConnection> limiter, NbdServer server, NbdServerResources resources) {
+    this.channel = channel;
+    this.limiter = limiter;
+    this.server = server;
+    this.resources = resources;
+    this.handshakeDeadlineNanos = System.nanoTime() + resources.limits().handshake().toNanos();
+  }
+
+  /// Starts serving the client on a dedicated thread.
+  void start() {
+    resources.readers().execute(this::run);
+  }
+
+  /// The connection limiter of the listener that accepted it.
+  NbdConnectionLimiter<NbdConnection> limiter() {
+    return limiter;
+  }
+
+  /// The client, once it has selected an export and until the connection ends.
+  Optional<NbdServer.ConnectedClient> client() {
+    return Optional.ofNullable(client);
+  }
+
+  @Override
+  public void check(long nowNanos) {
+    var serving = processor;
+    if (serving == null) {
+      if (nowNanos - handshakeDeadlineNanos > 0) {
+        LOG.log(Level.DEBUG, "Handshake timed out");
+        closeChannel();
+      }
+    } else if (serving.isStalled(nowNanos)) {
+      stalled = true;
+      closeChannel();
+    } else {
+      serving.handOffReader(nowNanos);
+    }
+  }
+
+  /// Rejects all later requests.
+  ///
+  /// @param silently whether to drop them without a reply
+  void rejectNewRequests(boolean silently) {
+    dropRequests = silently;
+    draining = true;
+    var serving = processor;
+    if (serving != null) {
+      serving.drain(silently);
+    }
+  }
+
+  /// Waits up to `timeout` for in-flight requests to complete, then ends the connection.
+  void drain(Duration timeout) {
+    var serving = processor;
+    try {
+      if (serving != null) {
+        serving.awaitDrained(timeout);
+      }
+      channel.shutdownInput(); // the reader sees EOF and exits
+    } catch (IOException | InterruptedException e) {
+      LOG.log(Level.DEBUG, "Connection closed during shutdown", e);
+    }
+  }
+
+  /// Closes the socket without waiting for in-flight requests.
+  void closeChannel() {
+    try {
+      channel.close();
+    } catch (IOException e) {
+      LOG.log(Level.DEBUG, "Closing a socket failed", e);
+    }
+  }
+
+  private void run() {
+    var session = handshake();
+    if (session == null) {
+      return;
+    }
+    var counters = server.counters(session.exportName());
+    counters.recordOpen();
+    client = new NbdServer.ConnectedClient(session.export(), address());
+    NbdRequestProcessor next;
+    try {
+      next = new NbdRequestProcessor(channel, session, resources, counters, () -> end(session, counters));
+    } catch (RuntimeException | Error e) {
+      // Most likely out of buffer memory: drop this client and release its export.
+      LOG.log(Level.ERROR, "Cannot serve a connection", e);
+      end(session, counters);
+      return;
+    }
+    processor = next;
+    if (draining) {
+      next.drain(dropRequests);
+    }
+    next.run();
+  }
+
+  /// Returns null, after closing the connection, if no export was selected.
+  private @Nullable NbdSession handshake() {
+    var outcome = Outcome.FAILED_HANDSHAKE;
+    try {
+      configure();
+      var session =
+          NbdServerHandshake.run(
+              channel,
+              server.exports(),
+              resources.limits(),
+              () -> draining,
+              () -> limiter.markEstablished(this));
+      if (session != null) {
+        return session;
+      }
+      outcome = Outcome.ENDED;
+    } catch (IOException e) {
+      LOG.log(Level.DEBUG, "Handshake failed: {0}", e.toString());
+    } catch (RuntimeException | Error e) {
+      LOG.log(Level.ERROR, "Handshake failed", e);
+    }
+    closeChannel();
+    server.onConnectionClosed(this, outcome);
+    return null;
+  }
+
+  private void configure() throws IOException {
+    channel.setOption(StandardSocketOptions.SO_SNDBUF, SOCKET_BUFFER_BYTES);
+    channel.setOption(StandardSocketOptions.SO_RCVBUF, SOCKET_BUFFER_BYTES);
+    if (channel.getLocalAddress() instanceof InetSocketAddress) {
+      channel.setOption(StandardSocketOptions.TCP_NODELAY, true);
+      channel.setOption(StandardSocketOptions.SO_KEEPALIVE, true);
+    }
+  }
+
+  /// Describes the client: its address, or its user for a Unix socket.
+  private String address() {
+    try {
+      if (channel.getRemoteAddress() instanceof InetSocketAddress remote) {
+        return SocketAddressFormatter.format(remote);
+      }
+      return channel.getOption(ExtendedSocketOptions.SO_PEERCRED).user().getName()
+          + " over the Unix socket";
+    } catch (IOException | UnsupportedOperationException e) {
+      LOG.log(Level.DEBUG, "Cannot identify a client", e);
+      return "an unknown client";
+    }
+  }
+
+  private void end(NbdSession session, ExportCounters counters) {
+    closeChannel();
+    client = null;
+    try {
+      session.export().close();
+    } catch (IOException e) {
+      LOG.log(Level.WARNING, "Closing export \"" + session.exportName() + "\" failed", e);
+    }
+    counters.recordClose();
+    server.onConnectionClosed(this, stalled ? Outcome.STALLED : Outcome.ENDED);
+  }
+}

@@ -1,0 +1,93 @@
+package io.lumeo.nbd.server;
+
+import io.lumeo.nbd.NbdLimits;
+import java.net.Inet6Address;
+import java.net.InetSocketAddress;
+import java.net.SocketAddress;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.HexFormat;
+import java.util.LinkedHashSet;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+
+/// Limits the connections of one listener. Each listener has its own limiter, so a flood on a TCP
+/// port does not affect the Unix socket.
+///
+/// At a limit, a new connection evicts the oldest one that is still in the handshake. An
+/// established connection is never evicted, because a disk may be idle for hours. Thread-safe.
+///
+/// @param <C> the connection type
+final class NbdConnectionLimiter<C> {
+  /// An IPv6 host can use every address of its /64.
+  private static final int IPV6_PREFIX_BYTES = 8;
+
+  private final NbdLimits limits;
+  private final Consumer<C> evict;
+  private final Map<C, String> sources = new HashMap<>();
+  private final Set<C> handshaking = new LinkedHashSet<>();
+
+  /// Evicted connections that have not ended yet. Each still has a thread, so they are limited too.
+  private final Set<C> evicted = new HashSet<>();
+
+  /// @param evict closes a connection; must not block
+  NbdConnectionLimiter(NbdLimits limits, Consumer<C> evict) {
+    this.limits = limits;
+    this.evict = evict;
+  }
+
+  /// Admits a connection, unless a limit is reached and none can be evicted.
+  synchronized boolean admit(C connection, SocketAddress from) {
+    var source = source(from);
+    boolean admitted;
+    // Unix socket clients have no address, and all belong to the socket's owner.
+    if (from instanceof InetSocketAddress && countFrom(source) >= limits.connectionsPerAddress()) {
+      admitted = evictOldest(other -> source.equals(sources.get(other)));
+    } else {
+      admitted = sources.size() < limits.connections() || evictOldest(_ -> true);
+    }
+    if (admitted) {
+      sources.put(connection, source);
+      handshaking.add(connection);
+    }
+    return admitted;
+  }
+
+  /// Records that the connection has selected an export.
+  synchronized void markEstablished(C connection) {
+    handshaking.remove(connection);
+  }
+
+  /// Removes a connection that has ended.
+  synchronized void remove(C connection) {
+    sources.remove(connection);
+    handshaking.remove(connection);
+    evicted.remove(connection);
+  }
+
+  private static String source(SocketAddress from) {
+    if (!(from instanceof InetSocketAddress internet)) {
+      return "";
+    }
+    return internet.getAddress() instanceof Inet6Address address
+        ? HexFormat.of().formatHex(address.getAddress(), 0, IPV6_PREFIX_BYTES)
+        : internet.getAddress().getHostAddress();
+  }
+
+  private long countFrom(String source) {
+    return sources.values().stream().filter(source::equals).count();
+  }
+
+  private boolean evictOldest(Predicate<C> filter) {
+    var oldest = handshaking.stream().filter(filter).findFirst();
+    if (oldest.isEmpty() || evicted.size() >= limits.connections()) {
+      return false;
+    }
+    remove(oldest.get());
+    evicted.add(oldest.get());
+    evict.accept(oldest.get());
+    return true;
+  }
+}
